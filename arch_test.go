@@ -55,7 +55,10 @@ var importTable = map[string][]string{
 	"mail":       {"fsm/directory", "internal/..."},
 	"text":       {"fsm/directory"},
 
-	"cluster":           {"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state", "fsm/wire", "fsm/directory", "internal/..."},
+	"cluster": {
+		"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state",
+		"fsm/wire", "fsm/directory", "internal/...",
+	},
 	"cluster/peer":      {"fsm/command", "fsm/wire", "internal/seal"},
 	"cluster/agreement": {},
 	"cluster/raftfix":   {},
@@ -67,11 +70,15 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	"admin":         append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...), // scim/schema describes the resources that are handed over to the IdP
+	// scim/schema describes the resources that are handed over to the IdP
+	"admin": append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...),
 
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // the command line uses it too
 
-	"httpapi":       {"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/...", "authserver", "mail", "text"},
+	"httpapi": {
+		"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/...",
+		"authserver", "mail", "text",
+	},
 	"httpapi/limit": {},
 
 	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client that uses only the region's API
@@ -105,14 +112,26 @@ var libraries = []struct {
 	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror uses a database; nodes never write to one"},
 	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "only one package handles passkeys"},
 	{"github.com/coreos/go-oidc", []string{"oidc", "oidc/provider"}, "only oidc verifies ID tokens"},
-	{"golang.org/x/oauth2", []string{"oidc", "mail"}, "oidc calls identity providers, and mail gets tokens for the mail server"},
+	{
+		"golang.org/x/oauth2", []string{"oidc", "mail"},
+		"oidc calls identity providers, and mail gets tokens for the mail server",
+	},
 	{"github.com/go-jose/go-jose", []string{"oidc", "oidc/provider", "oidc/apps"}, "only oidc verifies and signs tokens"},
 	{"crypto/aes", []string{"internal/seal"}, "secrets are sealed in one package"},
 	{"crypto/cipher", []string{"internal/seal"}, "secrets are sealed in one package"},
 	{"crypto/rand", []string{"internal/seal"}, "seal is the only source of randomness"},
-	{"math/rand", []string{"internal/seal", "internal/telemetry"}, "seal is the only source of randomness, except for sampling and trace IDs"},
-	{"go.opentelemetry.io/otel/sdk", []string{"internal/telemetry"}, "any package may use the OTel API, but only telemetry may use the SDK"},
-	{"go.opentelemetry.io/otel/exporters", []string{"internal/telemetry"}, "any package may use the OTel API, but only telemetry may use the SDK"},
+	{
+		"math/rand", []string{"internal/seal", "internal/telemetry"},
+		"seal is the only source of randomness, except for sampling and trace IDs",
+	},
+	{
+		"go.opentelemetry.io/otel/sdk", []string{"internal/telemetry"},
+		"any package may use the OTel API, but only telemetry may use the SDK",
+	},
+	{
+		"go.opentelemetry.io/otel/exporters", []string{"internal/telemetry"},
+		"any package may use the OTel API, but only telemetry may use the SDK",
+	},
 	{"github.com/spf13/cobra", []string{"cmd", "cmd/..."}, "only cmd parses command lines"},
 	{"gopkg.in/yaml.v3", []string{"cmd/...", "cmd/domicile/node/config"}, "only cmd parses configuration files"},
 	{"github.com/emersion/go-smtp", []string{developmentMode, "mail"}, "only one package sends email"},
@@ -174,8 +193,10 @@ func TestArchitecture(t *testing.T) {
 	h := codebase{T: t, fset: token.NewFileSet()}
 	h.parse()
 	for name, rule := range map[string]func(codebase){
-		"tables": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries, "determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
-		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizes, "no init, no skip": codebase.checkBannedFunctions,
+		"tables": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries,
+		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
+		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizes,
+		"no init, no skip":         codebase.checkBannedFunctions,
 		"machine-specific strings": codebase.checkMachineSpecificStrings,
 	} {
 		t.Run(name, func(t *testing.T) { rule(codebase{t, h.fset, h.files}) })
@@ -292,7 +313,8 @@ func (h codebase) checkImports() {
 	for _, f := range h.files {
 		allowed, known := allowedImports(f.pkg)
 		if !known && !f.test {
-			h.errorAt(f.tree.Name, "package %s has no row in the import table; add one, and describe the package in ARCHITECTURE.md", f.pkg)
+			h.errorAt(f.tree.Name,
+				"package %s has no row in the import table; add one, and describe the package in ARCHITECTURE.md", f.pkg)
 			continue
 		}
 		for _, spec := range f.tree.Imports {
@@ -387,7 +409,9 @@ func (h codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowe
 // checkMapRanges reports iteration over maps in deterministic packages. It type-checks them without their external
 // dependencies, which is enough to resolve every type that this module declares.
 func (h codebase) checkMapRanges() {
-	checker := lenientImporter{codebase: h, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)}}
+	checker := lenientImporter{
+		codebase: h, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)},
+	}
 	for _, pkg := range slices.Sorted(maps.Keys(deterministic)) {
 		if _, err := checker.Import(module + "/" + pkg); err != nil {
 			h.Error(err)
@@ -400,7 +424,8 @@ func (h codebase) checkMapRanges() {
 		lines := bytes.Split(f.text, []byte("\n"))
 		report := func(n ast.Node) {
 			if !mapOrder.Match(lines[h.fset.Position(n.Pos()).Line-1]) {
-				h.errorAt(n, "%s iterates over a map, whose order is random; sort the keys or add the comment `// any order: <reason>`", f.pkg)
+				h.errorAt(n,
+					"%s iterates over a map, whose order is random; sort the keys or add the comment `// any order: <reason>`", f.pkg)
 			}
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
@@ -414,7 +439,8 @@ func (h codebase) checkMapRanges() {
 					report(n)
 				}
 			case *ast.SelectorExpr:
-				if x, ok := n.X.(*ast.Ident); ok && x.Name == "maps" && slices.Contains([]string{"All", "Keys", "Values"}, n.Sel.Name) {
+				if x, ok := n.X.(*ast.Ident); ok && x.Name == "maps" &&
+					slices.Contains([]string{"All", "Keys", "Values"}, n.Sel.Name) {
 					report(n)
 				}
 			}
@@ -459,7 +485,8 @@ func (l lenientImporter) Import(name string) (*types.Package, error) {
 	p := types.NewPackage(name, path.Base(name))
 	if len(files) > 0 {
 		config := types.Config{Importer: l, Error: func(error) {}}
-		p, _ = config.Check(name, l.codebase.fset, files, l.info) // errors from the missing libraries do not affect this module's map types
+		// errors from the missing libraries do not affect this module's map types
+		p, _ = config.Check(name, l.codebase.fset, files, l.info)
 	}
 	p.MarkComplete()
 	l.done[name] = p
@@ -511,7 +538,8 @@ func (h codebase) checkSizes() {
 			}
 			length := h.fset.Position(function.End()).Line - h.fset.Position(function.Pos()).Line + 1
 			if length > maxFunctionLines {
-				h.errorAt(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length, maxFunctionLines)
+				h.errorAt(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length,
+					maxFunctionLines)
 			}
 		}
 	}
@@ -562,7 +590,8 @@ func (h codebase) checkMachineSpecificStrings() {
 		}
 		for i, line := range bytes.Split(text, []byte("\n")) {
 			if found := machineSpecific.Find(line); found != nil {
-				h.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1, strings.TrimSpace(string(found)))
+				h.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1,
+					strings.TrimSpace(string(found)))
 			}
 		}
 	})

@@ -68,7 +68,9 @@ func hasHeading(page, id string) bool {
 // The manual must explain every reason for which a sign-in can be refused.
 func TestDocumentation_explainsRefusalReasons(t *testing.T) {
 	reason := regexp.MustCompile(`Reason = "(\w+)"`)
-	for source, page := range map[string]string{"oidc/refusal.go": "docs/refusals.md", "oidc/local/refusal.go": "docs/passkeys.md"} {
+	for source, page := range map[string]string{
+		"oidc/refusal.go": "docs/refusals.md", "oidc/local/refusal.go": "docs/passkeys.md",
+	} {
 		code, err := os.ReadFile(source)
 		if err != nil {
 			t.Fatal(err)

@@ -21,8 +21,13 @@ func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 	fields := api.ApplicationFields(a.ApplicationFields)
 	fields.Algorithm = a.KeyUse().Algorithm()
 	return api.Application{
-		ID: string(a.ID), ApplicationFields: fields, Public: a.IsPublic(), Rotating: a.IsRotating(), Issuer: s.deps.Region.URL + directory.PathIssuer,
-		Created: a.Created.UTC(), Modified: a.Modified.UTC(),
+		ID:                string(a.ID),
+		ApplicationFields: fields,
+		Public:            a.IsPublic(),
+		Rotating:          a.IsRotating(),
+		Issuer:            s.deps.Region.URL + directory.PathIssuer,
+		Created:           a.Created.UTC(),
+		Modified:          a.Modified.UTC(),
 	}
 }
 
@@ -82,12 +87,16 @@ func (s *Service) listApplications(ctx context.Context, _ api.Call, _ api.None) 
 	if err != nil {
 		return api.Applications{}, err
 	}
-	all := slices.SortedStableFunc(view.Applications(), func(a, b *directory.Application) int { return cmp.Compare(a.Created, b.Created) })
+	all := slices.SortedStableFunc(view.Applications(), func(a, b *directory.Application) int {
+		return cmp.Compare(a.Created, b.Created)
+	})
 	return api.Applications{Applications: collections.Map(all, s.toAPIApplication)}, nil
 }
 
 // updateApplication applies a patch to an application. It does not change the secret.
-func (s *Service) updateApplication(ctx context.Context, call api.Call, in api.Patch[api.ApplicationFields]) (api.Application, error) {
+func (s *Service) updateApplication(
+	ctx context.Context, call api.Call, in api.Patch[api.ApplicationFields],
+) (api.Application, error) {
 	return s.changeApplication(ctx, call, func(a *directory.Application) error {
 		fields, err := ledger.ApplyPatch(in, api.ApplicationFields(a.ApplicationFields))
 		if err != nil {
@@ -131,7 +140,9 @@ func (s *Service) deleteApplication(ctx context.Context, call api.Call, _ api.No
 
 // changeApplication applies change to a copy of the current record and stores the result. It retries on a version
 // conflict.
-func (s *Service) changeApplication(ctx context.Context, call api.Call, change func(*directory.Application) error) (api.Application, error) {
+func (s *Service) changeApplication(
+	ctx context.Context, call api.Call, change func(*directory.Application) error,
+) (api.Application, error) {
 	var next directory.Application
 	err := ledger.RetryIfStale(func() error {
 		current, err := s.findApplication(ctx, call)
@@ -153,9 +164,15 @@ func (s *Service) changeApplication(ctx context.Context, call api.Call, change f
 // putApplication stores an application if a.Version is still current, and updates the version and timestamps in a.
 func (s *Service) putApplication(ctx context.Context, call api.Call, a *directory.Application) error {
 	result, err := s.Propose(ctx, call, &command.PutApplication{
-		ID: a.ID, ExpectVersion: a.Version, SecretHash: a.SecretHash, PreviousHash: a.PreviousHash, ApplicationFields: a.ApplicationFields,
+		ID:                a.ID,
+		ExpectVersion:     a.Version,
+		SecretHash:        a.SecretHash,
+		PreviousHash:      a.PreviousHash,
+		ApplicationFields: a.ApplicationFields,
 	})
-	a.Created, a.Modified, a.Version = result.Created, result.Modified, result.Version
+	a.Created = result.Created
+	a.Modified = result.Modified
+	a.Version = result.Version
 	return err
 }
 

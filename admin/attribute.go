@@ -22,15 +22,22 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 	}
 	org, now := o.Record(), directory.Time(s.deps.Now().UnixMicro())
 	recipients := view.Recipients(org.ID)
-	return api.Attributes{Withheld: org.Withheld, Attributes: collections.Map(attributeNames(o), func(name string) api.Attribute {
-		attr := api.Attribute{Name: name, Withheld: directory.ListsAttribute(org.Withheld, name), Profile: directory.ListsAttribute(directory.ProfileAttributes, name)}
-		for _, r := range recipients {
-			if directory.ListsAttribute(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
-				attr.Recipients = append(attr.Recipients, api.Recipient{Kind: r.Kind, Name: r.Name})
+	return api.Attributes{
+		Withheld: org.Withheld,
+		Attributes: collections.Map(attributeNames(o), func(name string) api.Attribute {
+			attr := api.Attribute{
+				Name:     name,
+				Withheld: directory.ListsAttribute(org.Withheld, name),
+				Profile:  directory.ListsAttribute(directory.ProfileAttributes, name),
 			}
-		}
-		return attr
-	})}, nil
+			for _, r := range recipients {
+				if directory.ListsAttribute(r.Attributes, name) && (r.Expires == 0 || now < r.Expires) {
+					attr.Recipients = append(attr.Recipients, api.Recipient{Kind: r.Kind, Name: r.Name})
+				}
+			}
+			return attr
+		}),
+	}, nil
 }
 
 // attributeNames returns the names of the standard attributes and of the stored user attributes in an organization's
@@ -55,15 +62,19 @@ func attributeNames(o *state.Organization) []string {
 // Otherwise, a typo would silently withhold nothing.
 func validateWithheld(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
-		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) && !directory.ListsAttribute(attributeNames(o), name) {
-			return directory.Errorf(directory.KindInvalid, "withheld_attributes", "attribute %q is not defined in any of the organization's schemas", name)
+		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) &&
+			!directory.ListsAttribute(attributeNames(o), name) {
+			return directory.Errorf(directory.KindInvalid, "withheld_attributes",
+				"attribute %q is not defined in any of the organization's schemas", name)
 		}
 	}
 	return nil
 }
 
 // listUserAttributes returns the attributes of a user that the caller is allowed to see.
-func (s *Service) listUserAttributes(_ context.Context, call api.Call, o *state.Organization, _ api.None) (out api.UserAttributes, err error) {
+func (s *Service) listUserAttributes(
+	_ context.Context, call api.Call, o *state.Organization, _ api.None,
+) (out api.UserAttributes, err error) {
 	user, ok := o.User(directory.ResourceID(call.ID))
 	if !ok {
 		return out, userNotFound(directory.ResourceID(call.ID))
@@ -71,7 +82,9 @@ func (s *Service) listUserAttributes(_ context.Context, call api.Call, o *state.
 	for name, value := range user.AllAttributes() {
 		withheld := directory.ListsAttribute(o.Record().Withheld, name)
 		if call.User != "" || !withheld && disclosure.CanRead(call, name) {
-			out.Attributes = append(out.Attributes, api.UserAttribute{Name: name, Value: json.RawMessage(value), Withheld: withheld})
+			out.Attributes = append(out.Attributes, api.UserAttribute{
+				Name: name, Value: json.RawMessage(value), Withheld: withheld,
+			})
 		}
 	}
 	return out, nil

@@ -31,7 +31,9 @@ func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuer
 		return api.Audit{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.AuditRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.AuditRow) string { return directory.FormatPair(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.AuditRow) string {
+		return directory.FormatPair(row.Seq, row.Ordinal)
+	})
 	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, nil
 }
 
@@ -68,7 +70,9 @@ type auditLog struct {
 }
 
 // auditRows returns the audit rows that match a query, newest first.
-func (s *Service) auditRows(ctx context.Context, call api.Call, q *api.AuditQuery) (*auditLog, iter.Seq[*directory.AuditRow], error) {
+func (s *Service) auditRows(
+	ctx context.Context, call api.Call, q *api.AuditQuery,
+) (*auditLog, iter.Seq[*directory.AuditRow], error) {
 	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
@@ -89,9 +93,11 @@ func (s *Service) auditRows(ctx context.Context, call api.Call, q *api.AuditQuer
 	if q.User != "" {
 		matchesUser = log.userFilter(q.User, rows)
 	}
-	event, search := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*"), directory.Fold(strings.TrimSpace(q.Search))
+	event := strings.TrimRight(directory.Fold(strings.TrimSpace(q.Event)), ".*")
+	search := directory.Fold(strings.TrimSpace(q.Search))
 	return log, collections.Filter(rows, func(row *directory.AuditRow) bool {
-		return inPeriod(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) && matchesUser(row) &&
+		return inPeriod(row.At) && (event == "" || row.Event == event || strings.HasPrefix(row.Event, event+".")) &&
+			matchesUser(row) &&
 			(search == "" || log.rowContains(row, search))
 	}), nil
 }
@@ -111,8 +117,11 @@ func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) 
 		}
 		return match(directory.ResourceID(actor), actor) || match(directory.ResourceID(row.Subject), names...)
 	}
-	exact, partial := newUserMatcher(l.o, query), newUserMatcher(l.o, query)
-	return collections.ExactOrSimilar(rows, func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, exact.matchesExactly) },
+	exact := newUserMatcher(l.o, query)
+	partial := newUserMatcher(l.o, query)
+	return collections.ExactOrSimilar(rows, func(row *directory.AuditRow) bool {
+		return matchesActorOrSubject(row, exact.matchesExactly)
+	},
 		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
 }
 
@@ -130,8 +139,14 @@ func (l *auditLog) rowContains(row *directory.AuditRow, key string) bool {
 
 func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
 	out := api.AuditRow{
-		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Detail: row.Detail,
-		Organization: string(row.Organization), Mentions: l.resolveMentions(row),
+		ID:           directory.FormatPair(row.Seq, row.Ordinal),
+		At:           row.At.UTC(),
+		Actor:        row.Actor,
+		Event:        row.Event,
+		Subject:      row.Subject,
+		Detail:       row.Detail,
+		Organization: string(row.Organization),
+		Mentions:     l.resolveMentions(row),
 	}
 	for _, c := range row.Changes {
 		out.Changes = append(out.Changes, api.AuditChange{Field: c.Field, Old: c.Old, New: c.New})
@@ -182,7 +197,9 @@ func deletedTeamNames(o *state.Organization) map[string]string {
 }
 
 // resolveOrganizationMentions returns the resources that the IDs in a row of an organization's audit log refer to.
-func resolveOrganizationMentions(view *state.View, o *state.Organization, row *directory.AuditRow, deletedTeams map[string]string) []api.Mention {
+func resolveOrganizationMentions(
+	view *state.View, o *state.Organization, row *directory.AuditRow, deletedTeams map[string]string,
+) []api.Mention {
 	mentions := []api.Mention{}
 	if seq, err := strconv.ParseUint(row.Subject, 10, 64); err == nil && strings.HasPrefix(row.Event, "loss.") {
 		if _, ok := o.Loss(seq); ok {

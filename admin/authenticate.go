@@ -74,8 +74,13 @@ func (s *Service) recordKeyUse(key *directory.Key, ip string) {
 // guest with a setup link. Guests also get permission to read the organization's name.
 func newKeyCaller(key *directory.Key) api.Caller {
 	caller := api.Caller{
-		Actor: directory.ActorKeyPrefix + string(key.ID), Name: key.Name, Authority: api.Operator, Organization: string(key.Organization),
-		Rights: key.EffectivePermissions(), Organizations: convertIDs[string](key.Organizations), Attributes: key.Attributes,
+		Actor:         directory.ActorKeyPrefix + string(key.ID),
+		Name:          key.Name,
+		Authority:     api.Operator,
+		Organization:  string(key.Organization),
+		Rights:        key.EffectivePermissions(),
+		Organizations: convertIDs[string](key.Organizations),
+		Attributes:    key.Attributes,
 	}
 	if key.Organization != "" {
 		caller.Authority = api.Owner
@@ -117,7 +122,8 @@ func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*dire
 }
 
 func invalidKeyError() error {
-	return directory.Errorf(directory.KindUnauthenticated, "", "the API key or link is invalid, revoked or expired, or belongs to another region")
+	return directory.Errorf(directory.KindUnauthenticated, "",
+		"the API key or link is invalid, revoked or expired, or belongs to another region")
 }
 
 // Link describes a console link or a setup link.
@@ -166,7 +172,8 @@ func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, coo
 	expiry := now.Add(linkSessionLifetime)
 	if key.Opened == 0 {
 		call := api.Call{Caller: link.Caller, Organization: string(key.Organization)}
-		if _, err := s.Propose(ctx, call, &command.OpenKey{ID: key.ID, Expires: directory.Time(expiry.UnixMicro())}); err != nil {
+		if _, err := s.Propose(ctx, call,
+			&command.OpenKey{ID: key.ID, Expires: directory.Time(expiry.UnixMicro())}); err != nil {
 			return Link{}, "", 0, err
 		}
 	}

@@ -19,18 +19,21 @@ func (s *Service) Authorize(operation api.Spec, call api.Call) (api.Handler, err
 // automatically, but handlers may call Allow earlier, before they read a large request body.
 func Allow(call api.Call, need api.Permission) error {
 	region := call.Organization == ""
-	listsOrganizations := region && need.Scope == "organizations:read" // the list omits organizations that the key cannot access
+	// the list omits organizations that the key cannot access
+	listsOrganizations := region && need.Scope == "organizations:read"
 	switch {
 	case region && call.Caller.Organization != "":
 		return operatorOnlyError()
 	case region && len(call.Organizations) > 0 && !listsOrganizations:
-		return directory.Errorf(directory.KindForbidden, "", "this API key is limited to specific organizations and cannot perform operations on the region")
+		return directory.Errorf(directory.KindForbidden, "",
+			"this API key is limited to specific organizations and cannot perform operations on the region")
 	case !region && !call.CanAccess(call.Organization), region && call.Authority != api.Operator:
 		return ledger.OrganizationNotFound(directory.OrganizationID(call.Organization))
 	case call.Can(need):
 		return nil
 	case call.Authority.AtLeast(need.MinAuthority) && call.Guest:
-		return directory.Errorf(directory.KindForbidden, "", "you cannot do this with a setup link; ask an owner of the organization")
+		return directory.Errorf(directory.KindForbidden, "",
+			"you cannot do this with a setup link; ask an owner of the organization")
 	case call.Authority.AtLeast(need.MinAuthority):
 		return directory.Errorf(directory.KindForbidden, "", "this API key lacks the %s permission", need.Scope)
 	case call.Authority == api.BreakGlass && api.Owner.AtLeast(need.MinAuthority):

@@ -45,7 +45,9 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 		// The backup is valid even if recording it fails. At worst, the operator gets an unnecessary warning.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordBackupTimeout)
 		defer cancel()
-		_, _ = s.Propose(ctx, api.Call{Caller: call.Caller}, &command.NoteBackup{Began: start, Seq: view.Seq(), Size: w.size.Load()})
+		_, _ = s.Propose(ctx, api.Call{Caller: call.Caller}, &command.NoteBackup{
+			Began: start, Seq: view.Seq(), Size: w.size.Load(),
+		})
 		return nil
 	}}, nil
 }
@@ -83,7 +85,11 @@ func (s *Service) getLastBackup(ctx context.Context, _ api.Call, _ api.None) (ap
 	}
 	last := view.Backup()
 	return api.LastBackup{
-		At: last.At.UTCOrNil(), By: last.Actor, Size: last.Size, Seq: last.Seq, Late: last.IsOverdue(directory.Time(s.deps.Now().UnixMicro())),
+		At:       last.At.UTCOrNil(),
+		By:       last.Actor,
+		Size:     last.Size,
+		Seq:      last.Seq,
+		Late:     last.IsOverdue(directory.Time(s.deps.Now().UnixMicro())),
 		Warnings: s.backupWarnings(ctx),
 	}, nil
 }

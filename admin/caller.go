@@ -21,7 +21,9 @@ func (s *Service) CallerBySession(ctx context.Context, user *directory.User, ses
 	switch {
 	case session.Kind == directory.SessionBreakGlass:
 		if o.Record().AccountKind(session.Email) == directory.AccountBreakGlass {
-			caller.Actor, caller.User, caller.Authority = "break-glass:"+string(session.ID), "", api.BreakGlass
+			caller.Actor = "break-glass:" + string(session.ID)
+			caller.User = ""
+			caller.Authority = api.BreakGlass
 		}
 	default:
 		caller.Authority = userAuthority(o, user, directory.Time(s.deps.Now().UnixMicro()))
@@ -30,7 +32,9 @@ func (s *Service) CallerBySession(ctx context.Context, user *directory.User, ses
 }
 
 // AdministeredTeams returns the teams that a signed-in user administers.
-func (s *Service) AdministeredTeams(ctx context.Context, user *directory.User, session *directory.Session) ([]directory.TeamAccess, error) {
+func (s *Service) AdministeredTeams(
+	ctx context.Context, user *directory.User, session *directory.Session,
+) ([]directory.TeamAccess, error) {
 	o, err := s.sessionOrganization(ctx, session)
 	if err != nil {
 		return nil, err
@@ -53,7 +57,8 @@ func (s *Service) sessionOrganization(ctx context.Context, session *directory.Se
 
 // userAuthority returns the authority that a user has in the console, or 0 if the user has no access.
 func userAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
-	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot || o.IsLockedOut(user, now) {
+	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot ||
+		o.IsLockedOut(user, now) {
 		return 0
 	}
 	return authorities[o.Access(user, now).Role]

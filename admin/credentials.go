@@ -24,18 +24,27 @@ func (s *Service) listCredentials(ctx context.Context, call api.Call, in api.Pag
 	}
 	rest := collections.Filter(o.AllCredentials(), func(c *directory.Credentials) bool { return c.Email > after })
 	rows, next := paging.Take(rest, size, func(c *directory.Credentials) string { return c.Email })
-	return api.CredentialsList{NextPage: next, Credentials: collections.Map(rows, func(c *directory.Credentials) api.Credentials {
-		kind, _ := o.AccountKind(c.Email)
-		return toAPICredentials(c, kind)
-	})}, nil
+	return api.CredentialsList{
+		NextPage: next,
+		Credentials: collections.Map(rows, func(c *directory.Credentials) api.Credentials {
+			kind, _ := o.AccountKind(c.Email)
+			return toAPICredentials(c, kind)
+		}),
+	}, nil
 }
 
 // toAPICredentials converts local credentials to their API form. kind is the current account kind of their email
 // address.
 func toAPICredentials(c *directory.Credentials, kind directory.AccountKind) api.Credentials {
 	return api.Credentials{
-		ID: c.Handle, Email: c.Email, AccountKind: kind.String(), Recovery: len(c.Recovery), Link: c.LatestLinkExpiry().UTCOrNil(),
-		Created: c.Created.UTC(), Modified: c.Modified.UTC(), Passkeys: collections.Map(c.Passkeys, func(p directory.Passkey) api.Passkey {
+		ID:          c.Handle,
+		Email:       c.Email,
+		AccountKind: kind.String(),
+		Recovery:    len(c.Recovery),
+		Link:        c.LatestLinkExpiry().UTCOrNil(),
+		Created:     c.Created.UTC(),
+		Modified:    c.Modified.UTC(),
+		Passkeys: collections.Map(c.Passkeys, func(p directory.Passkey) api.Passkey {
 			return api.Passkey{Name: p.Name, Created: p.Created.UTC(), LastUsed: p.LastUsed.UTCOrNil()}
 		}),
 	}

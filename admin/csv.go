@@ -87,8 +87,9 @@ func formatCSVCell(v any) string {
 // number. Text that already starts with an apostrophe gets one too, so removing a leading apostrophe always restores
 // the original.
 func escapeCSVText(text string) string {
-	if text != "" && (strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
-		strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || isNonCanonicalNumber(text)) {
+	if text != "" &&
+		(strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
+			strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || isNonCanonicalNumber(text)) {
 		return "'" + text
 	}
 	return text

@@ -25,7 +25,9 @@ type syncStep struct {
 
 var (
 	syncRequest  = syncStep{"requested", []directory.ProvisioningState{directory.SCIMOff}, directory.SCIMRequested}
-	syncWithdraw = syncStep{"withdrawn", []directory.ProvisioningState{directory.SCIMRequested, directory.SCIMApproved}, directory.SCIMOff}
+	syncWithdraw = syncStep{
+		"withdrawn", []directory.ProvisioningState{directory.SCIMRequested, directory.SCIMApproved}, directory.SCIMOff,
+	}
 	syncReturn   = syncStep{"returned", []directory.ProvisioningState{directory.SCIMRequested}, directory.SCIMOff}
 	syncApprove  = syncStep{"approved", []directory.ProvisioningState{directory.SCIMRequested}, directory.SCIMApproved}
 	syncActivate = syncStep{"activated", []directory.ProvisioningState{directory.SCIMApproved}, directory.SCIMActive}
@@ -58,7 +60,8 @@ func (s *Service) applySyncStep(ctx context.Context, call api.Call, step syncSte
 	}
 	next := *o.Record()
 	if !slices.Contains(step.from, next.SCIM) {
-		return api.Organization{}, directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot be %s", next.SCIM, step.verb)
+		return api.Organization{}, directory.Errorf(directory.KindConflict, "scim", "SCIM is %s and cannot be %s",
+			next.SCIM, step.verb)
 	}
 	from := next.SCIM
 	next.SCIM = step.to
@@ -111,8 +114,13 @@ func pendingReviews(view *state.View) iter.Seq[*api.Review] {
 			}
 			for r := range o.ConnectionRequests() {
 				if r.State == directory.ConnectionRequestSubmitted && !yield(&api.Review{
-					Organization: requester, Kind: reviewConnection, DirectorySync: r.DirectorySync, ID: string(r.ID), Issuer: r.Issuer,
-					Version: r.Version, Since: r.Modified.UTCOrNil(),
+					Organization:  requester,
+					Kind:          reviewConnection,
+					DirectorySync: r.DirectorySync,
+					ID:            string(r.ID),
+					Issuer:        r.Issuer,
+					Version:       r.Version,
+					Since:         r.Modified.UTCOrNil(),
 				}) {
 					return
 				}

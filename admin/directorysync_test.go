@@ -16,7 +16,8 @@ func TestDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic, business}, DefaultPlan: "business"})
 	org := h.CreateOrganization(t, "acme")
-	owner, note := apitest.AsOwner(org), func(text string) api.ProvisioningReview { return api.ProvisioningReview{Note: text} }
+	owner := apitest.AsOwner(org)
+	note := func(text string) api.ProvisioningReview { return api.ProvisioningReview{Note: text} }
 
 	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
 	apitest.WantRejected(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
@@ -24,28 +25,37 @@ func TestDirectorySync(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.RequestDirectorySync, owner, directory.KindConflict, "scim")
 	apitest.WantRejected(t, h, api.Do.ActivateDirectorySync, owner, directory.KindConflict, "scim")
 	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, owner, directory.KindForbidden, "")
-	apitest.WantRejected(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim", apitest.OrganizationPatch(`{"scim": "active"}`))
+	apitest.WantRejected(t, h, api.Do.UpdateOrganization, owner, directory.KindForbidden, "scim",
+		apitest.OrganizationPatch(`{"scim": "active"}`))
 
-	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note", note(" \r\n "))
-	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note", note(strings.Repeat("x", 2001)))
-	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note", note("a\x1b[2J"))
-	if got := apitest.Run(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), note("Connect your provider first.")); got.SCIM != "off" || got.SCIMNote != "Connect your provider first." {
+	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note",
+		note(" \r\n "))
+	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note",
+		note(strings.Repeat("x", 2001)))
+	apitest.WantRejected(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org), directory.KindInvalid, "note",
+		note("a\x1b[2J"))
+	if got := apitest.Run(t, h, api.Do.ReturnDirectorySync, apitest.AsOperator(org),
+		note("Connect your provider first.")); got.SCIM != "off" || got.SCIMNote != "Connect your provider first." {
 		t.Fatalf("returned %+v", got)
 	}
 	apitest.Run(t, h, api.Do.RequestDirectorySync, owner)
-	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org), directory.KindConflict, "scim") // single sign-on is not set up yet
+	// single sign-on is not set up yet
+	apitest.WantRejected(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org), directory.KindConflict, "scim")
 	apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	apitest.Run(t, h, api.Do.ApproveDirectorySync, apitest.AsOperator(org))
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, owner); got.SCIM != "active" || got.SCIMBase == "" {
 		t.Fatalf("activated %+v", got)
 	}
-	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim") // only the operator can turn off active SCIM
+	// only the operator can turn off active SCIM
+	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
 
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"scim": "off", "plan": "basic"}`))
 	apitest.WantRejected(t, h, api.Do.RequestDirectorySync, owner, directory.KindForbidden, "scim")
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
-	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync", apitest.FullPatch(in))
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, owner, directory.KindForbidden, "directory_sync",
+		apitest.FullPatch(in))
 }
 
 func TestDirectorySync_oneConcurrentRequestWins(t *testing.T) {
@@ -65,13 +75,15 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
 	r := h.CreateRequest(t, org, in, "submit")
-	if last := r.Changes[len(r.Changes)-1]; !r.DirectorySync || last.Field != "scim" || last.From != "off" || last.To != "approved" {
+	if last := r.Changes[len(r.Changes)-1]; !r.DirectorySync || last.Field != "scim" || last.From != "off" ||
+		last.To != "approved" {
 		t.Fatalf("unexpected changes %+v", r.Changes)
 	}
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "basic"}`))
-	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindForbidden, "directory_sync", api.ConnectionRequestApproval{
-		ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
-	})
+	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindForbidden,
+		"directory_sync", api.ConnectionRequestApproval{
+			ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
+		})
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"plan": "business"}`))
 	h.RunSteps(t, r, "approve", "activate")
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, apitest.AsOwner(org)); got.SCIM != "active" {
@@ -82,14 +94,17 @@ func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 // All requests that await the operator's review appear in one paginated list.
 func TestReviewRequests(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	both, neither := h.CreateOrganization(t, "both"), h.CreateOrganization(t, "neither")
+	both := h.CreateOrganization(t, "both")
+	neither := h.CreateOrganization(t, "neither")
 	alone := h.CreateOrganization(t, "alone")
 	apitest.Run(t, h, api.Do.RequestDirectorySync, apitest.AsOwner(both))
 	apitest.Run(t, h, api.Do.RequestDirectorySync, apitest.AsOwner(alone))
 	in := apitest.NewConnectionRequest(issuer)
 	in.DirectorySync = true
 	submitted := h.CreateRequest(t, both, in, "submit")
-	in.ClientID, in.Domains, in.BreakGlass = "draft", nil, nil
+	in.ClientID = "draft"
+	in.Domains = nil
+	in.BreakGlass = nil
 	h.CreateRequest(t, neither, in)
 	for _, size := range []int{1, 2, 100} {
 		found := make(map[string]api.Review)
@@ -100,12 +115,14 @@ func TestReviewRequests(t *testing.T) {
 			}
 			return page.NextPage
 		})
-		if got := found["both connection "+submitted.ID]; len(found) != 3 || got.Version != submitted.Version || !got.DirectorySync || got.Issuer != issuer.URL {
+		if got := found["both connection "+submitted.ID]; len(found) != 3 || got.Version != submitted.Version ||
+			!got.DirectorySync || got.Issuer != issuer.URL {
 			t.Fatalf("pages of %d: %+v", size, found)
 		}
 		if found["both directory_sync "].Since == nil || found["alone directory_sync "].Since == nil {
 			t.Fatalf("pages of %d: %+v", size, found)
 		}
 	}
-	apitest.WantRejected(t, h, api.Do.ReviewRequests, apitest.AsOperator(), directory.KindInvalid, "page_token", api.Paging{PageToken: "x"})
+	apitest.WantRejected(t, h, api.Do.ReviewRequests, apitest.AsOperator(), directory.KindInvalid, "page_token",
+		api.Paging{PageToken: "x"})
 }

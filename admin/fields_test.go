@@ -18,23 +18,29 @@ func TestFields_surviveRoundTrip(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business}})
 	app := api.ApplicationFields{
-		Name: "Billing", RedirectURIs: []string{"https://billing.example/callback"}, LogoutURIs: []string{"https://billing.example/"},
-		BackChannelURI: "https://billing.example/logout", InitiateURI: "https://billing.example/login", Default: true, Description: "Invoices",
-		Algorithm: "RS256", RefreshTokens: true, Attributes: []string{"title"},
+		Name: "Billing", RedirectURIs: []string{"https://billing.example/callback"},
+		LogoutURIs:     []string{"https://billing.example/"},
+		BackChannelURI: "https://billing.example/logout", InitiateURI: "https://billing.example/login", Default: true,
+		Description: "Invoices",
+		Algorithm:   "RS256", RefreshTokens: true, Attributes: []string{"title"},
 	}
 	org := api.OrganizationFields{
-		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, Profile: "strict", SCIM: "active",
+		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, Profile: "strict",
+		SCIM:       "active",
 		SCIMPaused: true, Principal: "Okta", TokenMode: "single", DeletePolicy: "deactivate", Plan: "business",
 		SignIn:     api.SignInPolicy{SessionLifetime: 3600, SessionIdle: 600, RequireSSO: true},
 		BreakGlass: []string{"it@acme.example"}, Phone: api.PhonePolicy{MayChange: true, MustConfirm: true}, Suspended: true,
 		ReferenceID: "42", Withheld: []string{"manager"},
 	}
-	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(),
+		api.NewOrganization{Slug: "acme", OrganizationFields: org}).ID
 	expires := h.Ledger.Now().AddDate(1, 0, 0).UTC().Truncate(time.Microsecond)
 	registration := api.Registration{
 		Name:   "Headquarters",
-		Issuer: issuer.URL, ClientID: "domicile", SecretExpires: &expires, AuthMethod: "client_secret_post", Scopes: []string{"groups"},
-		ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"}, SharedRedirect: true, JustInTime: true, Authoritative: true,
+		Issuer: issuer.URL, ClientID: "domicile", SecretExpires: &expires, AuthMethod: "client_secret_post",
+		Scopes:       []string{"groups"},
+		ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"}, SharedRedirect: true,
+		JustInTime: true, Authoritative: true,
 	}
 	connection := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(id), api.NewConnection{
 		Registration: registration, ClientSecret: "hush", Domains: org.Domains, TrustSharedCallback: true,
@@ -47,11 +53,15 @@ func TestFields_surviveRoundTrip(t *testing.T) {
 
 	h.reloadFromSnapshot(t)
 	for name, pair := range map[string][2]any{
-		"application":  {app, apitest.Run(t, h, api.Do.GetApplication, apitest.AsOperator("", application.ID)).ApplicationFields},
+		"application": {
+			app, apitest.Run(t, h, api.Do.GetApplication, apitest.AsOperator("", application.ID)).ApplicationFields,
+		},
 		"role":         {role, apitest.Run(t, h, api.Do.GetRole, apitest.AsOperator("", "billing")).RoleFields},
 		"organization": {org, apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(id)).OrganizationFields},
 		"team":         {team, apitest.Run(t, h, api.Do.GetTeam, apitest.AsOperator(id, teamID)).TeamFields},
-		"connection":   {registration, apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(id, connection.ID)).Registration},
+		"connection": {
+			registration, apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(id, connection.ID)).Registration,
+		},
 	} {
 		sample, stored := reflect.ValueOf(pair[0]), reflect.ValueOf(pair[1])
 		for i := range sample.NumField() {

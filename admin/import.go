@@ -48,19 +48,30 @@ func (s *Service) withDraft(draft *importer.Draft) *Service {
 	return scoped
 }
 
-func (s *Service) importIntoDraft(ctx context.Context, call api.Call, draft *importer.Draft, in *api.ImportPart) (out api.ImportOutcomes, err error) {
-	out.Organization, err = draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importOrganization(ctx, call, &in.Organization, row) })
+func (s *Service) importIntoDraft(
+	ctx context.Context, call api.Call, draft *importer.Draft, in *api.ImportPart,
+) (out api.ImportOutcomes, err error) {
+	out.Organization, err = draft.ApplyRow(func(row *api.ImportOutcome) error {
+		return s.importOrganization(ctx, call, &in.Organization, row)
+	})
 	if call.Organization = out.Organization.ID; err != nil || call.Organization == "" {
 		return out, err
 	}
 	out.Connections = make([]api.ImportOutcome, len(in.Connections))
 	for i := range in.Connections {
-		out.Connections[i], err = draft.ApplyRow(func(row *api.ImportOutcome) error { return s.importConnection(ctx, call, in.Connections[i], row) })
+		out.Connections[i], err = draft.ApplyRow(func(row *api.ImportOutcome) error {
+			return s.importConnection(ctx, call, in.Connections[i], row)
+		})
 		if err != nil {
 			return out, err
 		}
 	}
-	part := importer.Part{Draft: draft, Organization: directory.OrganizationID(call.Organization), Resources: s.deps.Resources, NewID: s.deps.NewID}
+	part := importer.Part{
+		Draft:        draft,
+		Organization: directory.OrganizationID(call.Organization),
+		Resources:    s.deps.Resources,
+		NewID:        s.deps.NewID,
+	}
 	if err := part.Import(ctx, in, &out); err != nil || in.SCIM == nil {
 		return out, err
 	}
@@ -70,7 +81,9 @@ func (s *Service) importIntoDraft(ctx context.Context, call api.Call, draft *imp
 }
 
 // importOrganization finds the organization that in refers to, or creates it.
-func (s *Service) importOrganization(ctx context.Context, call api.Call, in *api.ImportOrganization, row *api.ImportOutcome) error {
+func (s *Service) importOrganization(
+	ctx context.Context, call api.Call, in *api.ImportOrganization, row *api.ImportOutcome,
+) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return err
@@ -95,9 +108,15 @@ func (s *Service) importOrganization(ctx context.Context, call api.Call, in *api
 	case in.New == nil:
 		return directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
-	created, err := s.createOrganization(ctx, call, api.NewOrganization{Slug: in.New.Slug, OrganizationFields: api.OrganizationFields{
-		Name: in.New.Name, Domains: dropPublicEmailDomains(in.New.Domains, row), Suspended: in.New.Suspended, ReferenceID: in.ReferenceID,
-	}})
+	created, err := s.createOrganization(ctx, call, api.NewOrganization{
+		Slug: in.New.Slug,
+		OrganizationFields: api.OrganizationFields{
+			Name:        in.New.Name,
+			Domains:     dropPublicEmailDomains(in.New.Domains, row),
+			Suspended:   in.New.Suspended,
+			ReferenceID: in.ReferenceID,
+		},
+	})
 	row.Outcome, row.ID = api.ImportCreated, created.ID
 	return err
 }
@@ -132,17 +151,20 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 		return nil
 	}
 	if in.ClientSecret == "" && in.AuthMethod != string(directory.AuthPrivateKey) {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "the client secret is masked or missing; create the connection manually and import again")
+		return directory.Errorf(directory.KindInvalid, "client_secret",
+			"the client secret is masked or missing; create the connection manually and import again")
 	}
 	domains := dropPublicEmailDomains(in.Domains, row)
-	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime { // Without domains, the connection would admit users from any domain.
+	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime {
+		// Without domains, the connection would admit users from any domain.
 		in.JustInTime = false
 		row.Notes = append(row.Notes, "just_in_time is off: none of the connection's domains was imported")
 	}
 	in.Domains = domains
 	created, err := s.connections.Put(ctx, call, in)
 	row.Outcome, row.ID = api.ImportCreated, created.ID
-	row.Notes = append(row.Notes, "the connection has a new redirect URI, which must be registered with the identity provider; see domicile connection get")
+	row.Notes = append(row.Notes,
+		"the connection has a new redirect URI, which must be registered with the identity provider; see domicile connection get")
 	return err
 }
 
@@ -188,9 +210,11 @@ func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.Imp
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
-		return directory.Errorf(directory.KindConflict, "token_sha256", "this token was imported before and has been revoked; import without it and give the identity provider a new one (domicile token create)")
+		return directory.Errorf(directory.KindConflict, "token_sha256",
+			"this token was imported before and has been revoked; import without it and give the identity provider a new one (domicile token create)")
 	case directory.KindConflict:
-		return directory.Errorf(directory.KindConflict, "token_sha256", "another organization already uses this token; each organization needs its own")
+		return directory.Errorf(directory.KindConflict, "token_sha256",
+			"another organization already uses this token; each organization needs its own")
 	}
 	return err
 }

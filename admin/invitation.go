@@ -37,8 +37,14 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 		return api.User{}, err
 	}
 	out := toAPIUser(call, o, &directory.User{
-		ID: id, Source: directory.SourceInvited, Active: fields.Active, UserName: fields.UserName, DisplayName: fields.DisplayName,
-		Emails: fields.Emails, Created: result.Created, Modified: result.Modified,
+		ID:          id,
+		Source:      directory.SourceInvited,
+		Active:      fields.Active,
+		UserName:    fields.UserName,
+		DisplayName: fields.DisplayName,
+		Emails:      fields.Emails,
+		Created:     result.Created,
+		Modified:    result.Modified,
 	})
 	out.Invitation = &api.Invitation{Sent: result.Created.UTC(), Expires: invitation.Expires.UTCOrNil()}
 	return out, nil
@@ -47,7 +53,9 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 // sendInvitation resends the email for an open invitation. The error is KindInvalid if the new expiry is in the past,
 // KindForbidden if the invitation is for an owner, and KindConflict if it was already accepted or was sent very
 // recently.
-func (s *Service) sendInvitation(ctx context.Context, call api.Call, in api.InvitationAgain) (out api.UserWithGroups, err error) {
+func (s *Service) sendInvitation(
+	ctx context.Context, call api.Call, in api.InvitationAgain,
+) (out api.UserWithGroups, err error) {
 	id := directory.ResourceID(call.ID)
 	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
 		resend := &command.SendInvitation{ID: id}
@@ -58,7 +66,8 @@ func (s *Service) sendInvitation(ctx context.Context, call api.Call, in api.Invi
 			resend.ExpectSent = invitation.Sent
 		}
 		if s.deps.Now().Before(time.UnixMicro(int64(resend.ExpectSent + directory.InvitationResendInterval))) {
-			return directory.Errorf(directory.KindConflict, "", "the invitation was sent less than a minute ago; try again later")
+			return directory.Errorf(directory.KindConflict, "",
+				"the invitation was sent less than a minute ago; try again later")
 		}
 		_, err = s.Propose(ctx, call, resend)
 		return err
@@ -74,14 +83,16 @@ func validateInvitedUser(in *api.NewUser) error {
 		return err
 	}
 	if len(in.DisplayName) > maxDisplayName {
-		return directory.Errorf(directory.KindInvalid, "display_name", "%s must be at most %d characters", "display_name", maxDisplayName)
+		return directory.Errorf(directory.KindInvalid, "display_name", "%s must be at most %d characters",
+			"display_name", maxDisplayName)
 	}
 	return directory.ValidateText("display_name", in.DisplayName)
 }
 
 func validateEmail(address string) error {
 	if directory.EmailDomain(address) == "" || len(address) > maxEmailLength {
-		return directory.Errorf(directory.KindInvalid, "email", "%q is not a valid email address", directory.Truncate(address, maxEmailLength))
+		return directory.Errorf(directory.KindInvalid, "email", "%q is not a valid email address",
+			directory.Truncate(address, maxEmailLength))
 	}
 	return nil
 }

@@ -41,14 +41,18 @@ func (s *Service) createOrganizationKey(ctx context.Context, call api.Call, in a
 // returns the same errors as createOrganizationKey.
 func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegionKey) (api.CreatedKey, error) {
 	key := &directory.Key{Kind: directory.KeyAPI, KeyFields: directory.KeyFields{
-		Name: in.Name, Rights: in.Rights, Organizations: convertIDs[directory.OrganizationID](in.Organizations), Attributes: in.Attributes,
+		Name:          in.Name,
+		Rights:        in.Rights,
+		Organizations: convertIDs[directory.OrganizationID](in.Organizations),
+		Attributes:    in.Attributes,
 	}}
 	if err := disclosure.CheckList(call, in.Attributes, nil); err != nil {
 		return api.CreatedKey{}, err
 	}
 	for _, permission := range in.Rights {
 		if subject, _, _ := strings.Cut(permission, ":"); call.Organization != "" && slices.Contains(regionSubjects, subject) {
-			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights", "an organization's API key cannot have the %s permission", permission)
+			return api.CreatedKey{}, directory.Errorf(directory.KindInvalid, "rights",
+				"an organization's API key cannot have the %s permission", permission)
 		}
 	}
 	view, secret, err := s.mintKey(ctx, call, key, in.Expires, defaultKeyLifetime)
@@ -61,7 +65,9 @@ func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegion
 // mintKey fills in the remaining fields of key and stores it in the ledger. It returns the view against which the key
 // was validated, and the secret. The new key cannot have permissions that the caller lacks. If the caller is itself a
 // key, the new key cannot outlive it.
-func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key, expires *time.Time, lifetime time.Duration) (*state.View, string, error) {
+func (s *Service) mintKey(
+	ctx context.Context, call api.Call, key *directory.Key, expires *time.Time, lifetime time.Duration,
+) (*state.View, string, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, "", err
@@ -80,13 +86,15 @@ func (s *Service) mintKey(ctx context.Context, call api.Call, key *directory.Key
 	}
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
-			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at", "expires_at must not be later than the expiry of the API key used for this request")
+			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at",
+				"expires_at must not be later than the expiry of the API key used for this request")
 		}
 		key.Expires = creator.Expires
 	}
 	for _, permission := range key.Rights {
 		if !call.HasScope(permission) {
-			return nil, "", directory.Errorf(directory.KindForbidden, "", "this API key lacks the %s permission and cannot grant it", permission)
+			return nil, "", directory.Errorf(directory.KindForbidden, "",
+				"this API key lacks the %s permission and cannot grant it", permission)
 		}
 	}
 	for i, name := range key.Organizations {
@@ -135,7 +143,8 @@ func inheritedCreators(view *state.View, creator *directory.Key) []string {
 // KindForbidden if the caller is an API key.
 func (s *Service) createConsoleLink(ctx context.Context, call api.Call, _ api.None) (api.ConsoleLink, error) {
 	if len(call.Rights) > 0 {
-		return api.ConsoleLink{}, directory.Errorf(directory.KindForbidden, "", "an API key cannot create a console link; use the operator token")
+		return api.ConsoleLink{}, directory.Errorf(directory.KindForbidden, "",
+			"an API key cannot create a console link; use the operator token")
 	}
 	key := &directory.Key{Kind: directory.KeyConsoleLink, KeyFields: directory.KeyFields{Name: "Console in a browser"}}
 	_, secret, err := s.mintKey(ctx, call, key, nil, consoleLinkLifetime)
@@ -152,7 +161,9 @@ func (s *Service) listKeys(ctx context.Context, call api.Call, _ api.None) (api.
 }
 
 // activeKeys returns the unexpired keys for which match returns true, oldest first.
-func (s *Service) activeKeys(ctx context.Context, call api.Call, match func(*directory.Key) bool) (*state.View, []*directory.Key, error) {
+func (s *Service) activeKeys(
+	ctx context.Context, call api.Call, match func(*directory.Key) bool,
+) (*state.View, []*directory.Key, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, nil, err
@@ -163,9 +174,10 @@ func (s *Service) activeKeys(ctx context.Context, call api.Call, match func(*dir
 		}
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	keys := slices.Collect(collections.Filter(view.KeysOf(directory.OrganizationID(call.Organization)), func(k *directory.Key) bool {
-		return match(k) && !k.Expired(now)
-	}))
+	keys := slices.Collect(collections.Filter(view.KeysOf(directory.OrganizationID(call.Organization)),
+		func(k *directory.Key) bool {
+			return match(k) && !k.Expired(now)
+		}))
 	slices.SortFunc(keys, func(a, b *directory.Key) int {
 		return cmp.Or(cmp.Compare(a.Created, b.Created), cmp.Compare(a.ID, b.ID))
 	})
@@ -174,8 +186,19 @@ func (s *Service) activeKeys(ctx context.Context, call api.Call, match func(*dir
 
 func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 	out := api.Key{
-		ID: string(k.ID), Kind: "program", Name: k.Name, Hint: k.Hint, Rights: k.EffectivePermissions(), Organizations: convertIDs[string](k.Organizations), Attributes: k.Attributes,
-		Maker: k.Actor, MakerLeft: s.creatorLostAccess(view, k), Created: k.Created.UTC(), Expires: k.Expires.UTC(), LastUsed: k.LastUsed.UTCOrNil(), LastIP: k.LastIP,
+		ID:            string(k.ID),
+		Kind:          "program",
+		Name:          k.Name,
+		Hint:          k.Hint,
+		Rights:        k.EffectivePermissions(),
+		Organizations: convertIDs[string](k.Organizations),
+		Attributes:    k.Attributes,
+		Maker:         k.Actor,
+		MakerLeft:     s.creatorLostAccess(view, k),
+		Created:       k.Created.UTC(),
+		Expires:       k.Expires.UTC(),
+		LastUsed:      k.LastUsed.UTCOrNil(),
+		LastIP:        k.LastIP,
 	}
 	if k.Kind == directory.KeyConsoleLink {
 		out.Kind = "browser"

@@ -14,13 +14,21 @@ import (
 // Keys and setup links are unchanged after restoring a snapshot, and key usage is recorded by key ID.
 func TestKeys_surviveSnapshot(t *testing.T) {
 	h := newHarness(t)
-	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"}}).ID
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme"},
+	}).ID
 	end := h.Ledger.Now().Add(time.Hour).UTC().Truncate(time.Microsecond)
 	key := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
 		NewKey: api.NewKey{Name: " Payroll ", Rights: []string{"people:read"}, Expires: &end}, Organizations: []string{"acme"},
 	})
-	link := apitest.Run(t, h, api.Do.CreateSetupLink, apitest.AsOperator(id), api.NewSetupLink{Steps: []string{"sign-in", "domains", "sign-in"}, ReturnURL: "https://product.example/"})
-	h.Ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{{ID: directory.TokenID(key.ID), At: directory.Time(h.Ledger.Now().UnixMicro()), IP: "192.0.2.1"}}})
+	link := apitest.Run(t, h, api.Do.CreateSetupLink, apitest.AsOperator(id), api.NewSetupLink{
+		Steps: []string{"sign-in", "domains", "sign-in"}, ReturnURL: "https://product.example/",
+	})
+	h.Ledger.MustApply("", &command.TouchTokens{
+		Uses: []command.TokenUse{
+			{ID: directory.TokenID(key.ID), At: directory.Time(h.Ledger.Now().UnixMicro()), IP: "192.0.2.1"},
+		},
+	})
 	h.reloadFromSnapshot(t)
 	keys := apitest.Run(t, h, api.Do.ListKeys, apitest.AsOperator()).Keys
 	if len(keys) != 1 || keys[0].LastUsed == nil || keys[0].LastIP != "192.0.2.1" {
@@ -34,7 +42,8 @@ func TestKeys_surviveSnapshot(t *testing.T) {
 		t.Errorf("key %+v", restored)
 	}
 	links := apitest.Run(t, h, api.Do.ListSetupLinks, apitest.AsOperator(id)).Links
-	if len(links) != 1 || !reflect.DeepEqual(links[0], link.SetupLink) || !reflect.DeepEqual(links[0].Steps, []string{"domains", "sign-in"}) ||
+	if len(links) != 1 || !reflect.DeepEqual(links[0], link.SetupLink) ||
+		!reflect.DeepEqual(links[0].Steps, []string{"domains", "sign-in"}) ||
 		links[0].Expires.Sub(links[0].Created).Round(time.Minute) != 14*24*time.Hour {
 		t.Errorf("links %+v, was %+v", links, link.SetupLink)
 	}
@@ -43,9 +52,12 @@ func TestKeys_surviveSnapshot(t *testing.T) {
 // A key is flagged once the user who created it is no longer an owner.
 func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 	h := newHarness(t)
-	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "Acme", Domains: []string{"acme.example"},
-	}}).ID
+	id := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "Acme", Domains: []string{"acme.example"},
+		},
+	}).ID
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(id), api.NewUser{Email: "ann@acme.example"}).ID
 	apitest.Run(t, h, api.Do.GiveRole, apitest.AsOperator(id, ann, "owner"), api.RoleGiven{})
 	call := apitest.AsOwner(id)
@@ -74,8 +86,13 @@ func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 func TestKeys_cannotOutliveCreator(t *testing.T) {
 	h := newHarness(t)
 	now := h.Ledger.Now()
-	in := func(d time.Duration) *time.Time { at := now.Add(d).UTC().Truncate(time.Microsecond); return &at }
-	parent := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"keys:write"}, Expires: in(time.Hour)}})
+	in := func(d time.Duration) *time.Time {
+		at := now.Add(d).UTC().Truncate(time.Microsecond)
+		return &at
+	}
+	parent := apitest.Run(t, h, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
+		NewKey: api.NewKey{Name: "x", Rights: []string{"keys:write"}, Expires: in(time.Hour)},
+	})
 	caller, err := h.CallerByKey(t.Context(), string(parent.Secret), "192.0.2.1")
 	if err != nil {
 		t.Fatal(err)

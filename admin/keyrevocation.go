@@ -50,7 +50,8 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 		var firstErr error
 		for _, key := range slices.Backward(keys) {
 			ancestors[directory.ActorKeyPrefix+string(key.ID)] = true
-			_, err := s.Propose(ctx, api.Call{Caller: call.Caller, Organization: string(key.Organization)}, &command.DeleteKey{ID: key.ID})
+			_, err := s.Propose(ctx, api.Call{Caller: call.Caller, Organization: string(key.Organization)},
+				&command.DeleteKey{ID: key.ID})
 			switch {
 			case err == nil || directory.KindOf(err) == directory.KindNotFound:
 			case len(key.Creators) == 0:
@@ -79,12 +80,15 @@ func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.N
 		return api.KeyDescendants{}, err
 	}
 	keys := s.findDescendants(view, call, map[string]bool{directory.ActorKeyPrefix + call.ID: true})
-	if _, exists := view.Key(directory.OrganizationID(call.Organization), directory.KeyID(call.ID)); !exists && (len(keys) == 0 || existsAnywhere(view, call.ID)) {
+	if _, exists := view.Key(directory.OrganizationID(call.Organization), directory.KeyID(call.ID)); !exists &&
+		(len(keys) == 0 || existsAnywhere(view, call.ID)) {
 		return api.KeyDescendants{}, ledger.NotFound("key", call.ID)
 	}
 	return api.KeyDescendants{Descendants: collections.Map(keys, func(k *directory.Key) api.KeyDescendant {
 		creators := view.CreatorsOf(k)
-		out := api.KeyDescendant{ID: string(k.ID), Kind: "program", Name: k.Name, Creator: creators[len(creators)-1], Expires: k.Expires.UTC()}
+		out := api.KeyDescendant{
+			ID: string(k.ID), Kind: "program", Name: k.Name, Creator: creators[len(creators)-1], Expires: k.Expires.UTC(),
+		}
 		if k.Kind == directory.KeySetupLink {
 			out.Kind = "setup_link"
 		}

@@ -28,7 +28,9 @@ func newKeyChain(t *testing.T, level uint64) *keyChain {
 	f.child = apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, f.callAs(t, f.first), creatorKey)
 	f.grandchild = apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, f.callAs(t, f.child), creatorKey)
 	apitest.Run(t, f.harness, api.Do.CreateSetupLink, f.callAs(t, f.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
-	apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{Name: "Unrelated", Rights: []string{"people:read"}})
+	apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{
+		Name: "Unrelated", Rights: []string{"people:read"},
+	})
 	return f
 }
 
@@ -55,15 +57,18 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
 		f := newKeyChain(t, level)
 		got := apitest.Run(t, f.harness, api.Do.ListKeyDescendants, apitest.AsOperator("", f.first.ID)).Descendants
-		if len(got) != 3 || got[0].ID != f.child.ID || got[1].Creator != "key:"+f.child.ID || got[2].Kind != "setup_link" || got[2].Organization != "acme" {
+		if len(got) != 3 || got[0].ID != f.child.ID || got[1].Creator != "key:"+f.child.ID ||
+			got[2].Kind != "setup_link" || got[2].Organization != "acme" {
 			t.Fatalf("level %d: descendants %+v", level, got)
 		}
-		if got := apitest.Run(t, f.harness, api.Do.ListOrganizationKeyDescendants, apitest.AsOperator(f.org, f.grandchild.ID)).Descendants; len(got) != 1 {
+		if got := apitest.Run(t, f.harness, api.Do.ListOrganizationKeyDescendants,
+			apitest.AsOperator(f.org, f.grandchild.ID)).Descendants; len(got) != 1 {
 			t.Errorf("level %d: descendants of the grandchild %+v", level, got)
 		}
 		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
 		f.wantOnlyUnrelated(t)
-		apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), directory.KindNotFound, "", cascade)
+		apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), directory.KindNotFound,
+			"", cascade)
 	}
 }
 
@@ -82,11 +87,14 @@ func TestRevokeKey_cascadeReachesPastRevokedKeys(t *testing.T) {
 
 func TestRevokeKey_cascadeInWrongScopeRevokesNothing(t *testing.T) {
 	f := newKeyChain(t, command.MaxLevel)
-	apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.child.ID), directory.KindNotFound, "", cascade)
-	apitest.WantRejected(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.first.ID), directory.KindNotFound, "", cascade)
+	apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.child.ID), directory.KindNotFound, "",
+		cascade)
+	apitest.WantRejected(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.first.ID),
+		directory.KindNotFound, "", cascade)
 	other := f.CreateOrganization(t, "other")
 	apitest.Run(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.child.ID))
-	apitest.WantRejected(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOwner(other, f.child.ID), directory.KindNotFound, "", cascade)
+	apitest.WantRejected(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOwner(other, f.child.ID),
+		directory.KindNotFound, "", cascade)
 	f.authenticateKey(t, f.grandchild)
 }
 
@@ -115,7 +123,8 @@ func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
 		}
 		return nil
 	})
-	apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), directory.KindUnavailable, "", cascade)
+	apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), directory.KindUnavailable,
+		"", cascade)
 	apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
 	f.wantOnlyUnrelated(t)
 }

@@ -53,9 +53,10 @@ func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRen
 		Renames: collections.Map(renames[:min(len(renames), maxRenamesListed)], func(r directory.Rename) api.Renaming {
 			return api.Renaming{ID: string(r.User.ID), From: r.User.UserName, To: r.To}
 		}),
-		Collisions: collections.Map(collisions[:min(len(collisions), maxRenamesListed)], func(c directory.RenameCollision) api.RenamingCollision {
-			return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, With: string(c.With.ID)}
-		}),
+		Collisions: collections.Map(collisions[:min(len(collisions), maxRenamesListed)],
+			func(c directory.RenameCollision) api.RenamingCollision {
+				return api.RenamingCollision{ID: string(c.User.ID), Address: c.Address, With: string(c.With.ID)}
+			}),
 	}
 	if !in.DryRun {
 		_, err = s.ProposeWithSyncNote(ctx, call, directory.SyncRename, &command.RenameUsers{})
@@ -83,7 +84,12 @@ func (s *Service) listDeletedUsers(ctx context.Context, call api.Call, in api.Pa
 	}
 	rest := collections.Filter(o.DeletedUsers(), func(u *directory.DeletedUser) bool { return u.Seq < before })
 	rows, next := paging.Take(rest, size, func(u *directory.DeletedUser) string { return strconv.FormatUint(u.Seq, 10) })
-	return api.DeletedUsers{NextPage: next, Users: collections.Map(rows, func(u *directory.DeletedUser) api.UserWithGroups { return toAPIDeletedUser(call, o, u) })}, nil
+	return api.DeletedUsers{
+		NextPage: next,
+		Users: collections.Map(rows, func(u *directory.DeletedUser) api.UserWithGroups {
+			return toAPIDeletedUser(call, o, u)
+		}),
+	}, nil
 }
 
 func toAPIDeletedUser(call api.Call, o *state.Organization, u *directory.DeletedUser) api.UserWithGroups {
@@ -95,7 +101,8 @@ func toAPIDeletedUser(call api.Call, o *state.Organization, u *directory.Deleted
 // restoreUser restores a deleted user, including the user's memberships in groups that still exist. The error is
 // KindConflict if another user has taken the userName.
 func (s *Service) restoreUser(ctx context.Context, call api.Call, _ api.None) (api.UserWithGroups, error) {
-	if _, err := s.ProposeWithSyncNote(ctx, call, directory.SyncRestore, &command.RestoreUser{ID: directory.ResourceID(call.ID)}); err != nil {
+	if _, err := s.ProposeWithSyncNote(ctx, call, directory.SyncRestore,
+		&command.RestoreUser{ID: directory.ResourceID(call.ID)}); err != nil {
 		return api.UserWithGroups{}, err
 	}
 	return s.getUser(ctx, call, api.None{})

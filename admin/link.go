@@ -34,12 +34,19 @@ func (s *Service) listLinks(ctx context.Context, call api.Call, in api.Paging) (
 		return after == "" || slices.Compare(linkParts(l), last) > 0
 	})
 	links, next := paging.Take(rest, size, func(l *directory.Link) string { return strings.Join(linkParts(l), "\x00") })
-	return api.Links{NextPage: next, Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILink(o, l) })}, nil
+	return api.Links{
+		NextPage: next, Links: collections.Map(links, func(l *directory.Link) api.Link { return toAPILink(o, l) }),
+	}, nil
 }
 
 func toAPILink(o *state.Organization, l *directory.Link) api.Link {
 	out := api.Link{
-		ID: linkID(l), User: string(l.User), Connection: string(l.Connection), Issuer: l.Issuer, Subject: l.Subject, Created: l.Created.UTC(),
+		ID:         linkID(l),
+		User:       string(l.User),
+		Connection: string(l.Connection),
+		Issuer:     l.Issuer,
+		Subject:    l.Subject,
+		Created:    l.Created.UTC(),
 	}
 	if user, ok := o.User(l.User); ok {
 		out.UserName = user.UserName
@@ -65,7 +72,9 @@ func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Orga
 	if _, ok := o.User(user); !ok {
 		return nil, nil, userNotFound(user)
 	}
-	return o, slices.SortedStableFunc(o.LinksOf(user), func(a, b *directory.Link) int { return cmp.Compare(a.Created, b.Created) }), nil
+	return o, slices.SortedStableFunc(o.LinksOf(user), func(a, b *directory.Link) int {
+		return cmp.Compare(a.Created, b.Created)
+	}), nil
 }
 
 // deleteLink unlinks an identity from a user and ends the sessions that the user opened through its connection. At the
@@ -77,7 +86,8 @@ func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (ap
 	}
 	i := slices.IndexFunc(links, func(l *directory.Link) bool { return linkID(l) == call.ChildID })
 	if i < 0 {
-		return api.None{}, directory.Errorf(directory.KindNotFound, "", "linked account %q not found for this user", call.ChildID)
+		return api.None{}, directory.Errorf(directory.KindNotFound, "", "linked account %q not found for this user",
+			call.ChildID)
 	}
 	return api.None{}, s.unlink(ctx, call, links[i])
 }
@@ -90,7 +100,8 @@ func (s *Service) deleteLinks(ctx context.Context, call api.Call, _ api.None) (a
 		return api.None{}, err
 	}
 	for _, link := range links {
-		if err := s.unlink(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound { // ignore links that were deleted concurrently
+		if err := s.unlink(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound {
+			// ignore links that were deleted concurrently
 			return api.None{}, err
 		}
 	}

@@ -28,7 +28,9 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.Ledger.Stop(time.Date(2030, 1, 30, 12, 0, 0, 0, time.UTC))
-	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann.lee@acme.example", DisplayName: "Ann Lee"})
+	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{
+		Email: "ann.lee@acme.example", DisplayName: "Ann Lee",
+	})
 	h.Ledger.Advance(24 * time.Hour)
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann.ID), api.UserDeletion{})
 	h.Ledger.MustApply(directory.OrganizationID(org), &command.RecordRefusals{Rows: []directory.SignIn{
@@ -43,9 +45,15 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 		"by part of a name": {api.AuditQuery{User: "lee"}, []string{"user.deleted", "user.invited"}},
 		"by a value":        {api.AuditQuery{Search: "ann.l"}, []string{"user.deleted", "user.invited"}},
 		"unknown user":      {api.AuditQuery{User: "bob"}, nil},
-		"on a day":          {api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-30", Until: "2030-01-30"}}, []string{"user.invited"}},
-		"since a time":      {api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-31T10:00:00+01:00"}}, []string{"user.deleted"}},
-		"by event":          {api.AuditQuery{Event: "user.", Period: api.Period{Until: "2030-01-30"}}, []string{"user.invited"}},
+		"on a day": {
+			api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-30", Until: "2030-01-30"}}, []string{"user.invited"},
+		},
+		"since a time": {
+			api.AuditQuery{User: "lee", Period: api.Period{Since: "2030-01-31T10:00:00+01:00"}}, []string{"user.deleted"},
+		},
+		"by event": {
+			api.AuditQuery{Event: "user.", Period: api.Period{Until: "2030-01-30"}}, []string{"user.invited"},
+		},
 		"part of an event":  {api.AuditQuery{Event: "use"}, nil},
 		"without its dot":   {api.AuditQuery{Event: "User"}, []string{"user.deleted", "user.invited"}},
 		"with a star":       {api.AuditQuery{Event: "user.*"}, []string{"user.deleted", "user.invited"}},
@@ -57,15 +65,19 @@ func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "since", api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
-	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "until", api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
+	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "since",
+		api.AuditQuery{Period: api.Period{Since: "yesterdy"}})
+	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "until",
+		api.SyncQuery{Period: api.Period{Since: "2030-02-01", Until: "2030-01-01"}})
 	for _, query := range []string{"EVE@acme.example", "eve"} {
-		if rows := apitest.Run(t, h, api.Do.ListSignIns, apitest.AsOperator(org), api.SignInQuery{User: query}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
+		if rows := apitest.Run(t, h, api.Do.ListSignIns, apitest.AsOperator(org),
+			api.SignInQuery{User: query}).Rows; len(rows) != 1 || rows[0].Email != "eve@acme.example" {
 			t.Errorf("searching for %s returned %+v", query, rows)
 		}
 	}
 	for query, want := range map[string]int{"ann lee": 2, "ann.lee@acme.example": 2, "eve": 0} {
-		if rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), api.SyncQuery{User: query}).Rows; len(rows) != want {
+		if rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org),
+			api.SyncQuery{User: query}).Rows; len(rows) != want {
 			t.Errorf("the sync log has %d rows about %s, want %d", len(rows), query, want)
 		}
 	}
@@ -85,7 +97,8 @@ func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 		h.Ledger.MustApply(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
 	}
 	var file downloadBuffer
-	if err := apitest.Run(t, h, api.Do.SaveSyncLog, apitest.AsOperator(org), api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
+	if err := apitest.Run(t, h, api.Do.SaveSyncLog, apitest.AsOperator(org),
+		api.SyncQuery{Paging: api.Paging{PageSize: 1}}).Write(t.Context(), &file); err != nil {
 		t.Fatal(err)
 	}
 	text, hasBOM := strings.CutPrefix(file.String(), "\ufeff")
@@ -96,7 +109,8 @@ func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 	if err != nil || len(table) != 1+40*len(names) {
 		t.Fatalf("%d lines, %v", len(table), err)
 	}
-	name, timeColumn := slices.Index(table[0], "name"), slices.Index(table[0], "at")
+	name := slices.Index(table[0], "name")
+	timeColumn := slices.Index(table[0], "at")
 	for i, row := range table[1:] {
 		for _, cell := range row {
 			if cell != "" && strings.ContainsAny(cell[:1], "=+-@\t\r") {

@@ -50,7 +50,8 @@ func TestOperations(t *testing.T) {
 	for _, o := range protectedOperations() {
 		t.Run(o.ID, func(t *testing.T) {
 			if !slices.Contains(strings.Fields(operationsByAuthority[o.MinAuthority]), o.ID) {
-				t.Fatalf("the operation requires authority %d, but operationsByAuthority does not list it there", o.MinAuthority)
+				t.Fatalf("the operation requires authority %d, but operationsByAuthority does not list it there",
+					o.MinAuthority)
 			}
 			listed++
 			wantRejected := func(call api.Call, kind directory.Kind) {

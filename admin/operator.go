@@ -73,8 +73,20 @@ func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderT
 
 func toAPIMember(m directory.Member) api.Member {
 	out := api.Member{
-		ID: m.ID, Node: m.Node, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Self: m.Self, State: m.State, Version: m.Version,
-		Seq: m.Seq, DiskFree: m.DiskFree, DiskSize: m.DiskSize, DiskFull: m.DiskFull, Issuer: m.Issuer, Divergence: string(m.Divergence),
+		ID:         m.ID,
+		Node:       m.Node,
+		Address:    m.Address,
+		Voter:      m.Voter,
+		Leader:     m.Leader,
+		Self:       m.Self,
+		State:      m.State,
+		Version:    m.Version,
+		Seq:        m.Seq,
+		DiskFree:   m.DiskFree,
+		DiskSize:   m.DiskSize,
+		DiskFull:   m.DiskFull,
+		Issuer:     m.Issuer,
+		Divergence: string(m.Divergence),
 	}
 	if !m.Certificate.IsZero() {
 		out.Certificate = &m.Certificate

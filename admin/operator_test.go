@@ -23,7 +23,8 @@ func TestMembers(t *testing.T) {
 	wantLeader("us-2")
 	apitest.Run(t, h, api.Do.TransferLeader, apitest.AsOperator(), api.LeaderTransfer{To: new("us-1")})
 	wantLeader("us-1")
-	apitest.WantRejected(t, h, api.Do.TransferLeader, apitest.AsOperator(), directory.KindInvalid, "to", api.LeaderTransfer{To: new("")})
+	apitest.WantRejected(t, h, api.Do.TransferLeader, apitest.AsOperator(), directory.KindInvalid, "to",
+		api.LeaderTransfer{To: new("")})
 	apitest.WantRejected(t, h, api.Do.RemoveMember, apitest.AsOperator("", "us-9"), directory.KindNotFound, "")
 	apitest.Run(t, h, api.Do.RemoveMember, apitest.AsOperator("", "us-1"))
 	apitest.WantRejected(t, h, api.Do.RemoveMember, apitest.AsOperator("", "us-2"), directory.KindConflict, "")

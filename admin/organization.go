@@ -37,8 +37,14 @@ func (s *Service) scimBase(org *directory.Organization) string {
 // toAPIOrganization converts an organization to its API form, including its sign-in and SCIM URLs.
 func (s *Service) toAPIOrganization(org *directory.Organization) api.Organization {
 	out := api.Organization{
-		ID: string(org.ID), Slug: org.Slug, OrganizationFields: toAPIOrganizationFields(org), SCIMBase: s.scimBase(org), SCIMNote: org.SCIMNote,
-		LoginURL: s.deps.Region.LoginURL + "/" + org.Slug, Created: org.Created.UTC(), Modified: org.Modified.UTC(),
+		ID:                 string(org.ID),
+		Slug:               org.Slug,
+		OrganizationFields: toAPIOrganizationFields(org),
+		SCIMBase:           s.scimBase(org),
+		SCIMNote:           org.SCIMNote,
+		LoginURL:           s.deps.Region.LoginURL + "/" + org.Slug,
+		Created:            org.Created.UTC(),
+		Modified:           org.Modified.UTC(),
 	}
 	out.Principal, out.SignIn.SessionLifetime = org.PrincipalName(), toSeconds(org.SignIn.Lifetime())
 	return out
@@ -46,9 +52,15 @@ func (s *Service) toAPIOrganization(org *directory.Organization) api.Organizatio
 
 func toAPIOrganizationFields(org *directory.Organization) api.OrganizationFields {
 	fields := api.OrganizationFields{
-		Profile: string(org.Profile), SCIM: org.SCIM.String(), TokenMode: tokenModeMany, DeletePolicy: org.DeletePolicy.String(), Phone: input.PhonePolicyToAPI(org.Phone),
+		Profile:      string(org.Profile),
+		SCIM:         org.SCIM.String(),
+		TokenMode:    tokenModeMany,
+		DeletePolicy: org.DeletePolicy.String(),
+		Phone:        input.PhonePolicyToAPI(org.Phone),
 		SignIn: api.SignInPolicy{
-			SessionLifetime: toSeconds(org.SignIn.SessionLifetime), SessionIdle: toSeconds(org.SignIn.SessionIdle), RequireSSO: org.SignIn.RequireSSO,
+			SessionLifetime: toSeconds(org.SignIn.SessionLifetime),
+			SessionIdle:     toSeconds(org.SignIn.SessionIdle),
+			RequireSSO:      org.SignIn.RequireSSO,
 		},
 	}
 	copyMatchingFields(&fields, &org.OrganizationFields)
@@ -67,11 +79,15 @@ func setOrganizationFields(org *directory.Organization, in *api.OrganizationFiel
 	copyMatchingFields(&org.OrganizationFields, in)
 	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, input.FoldDomain)
 	org.Profile = directory.Profile(cmp.Or(in.Profile, string(directory.ProfileInterop)))
-	org.Principal, org.SingleToken = strings.TrimSpace(in.Principal), in.TokenMode == tokenModeSingle
+	org.Principal = strings.TrimSpace(in.Principal)
+	org.SingleToken = in.TokenMode == tokenModeSingle
 	org.SignIn = directory.SignInPolicy{
-		SessionLifetime: fromSeconds(in.SignIn.SessionLifetime), SessionIdle: fromSeconds(in.SignIn.SessionIdle), RequireSSO: in.SignIn.RequireSSO,
+		SessionLifetime: fromSeconds(in.SignIn.SessionLifetime),
+		SessionIdle:     fromSeconds(in.SignIn.SessionIdle),
+		RequireSSO:      in.SignIn.RequireSSO,
 	}
-	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass, input.FoldAddress), input.PhonePolicy(in.Phone), ""
+	org.BreakGlass, org.Phone, org.RootEmail = collections.Map(in.BreakGlass,
+		input.FoldAddress), input.PhonePolicy(in.Phone), ""
 	if in.Root != nil {
 		org.RootEmail = input.FoldAddress(in.Root.Email)
 	}
@@ -126,7 +142,9 @@ func (s *Service) createOrganization(ctx context.Context, call api.Call, in api.
 		return api.Organization{}, err
 	}
 	call.Organization = string(org.ID)
-	result, err := s.Propose(ctx, call, &command.CreateOrganization{OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
+	result, err := s.Propose(ctx, call, &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields(org.OrganizationFields),
+	})
 	if err != nil {
 		return api.Organization{}, err
 	}
@@ -169,9 +187,10 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 		return api.Organizations{}, nil
 	}
 	search := directory.Fold(strings.TrimSpace(in.Search))
-	rest := collections.Filter(collections.MapSeq(view.Organizations(), (*state.Organization).Record), func(o *directory.Organization) bool {
-		return string(o.ID) > after && call.CanAccess(string(o.ID)) && organizationMatches(o, search)
-	})
+	rest := collections.Filter(collections.MapSeq(view.Organizations(), (*state.Organization).Record),
+		func(o *directory.Organization) bool {
+			return string(o.ID) > after && call.CanAccess(string(o.ID)) && organizationMatches(o, search)
+		})
 	page, next := paging.Take(rest, size, func(o *directory.Organization) string { return string(o.ID) })
 	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }
@@ -179,7 +198,8 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 // organizationMatches reports whether query, which must be case-folded, is part of an organization's name, slug or
 // domains, or equals its reference ID.
 func organizationMatches(o *directory.Organization, query string) bool {
-	return query == "" || strings.Contains(directory.Fold(o.Name), query) || strings.Contains(o.Slug, query) || directory.Fold(o.ReferenceID) == query ||
+	return query == "" || strings.Contains(directory.Fold(o.Name), query) || strings.Contains(o.Slug, query) ||
+		directory.Fold(o.ReferenceID) == query ||
 		slices.ContainsFunc(o.Domains, func(domain string) bool { return strings.Contains(domain, query) })
 }
 
@@ -189,7 +209,9 @@ var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0
 // updateOrganization applies a patch to an organization. Owners can change only some of the fields. In addition to the
 // errors of createOrganization, it returns KindConflict if the SCIM state cannot change as requested, either because
 // directory.ProvisioningState.May forbids the transition or because single sign-on is not set up yet.
-func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange]) (api.Organization, error) {
+func (s *Service) updateOrganization(
+	ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange],
+) (api.Organization, error) {
 	if err := checkOperatorOnlyFields(call.Authority, in.FieldNames()); err != nil {
 		return api.Organization{}, err
 	}
@@ -213,16 +235,20 @@ func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.
 		if err := validateWithheld(o, org.Withheld); err != nil {
 			return err
 		}
-		if slices.Contains(in.FieldNames(), "break_glass") { // only when changed, so existing addresses can outlive their domain
+		if slices.Contains(in.FieldNames(), "break_glass") {
+			// only when changed, so existing addresses can outlive their domain
 			if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
 				return err
 			}
 		}
-		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() && connection.LastSignIn(o) == 0 {
+		if org.SignIn.RequireSSO && !wasRequired && call.Authority != api.Operator && o.HasEnabledConnection() &&
+			connection.LastSignIn(o) == 0 {
 			return directory.Errorf(directory.KindConflict, "sign_in.require_sso",
 				"no user has signed in through the identity provider yet; sign in that way first so that users are not locked out")
 		}
-		result, err := s.Propose(ctx, call, &command.UpdateOrganization{ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields)})
+		result, err := s.Propose(ctx, call, &command.UpdateOrganization{
+			ExpectVersion: org.Version, OrganizationFields: command.OrganizationFields(org.OrganizationFields),
+		})
 		if err != nil {
 			return err
 		}
@@ -240,7 +266,9 @@ func (s *Service) updateOrganization(ctx context.Context, call api.Call, in api.
 func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	fields := api.FieldsOf(reflect.TypeFor[api.OrganizationFields](), nil)
 	for _, name := range names {
-		forOwners := slices.ContainsFunc(fields, func(f api.Field) bool { return f.Path == name && f.Tag.Get("may") == "owner" })
+		forOwners := slices.ContainsFunc(fields, func(f api.Field) bool {
+			return f.Path == name && f.Tag.Get("may") == "owner"
+		})
 		if authority != api.Operator && !forOwners {
 			return directory.Errorf(directory.KindForbidden, name, "only the operator of the service can change %s", name)
 		}
@@ -251,13 +279,16 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 // endSessionsOfRemovedAddresses ends the root user's sessions whose email address is no longer authorized: local
 // sessions if the root address has changed, and break-glass sessions, which act as the root user, if their address was
 // removed.
-func (s *Service) endSessionsOfRemovedAddresses(ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization) error {
+func (s *Service) endSessionsOfRemovedAddresses(
+	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
+) error {
 	root, ok := o.RootUser()
 	if !ok {
 		return nil
 	}
 	for session := range o.SessionsOf(root.Number) {
-		removed := session.Kind == directory.SessionBreakGlass && next.AccountKind(session.Email) != directory.AccountBreakGlass ||
+		removed := session.Kind == directory.SessionBreakGlass &&
+			next.AccountKind(session.Email) != directory.AccountBreakGlass ||
 			session.Kind == directory.SessionLocal && root.Email() != next.RootEmail
 		if !removed {
 			continue
@@ -282,7 +313,8 @@ const maxEmailLength = 254
 
 func validateOrganization(org *directory.Organization) error {
 	if len(org.RootEmail) > maxEmailLength {
-		return directory.Errorf(directory.KindInvalid, "root.email", "an email address must be at most %d characters", maxEmailLength)
+		return directory.Errorf(directory.KindInvalid, "root.email", "an email address must be at most %d characters",
+			maxEmailLength)
 	}
 	if err := directory.ValidateText("name", org.Name); err != nil {
 		return err
@@ -291,7 +323,8 @@ func validateOrganization(org *directory.Organization) error {
 		return err
 	}
 	if len(org.Principal) > maxPrincipalLength {
-		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must be at most %d characters", "scim_principal", maxPrincipalLength)
+		return directory.Errorf(directory.KindInvalid, "scim_principal", "%s must be at most %d characters",
+			"scim_principal", maxPrincipalLength)
 	}
 	return org.Validate()
 }
@@ -312,7 +345,9 @@ func (s *Service) patchOrganization(ctx context.Context, call api.Call, document
 
 // patchOrganizationIn is like patchOrganization, but works on another ledger, such as the temporary copy that a preview
 // uses.
-func (s *Service) patchOrganizationIn(ctx context.Context, l ledger.Ledger, call api.Call, document string) (api.Organization, error) {
+func (s *Service) patchOrganizationIn(
+	ctx context.Context, l ledger.Ledger, call api.Call, document string,
+) (api.Organization, error) {
 	deps := s.deps
 	deps.Proposer, deps.Viewer = l.Proposer, l.Viewer
 	other, err := New(deps)

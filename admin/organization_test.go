@@ -14,9 +14,12 @@ import (
 
 func TestCreateOrganization(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "  Acme Inc. ", Domains: []string{"Acme.Example", "acme.test"}, Root: &api.Root{Email: " Root@Acme.Example "},
-	}})
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "  Acme Inc. ", Domains: []string{"Acme.Example", "acme.test"}, Root: &api.Root{Email: " Root@Acme.Example "},
+		},
+	})
 	if org.Name != "Acme Inc." || !slices.Equal(org.Domains, []string{"acme.example", "acme.test"}) ||
 		org.Root.Email != "root@acme.example" || org.Profile != "interop" {
 		t.Fatalf("created %+v", org)
@@ -24,7 +27,8 @@ func TestCreateOrganization(t *testing.T) {
 	if org.Created.Unix() == 0 || org.Modified != org.Created {
 		t.Fatalf("wrong timestamps: %+v", org)
 	}
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org.ID)); got.Slug != "acme" || got.Created != org.Created {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org.ID)); got.Slug != "acme" ||
+		got.Created != org.Created {
 		t.Fatalf("got %+v", got)
 	}
 }
@@ -57,7 +61,8 @@ func TestCreateOrganization_rejectsInvalidInput(t *testing.T) {
 		"domain taken":    {"a", fields{Name: "x", Domains: []string{"TAKEN.example"}}, directory.KindConflict, "domains"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRejected(t, h, api.Do.CreateOrganization, apitest.AsOperator(), test.kind, test.field, api.NewOrganization{Slug: test.slug, OrganizationFields: test.in})
+			apitest.WantRejected(t, h, api.Do.CreateOrganization, apitest.AsOperator(), test.kind, test.field,
+				api.NewOrganization{Slug: test.slug, OrganizationFields: test.in})
 		})
 	}
 }
@@ -73,9 +78,12 @@ func TestCreateOrganization_oneConcurrentRequestWins(t *testing.T) {
 
 func TestUpdateOrganization_changesOnlyPatchedFields(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
-	}})
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
+		},
+	})
 	for _, step := range []struct{ change, want string }{
 		{`{}`, "Acme [acme.example] {root@acme.example} interop"},
 		{`{"scim_profile": "strict"}`, "Acme [acme.example] {root@acme.example} strict"},
@@ -92,18 +100,21 @@ func TestUpdateOrganization_changesOnlyPatchedFields(t *testing.T) {
 			t.Fatalf("got %q, want %q", text, step.want)
 		}
 	}
-	apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator("unknown"), directory.KindNotFound, "", apitest.OrganizationPatch(`{"name": "Acme 2"}`))
+	apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator("unknown"), directory.KindNotFound, "",
+		apitest.OrganizationPatch(`{"name": "Acme 2"}`))
 }
 
 func TestUpdateOrganization_preservesConcurrentChanges(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.beforeNextCommand(command.KindUpdateOrganization, func() error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim_profile": "entra"}`))
+		_, err := api.Run(t.Context(), h.Service, api.Do.UpdateOrganization, apitest.AsOperator(org),
+			apitest.OrganizationPatch(`{"scim_profile": "entra"}`))
 		return err
 	})
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"name": "Acme 2"}`))
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); got.Name != "Acme 2" || got.Profile != "entra" {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); got.Name != "Acme 2" ||
+		got.Profile != "entra" {
 		t.Fatalf("got %+v", got)
 	}
 }
@@ -113,13 +124,16 @@ func TestUpdateOrganization_restrictsOwnersToTheirFields(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	allowed := `{"name": "Acme 2", "sign_in": {"require_sso": true}, "break_glass": [], "phone": {"may_change": true}}`
-	if got := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), apitest.OrganizationPatch(allowed)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
+	if got := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org),
+		apitest.OrganizationPatch(allowed)); got.Name != "Acme 2" || !got.SignIn.RequireSSO || !got.Phone.MayChange {
 		t.Fatalf("got %+v", got)
 	}
 	for text, field := range map[string]string{
-		`{"plan": ""}`: "plan", `{"name": "Acme 3", "scim": "active"}`: "scim", `{"Domains": ["acme.example"]}`: "Domains", `{"root": null}`: "root",
+		`{"plan": ""}`: "plan", `{"name": "Acme 3", "scim": "active"}`: "scim",
+		`{"Domains": ["acme.example"]}`: "Domains", `{"root": null}`: "root",
 	} {
-		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field, apitest.OrganizationPatch(text))
+		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOwner(org), directory.KindForbidden, field,
+			apitest.OrganizationPatch(text))
 	}
 	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOwner(org)); got.Name != "Acme 2" {
 		t.Fatalf("a rejected change modified the organization: %+v", got)
@@ -146,7 +160,8 @@ func TestListOrganizations(t *testing.T) {
 	if pages != 3 || len(seen) != 7 {
 		t.Fatalf("%d pages, %d organizations", pages, len(seen))
 	}
-	named := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(), api.OrganizationQuery{Slug: "org-4"}).Organizations
+	named := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(),
+		api.OrganizationQuery{Slug: "org-4"}).Organizations
 	if len(named) != 1 || named[0].Slug != "org-4" {
 		t.Fatalf("by slug: %+v", named)
 	}
@@ -162,7 +177,8 @@ func TestListOrganizations(t *testing.T) {
 		"long token":    {api.Paging{PageToken: strings.Repeat("A", 4000)}, "page_token"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRejected(t, h, api.Do.ListOrganizations, apitest.AsOperator(), directory.KindInvalid, test.field, api.OrganizationQuery{Paging: test.paging})
+			apitest.WantRejected(t, h, api.Do.ListOrganizations, apitest.AsOperator(), directory.KindInvalid,
+				test.field, api.OrganizationQuery{Paging: test.paging})
 		})
 	}
 }

@@ -50,9 +50,13 @@ func newOwnersFixture(t *testing.T, level uint64) *ownersFixture {
 	group("founders", "deleted-mapped-id")
 	group("staff", "member-id", "owner-id")
 	c.mustApply(&command.PutAccess{Settings: directory.AccessSettings{OwnerByGroup: true, Auto: directory.AccessRules{
-		Roles: []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}, {Group: "founders", Role: directory.RoleOwner}},
+		Roles: []directory.GroupRole{
+			{Group: "board", Role: directory.RoleOwner}, {Group: "founders", Role: directory.RoleOwner},
+		},
 	}}})
-	c.mustApply(&command.ReplaceUser{ID: "inactive-id", UserFields: command.UserFields{UserName: "inactive", UserNameKey: "inactive", Attributes: "{}"}})
+	c.mustApply(&command.ReplaceUser{
+		ID: "inactive-id", UserFields: command.UserFields{UserName: "inactive", UserNameKey: "inactive", Attributes: "{}"},
+	})
 	// This user is an ordinary member until converting the user back to SCIM makes the group mapping apply again.
 	c.mustApply(&command.ConvertUsers{IDs: []directory.ResourceID{"dormant-id"}, To: directory.SourceInvited})
 	c.mustApply(&command.ChangeGrants{Drop: []command.Grant{{User: "dormant-id", Role: directory.RoleOwner}}})
@@ -71,7 +75,9 @@ func (c *ownersFixture) mustApply(p command.Payload) {
 // newKeyCaller creates an API key for the organization and returns its caller.
 func (c *ownersFixture) newKeyCaller(rights ...string) api.Caller {
 	c.t.Helper()
-	return c.authenticateKey(c.t, apitest.Run(c.t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org), api.NewKey{Name: "Program", Rights: rights}))
+	return c.authenticateKey(c.t,
+		apitest.Run(c.t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org),
+			api.NewKey{Name: "Program", Rights: rights}))
 }
 
 func (h *harness) authenticateKey(t *testing.T, key api.CreatedKey) api.Caller {
@@ -90,7 +96,8 @@ func (c *ownersFixture) fingerprint() (lines []string) {
 		lines = append(lines, fmt.Sprint(user.ID, user.Version, o.Access(user, 0).Role))
 	}
 	return append(lines, fmt.Sprint(
-		len(slices.Collect(o.DeletedUsers())), len(slices.Collect(o.Audit())), len(slices.Collect(o.SyncLog())), o.Size(), o.GrantCount(), o.Rules().Settings().Version,
+		len(slices.Collect(o.DeletedUsers())), len(slices.Collect(o.Audit())), len(slices.Collect(o.SyncLog())),
+		o.Size(), o.GrantCount(), o.Rules().Settings().Version,
 	))
 }
 
@@ -103,7 +110,9 @@ type request struct {
 func newRequest[In, Out any](o api.Operation[In, Out], in In, ids ...string) request {
 	ids = append(ids, "", "")
 	return request{o.Spec, func(c *ownersFixture, caller api.Caller) error {
-		_, err := api.Run(c.t.Context(), c.Service, o, api.Call{Caller: caller, Organization: c.org, ID: ids[0], ChildID: ids[1]}, in)
+		_, err := api.Run(c.t.Context(), c.Service, o, api.Call{
+			Caller: caller, Organization: c.org, ID: ids[0], ChildID: ids[1],
+		}, in)
 		return err
 	}}
 }
@@ -115,19 +124,23 @@ func convertRequest(to string, ids ...string) request {
 func ownerChangingRequests(t *testing.T) map[string]request {
 	do, none := api.Do, api.None{}
 	return map[string]request{
-		"invite an owner":                      newRequest(do.InviteUser, api.NewUser{Email: "new@acme.example", Role: "owner"}),
-		"resend an owner's invitation":         newRequest(do.SendInvitation, api.InvitationAgain{}, "invited-id"),
-		"restore an owner":                     newRequest(do.RestoreUser, none, "deleted-id"),
-		"restore an owner by group":            newRequest(do.RestoreUser, none, "deleted-mapped-id"),
-		"convert an owner among others":        convertRequest("invited", "member-id", "owner-id"),
-		"convert an owner by group":            convertRequest("invited", "mapped-id"),
-		"convert a deactivated owner":          convertRequest("invited", "inactive-id"),
-		"convert a member into an owner":       convertRequest("scim", "dormant-id"),
-		"rename all users":                     newRequest(do.RenameUsers, api.UserRenaming{}),
-		"rename all users as a dry run":        newRequest(do.RenameUsers, api.UserRenaming{DryRun: true}),
-		"change an owner's name":               newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`), "owner-id"),
-		"change a deactivated owner's name":    newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`), "inactive-id"),
-		"change an owner's address":            newRequest(do.UpdateUser, parseUserPatch(t, `{"email":"eve@acme.example"}`), "invited-id"),
+		"invite an owner": newRequest(do.InviteUser,
+			api.NewUser{Email: "new@acme.example", Role: "owner"}),
+		"resend an owner's invitation":   newRequest(do.SendInvitation, api.InvitationAgain{}, "invited-id"),
+		"restore an owner":               newRequest(do.RestoreUser, none, "deleted-id"),
+		"restore an owner by group":      newRequest(do.RestoreUser, none, "deleted-mapped-id"),
+		"convert an owner among others":  convertRequest("invited", "member-id", "owner-id"),
+		"convert an owner by group":      convertRequest("invited", "mapped-id"),
+		"convert a deactivated owner":    convertRequest("invited", "inactive-id"),
+		"convert a member into an owner": convertRequest("scim", "dormant-id"),
+		"rename all users":               newRequest(do.RenameUsers, api.UserRenaming{}),
+		"rename all users as a dry run":  newRequest(do.RenameUsers, api.UserRenaming{DryRun: true}),
+		"change an owner's name": newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`),
+			"owner-id"),
+		"change a deactivated owner's name": newRequest(do.UpdateUser, parseUserPatch(t, `{"display_name":"X"}`),
+			"inactive-id"),
+		"change an owner's address": newRequest(do.UpdateUser,
+			parseUserPatch(t, `{"email":"eve@acme.example"}`), "invited-id"),
 		"delete an owner":                      newRequest(do.DeleteUser, api.UserDeletion{}, "owner-id"),
 		"delete and erase a deactivated owner": newRequest(do.DeleteUser, api.UserDeletion{Erase: true}, "inactive-id"),
 		"erase a deleted owner":                newRequest(do.EraseUser, none, "deleted-mapped-id"),
@@ -145,7 +158,8 @@ func ownerChangingRequests(t *testing.T) map[string]request {
 }
 
 var currentMappings = api.AccessFields{
-	OwnerByGroup: true, Auto: api.AutoAccess{Roles: []api.GroupRole{{Group: "board", Role: "owner"}, {Group: "founders", Role: "owner"}}},
+	OwnerByGroup: true,
+	Auto:         api.AutoAccess{Roles: []api.GroupRole{{Group: "board", Role: "owner"}, {Group: "founders", Role: "owner"}}},
 }
 
 func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
@@ -191,7 +205,8 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 			newRequest(api.Do.DeleteTeam, api.None{}, team),
 			newRequest(api.Do.DeleteGroup, api.None{}, "staff"),
 			newRequest(api.Do.RestoreUser, api.None{}, "gone-id"),
-			convertRequest("invited", "member-id", "invited-id"), // The owner is already an invited user, so only the member changes.
+			// The owner is already an invited user, so only the member changes.
+			convertRequest("invited", "member-id", "invited-id"),
 			newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 			newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		} {
@@ -214,7 +229,8 @@ func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
 			c.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: "member-id", Role: directory.RoleOwner}}})
 			return nil
 		})
-		if err := r.run(c, callWithAuthority(api.Administrator, c.org).Caller); directory.KindOf(err) != directory.KindForbidden {
+		if err := r.run(c,
+			callWithAuthority(api.Administrator, c.org).Caller); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
@@ -222,7 +238,8 @@ func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
 
 func TestDeleteUser_administratorsCannotErase(t *testing.T) {
 	c := newOwnersFixture(t, command.MaxLevel)
-	apitest.WantRejected(t, c.harness, api.Do.DeleteUser, callWithAuthority(api.Administrator, c.org, "member-id"), directory.KindForbidden, "", api.UserDeletion{Erase: true})
+	apitest.WantRejected(t, c.harness, api.Do.DeleteUser, callWithAuthority(api.Administrator, c.org, "member-id"),
+		directory.KindForbidden, "", api.UserDeletion{Erase: true})
 	apitest.Run(t, c.harness, api.Do.DeleteUser, apitest.AsOwner(c.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
@@ -243,22 +260,31 @@ func TestOwners_removingSignInMethodsRequiresOwnersWrite(t *testing.T) {
 	if err := root.UnmarshalJSON([]byte(`{"root":{"email":"root@acme.example"}}`)); err != nil {
 		t.Fatal(err)
 	}
-	regionKey := apitest.Run(t, c.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}}})
+	regionKey := apitest.Run(t, c.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
+		NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}},
+	})
 	if err := newRequest(api.Do.UpdateOrganization, root).run(c, c.authenticateKey(t, regionKey)); err != nil {
 		t.Fatalf("setting the root user's address with a region key: %v", err)
 	}
 	c.mustApply(&command.PutRecovery{Email: "root@acme.example", Handle: "root", Hashes: []directory.Hash{{1}}})
-	c.mustApply(&command.PutConnection{ID: "idp", Issuer: "https://idp.example", ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true})
+	c.mustApply(&command.PutConnection{
+		ID: "idp", Issuer: "https://idp.example", ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
+	})
 	c.mustApply(&command.PutLink{Connection: "idp", Subject: "1", User: "owner-id"})
 	c.mustApply(&command.PutLink{Connection: "idp", Subject: "2", User: "member-id"})
-	narrow, wide := c.newKeyCaller("people:write"), c.newKeyCaller("people:write", "owners:write")
-	for _, r := range []request{newRequest(api.Do.DeleteCredentials, api.None{}, "root"), newRequest(api.Do.DeleteLinks, api.None{}, "owner-id")} {
+	narrow := c.newKeyCaller("people:write")
+	wide := c.newKeyCaller("people:write", "owners:write")
+	for _, r := range []request{
+		newRequest(api.Do.DeleteCredentials, api.None{}, "root"), newRequest(api.Do.DeleteLinks, api.None{}, "owner-id"),
+	} {
 		apitest.WantError(t, r.run(c, narrow), directory.KindForbidden, "")
 		if err := r.run(c, wide); err != nil {
 			t.Errorf("%s with owners:write: %v", r.ID, err)
 		}
 	}
-	for _, r := range []request{newRequest(api.Do.DeleteLinks, api.None{}, "member-id"), newRequest(api.Do.EndUserSessions, api.None{}, "owner-id")} {
+	for _, r := range []request{
+		newRequest(api.Do.DeleteLinks, api.None{}, "member-id"), newRequest(api.Do.EndUserSessions, api.None{}, "owner-id"),
+	} {
 		if err := r.run(c, narrow); err != nil {
 			t.Errorf("%s: %v", r.ID, err)
 		}
@@ -267,14 +293,19 @@ func TestOwners_removingSignInMethodsRequiresOwnersWrite(t *testing.T) {
 
 func TestKeys_peopleWriteInvitesOwnersOnlyForLegacyKeys(t *testing.T) {
 	c := newOwnersFixture(t, command.NinthLevel)
-	existing := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org), api.NewKey{Name: "HR", Rights: []string{"people:write", "keys:write"}})
+	existing := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org), api.NewKey{
+		Name: "HR", Rights: []string{"people:write", "keys:write"},
+	})
 	c.Ledger.MustApply("", &command.RaiseLevel{Level: command.TenthLevel})
 	c.Ledger.Advance(time.Second)
-	child := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, api.Call{Caller: c.authenticateKey(t, existing), Organization: c.org},
+	child := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, api.Call{
+		Caller: c.authenticateKey(t, existing), Organization: c.org,
+	},
 		api.NewKey{Name: "Child", Rights: []string{"people:write", "keys:write"}})
 	c.reloadFromSnapshot(t)
 	keys := apitest.Run(t, c.harness, api.Do.ListOrganizationKeys, apitest.AsOperator(c.org)).Keys
-	if got := fmt.Sprint(keys[0].Rights, keys[1].Rights); got != "[people:write keys:write owners:write] [people:write keys:write]" {
+	if got := fmt.Sprint(keys[0].Rights,
+		keys[1].Rights); got != "[people:write keys:write owners:write] [people:write keys:write]" {
 		t.Errorf("the list shows %s", got)
 	}
 	for i, test := range []struct {
@@ -287,18 +318,22 @@ func TestKeys_peopleWriteInvitesOwnersOnlyForLegacyKeys(t *testing.T) {
 		{c.newKeyCaller("people:write", "owners:write"), true},
 		{c.newKeyCaller("people:write", "teams:write"), true},
 	} {
-		err := newRequest(api.Do.InviteUser, api.NewUser{Email: fmt.Sprintf("owner%d@acme.example", i), Role: "owner"}).run(c, test.caller)
+		err := newRequest(api.Do.InviteUser,
+			api.NewUser{Email: fmt.Sprintf("owner%d@acme.example", i), Role: "owner"}).run(c, test.caller)
 		if test.allowed && err != nil || !test.allowed && directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("with %v: %v", test.caller.Rights, err)
 		}
 	}
-	apitest.WantRejected(t, c.harness, api.Do.CreateOrganizationKey, api.Call{Caller: c.authenticateKey(t, child), Organization: c.org}, directory.KindForbidden, "",
+	apitest.WantRejected(t, c.harness, api.Do.CreateOrganizationKey, api.Call{
+		Caller: c.authenticateKey(t, child), Organization: c.org,
+	}, directory.KindForbidden, "",
 		api.NewKey{Name: "Wider", Rights: []string{"people:write", "owners:write"}})
 }
 
 func TestKeys_teamsPermissionsCanAssignAndPreviewOwners(t *testing.T) {
 	c := newOwnersFixture(t, command.MaxLevel)
-	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(c, c.newKeyCaller("teams:write")); err != nil {
+	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(c,
+		c.newKeyCaller("teams:write")); err != nil {
 		t.Error(err)
 	}
 	if err := newRequest(api.Do.PreviewAccess, api.AccessTrial{}).run(c, c.newKeyCaller("teams:read")); err != nil {
@@ -309,7 +344,11 @@ func TestKeys_teamsPermissionsCanAssignAndPreviewOwners(t *testing.T) {
 func TestTakeOver_ownerGroupRequiresOwner(t *testing.T) {
 	c := newOwnersFixture(t, command.MaxLevel)
 	c.mustApply(&command.DeleteGroup{ID: "board"})
-	c.mustApply(&command.CreateGroup{ID: "board-2", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "board", DisplayNameKey: "board", Attributes: "{}"}})
-	apitest.WantRejected(t, c.harness, api.Do.TakeOverGroups, callWithAuthority(api.Administrator, c.org), directory.KindForbidden, "")
+	c.mustApply(&command.CreateGroup{
+		ID: "board-2", Source: directory.SourceSCIM,
+		GroupFields: command.GroupFields{DisplayName: "board", DisplayNameKey: "board", Attributes: "{}"},
+	})
+	apitest.WantRejected(t, c.harness, api.Do.TakeOverGroups, callWithAuthority(api.Administrator, c.org),
+		directory.KindForbidden, "")
 	apitest.Run(t, c.harness, api.Do.TakeOverGroups, apitest.AsOwner(c.org))
 }

@@ -30,7 +30,8 @@ func TestPermissions_matchOperations(t *testing.T) {
 	used := map[string]bool{"owners:write": true} // It only extends what other permissions allow.
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
-		if !slices.Contains([]string{"read", "set-up", "write"}, action) || !slices.Contains(grantable, subject+":"+strings.Replace(action, "set-up", "write", 1)) {
+		if !slices.Contains([]string{"read", "set-up", "write"}, action) ||
+			!slices.Contains(grantable, subject+":"+strings.Replace(action, "set-up", "write", 1)) {
 			t.Errorf("%s requires the permission %q, which cannot be granted", o.ID, o.Scope)
 		}
 		for _, permission := range grantable {
@@ -47,7 +48,8 @@ func TestPermissions_matchOperations(t *testing.T) {
 // guestWriteOperations lists the operations, other than reads, that a guest can run with a setup link that includes
 // every step. It deliberately duplicates the operation table.
 var guestWriteOperations = []string{
-	"createConnectionRequest", "editConnectionRequest", "submitConnectionRequest", "claimDomain", "verifyDomain", "requestDirectorySync", "createScimToken",
+	"createConnectionRequest", "editConnectionRequest", "submitConnectionRequest", "claimDomain", "verifyDomain",
+	"requestDirectorySync", "createScimToken",
 }
 
 func TestPermissions_limitGuestsToSetup(t *testing.T) {
@@ -56,7 +58,8 @@ func TestPermissions_limitGuestsToSetup(t *testing.T) {
 	}}
 	reads := []string{"sign-in:read", "domains:read", "directory-sync:read", "organizations:read"}
 	for _, o := range protectedOperations() {
-		want := o.MinAuthority != api.Operator && (slices.Contains(guestWriteOperations, o.ID) || slices.Contains(reads, o.Scope))
+		want := o.MinAuthority != api.Operator &&
+			(slices.Contains(guestWriteOperations, o.ID) || slices.Contains(reads, o.Scope))
 		if got := o.Allows(guest); got != want {
 			t.Errorf("%s: allowed for a guest = %t", o.ID, got)
 		}
@@ -71,7 +74,8 @@ func TestPermissions_sessionsWriteOnlyEndsSessions(t *testing.T) {
 	for _, o := range protectedOperations() {
 		ends := slices.Contains([]string{"endSession", "endUserSessions", "endAllSessions"}, o.ID)
 		if o.Allows(narrow) != ends || ends && (!o.Allows(wide) || o.Allows(reader)) {
-			t.Errorf("%s: sessions:write %t, people:write %t, people:read %t", o.ID, o.Allows(narrow), o.Allows(wide), o.Allows(reader))
+			t.Errorf("%s: sessions:write %t, people:write %t, people:read %t", o.ID, o.Allows(narrow), o.Allows(wide),
+				o.Allows(reader))
 		}
 	}
 }
@@ -90,14 +94,16 @@ func TestPermissions_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
 		return slices.Sorted(slices.Values(ids))
 	}
 	for permission, want := range map[string]string{
-		"backups:read": readsBackups, "backups:write": "createBackup " + readsBackups, "nodes:read": "listMembers", "nodes:write": writesNodes,
+		"backups:read": readsBackups, "backups:write": "createBackup " + readsBackups, "nodes:read": "listMembers",
+		"nodes:write": writesNodes,
 	} {
 		if got := strings.Join(allowedBy(permission), " "); got != want {
 			t.Errorf("%s allows %s, want %s", permission, got, want)
 		}
 	}
 	for permission, want := range map[string]string{
-		"region:read": readsBackups + " listMembers", "region:write": "importPart recoverOrganization createBackup " + readsBackups + " " + writesNodes,
+		"region:read":  readsBackups + " listMembers",
+		"region:write": "importPart recoverOrganization createBackup " + readsBackups + " " + writesNodes,
 	} {
 		for id := range strings.FieldsSeq(want) {
 			if !slices.Contains(allowedBy(permission), id) {
@@ -113,6 +119,8 @@ func TestPermissions_backupsAndNodesAreNarrowerThanRegion(t *testing.T) {
 	}
 	h := newHarness(t)
 	for _, permission := range []string{"backups:read", "nodes:write"} {
-		apitest.WantRejected(t, h, api.Do.CreateOrganizationKey, apitest.AsOperator(h.CreateOrganization(t, permission[:5])), directory.KindInvalid, "rights", api.NewKey{Name: "x", Rights: []string{permission}})
+		apitest.WantRejected(t, h, api.Do.CreateOrganizationKey,
+			apitest.AsOperator(h.CreateOrganization(t, permission[:5])), directory.KindInvalid, "rights",
+			api.NewKey{Name: "x", Rights: []string{permission}})
 	}
 }

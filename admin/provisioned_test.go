@@ -14,15 +14,22 @@ import (
 // renamed and deleted manually.
 func TestProvisionedResources_editableOnlyWhenSCIMIsOff(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"},
+	}).ID
 	id := directory.OrganizationID(org)
 	h.Ledger.MustApply(id, &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ann", UserNameKey: "ann", Attributes: `{"userName":"ann","active":true}`,
 	}})
-	h.Ledger.MustApply(id, &command.CreateGroup{ID: "staff", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Staff", DisplayNameKey: "staff"}})
-	_, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"), parseUserPatch(t, `{"display_name":"Ann"}`))
+	h.Ledger.MustApply(id, &command.CreateGroup{
+		ID: "staff", Source: directory.SourceSCIM,
+		GroupFields: command.GroupFields{DisplayName: "Staff", DisplayNameKey: "staff"},
+	})
+	_, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"),
+		parseUserPatch(t, `{"display_name":"Ann"}`))
 	apitest.WantError(t, err, directory.KindConflict, "")
-	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"), parseUserPatch(t, `{"email":"ann@acme.example"}`))
+	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"),
+		parseUserPatch(t, `{"email":"ann@acme.example"}`))
 	apitest.WantError(t, err, directory.KindConflict, "")
 	_, err = api.Run(t.Context(), h.Service, api.Do.DeleteUser, apitest.AsOperator(org, "ann"), api.UserDeletion{})
 	apitest.WantError(t, err, directory.KindConflict, "")
@@ -34,9 +41,11 @@ func TestProvisionedResources_editableOnlyWhenSCIMIsOff(t *testing.T) {
 		t.Fatal(err)
 	}
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), off)
-	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"), parseUserPatch(t, `{"display_name":" "}`))
+	_, err = api.Run(t.Context(), h.Service, api.Do.UpdateUser, apitest.AsOperator(org, "ann"),
+		parseUserPatch(t, `{"display_name":" "}`))
 	apitest.WantError(t, err, directory.KindInvalid, "display_name")
-	if got := apitest.Run(t, h, api.Do.UpdateUser, apitest.AsOperator(org, "ann"), parseUserPatch(t, `{"display_name":"Ann \"A\" Lee"}`)).DisplayName; got != `Ann "A" Lee` {
+	if got := apitest.Run(t, h, api.Do.UpdateUser, apitest.AsOperator(org, "ann"),
+		parseUserPatch(t, `{"display_name":"Ann \"A\" Lee"}`)).DisplayName; got != `Ann "A" Lee` {
 		t.Errorf("unexpected display name %q", got)
 	}
 	o, _ := h.Ledger.FSM.View().Organization(id)

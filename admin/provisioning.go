@@ -38,7 +38,8 @@ func validateProvisioningChange(settings *directory.Settings, o *state.Organizat
 		return nil
 	}
 	if !old.SCIM.CanTransitionTo(next.SCIM) {
-		return directory.Errorf(directory.KindConflict, "scim", "cannot change the SCIM state from %s to %s", old.SCIM, next.SCIM)
+		return directory.Errorf(directory.KindConflict, "scim", "cannot change the SCIM state from %s to %s", old.SCIM,
+			next.SCIM)
 	}
 	if err := checkPlanAllowsSCIM(settings, next); err != nil {
 		return err
@@ -68,7 +69,8 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 	if settings.HasPlan(plan) {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "plan", "plan %q is not defined in the region's settings", directory.Truncate(plan, 100))
+	return directory.Errorf(directory.KindInvalid, "plan", "plan %q is not defined in the region's settings",
+		directory.Truncate(plan, 100))
 }
 
 // checkPlanAllowsSCIM returns an error if SCIM is requested, approved or active although the organization's plan does

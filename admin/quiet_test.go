@@ -15,9 +15,12 @@ import (
 func TestQuiet(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{})
-	apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "Acme", Root: &api.Root{Email: "root@acme.example"},
-	}})
+	apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "Acme", Root: &api.Root{Email: "root@acme.example"},
+		},
+	})
 	if found := apitest.Run(t, h, api.Do.GetQuiet, apitest.AsOperator()); found.Since != nil || found.Mails != 1 {
 		t.Fatalf("a region that was never restored: %+v", found)
 	}
@@ -47,7 +50,9 @@ func TestQuiet(t *testing.T) {
 
 func TestAllowMember_rejectsUnknownNode(t *testing.T) {
 	h := newHarness(t)
-	for _, name := range []string{"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has"} {
+	for _, name := range []string{
+		"us-9", "", "a name that is far too long for any node, or for a certificate of one, and that nobody has",
+	} {
 		apitest.WantRejected(t, h, api.Do.AllowMember, apitest.AsOperator("", name), directory.KindNotFound, "")
 	}
 }

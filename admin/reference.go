@@ -13,7 +13,8 @@ import (
 // ID is already in use.
 func (s *Service) putReferenceIDs(ctx context.Context, call api.Call, in api.References) (api.None, error) {
 	if len(in.Teams) > 0 && !call.HasScope("teams:write") {
-		return api.None{}, directory.Errorf(directory.KindForbidden, "teams", "setting the reference IDs of teams requires the teams:write permission")
+		return api.None{}, directory.Errorf(directory.KindForbidden, "teams",
+			"setting the reference IDs of teams requires the teams:write permission")
 	}
 	p := new(command.PutReferences)
 	for _, r := range in.Users {

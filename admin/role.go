@@ -15,7 +15,9 @@ import (
 )
 
 func toAPIRole(r *directory.Role) api.Role {
-	return api.Role{ID: string(r.ID), RoleFields: api.RoleFields(r.RoleFields), Created: r.Created.UTC(), Modified: r.Modified.UTC()}
+	return api.Role{
+		ID: string(r.ID), RoleFields: api.RoleFields(r.RoleFields), Created: r.Created.UTC(), Modified: r.Modified.UTC(),
+	}
 }
 
 // createRole creates a custom role for use by applications. The error is KindConflict if the role already exists.
@@ -73,7 +75,8 @@ func (s *Service) updateRole(ctx context.Context, call api.Call, in api.Patch[ap
 func (s *Service) putRole(ctx context.Context, call api.Call, role *directory.Role, in *api.RoleFields) (api.Role, error) {
 	next := *role
 	next.RoleFields = directory.RoleFields{Name: strings.TrimSpace(in.Name), Description: strings.TrimSpace(in.Description)}
-	if err := cmp.Or(directory.ValidateText("name", next.Name), directory.ValidateText("description", next.Description), next.Validate()); err != nil {
+	if err := cmp.Or(directory.ValidateText("name", next.Name), directory.ValidateText("description", next.Description),
+		next.Validate()); err != nil {
 		return api.Role{}, err
 	}
 	result, err := s.Propose(ctx, call, &command.PutRole{ID: next.ID, ExpectVersion: role.Version, RoleFields: next.RoleFields})

@@ -24,7 +24,9 @@ func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 	if err != nil {
 		panic(err) // marshaling a string and timestamps cannot fail
 	}
-	return api.ExtensionSchema{Resource: s.Resource, ID: s.URN, Document: append(append(head[:len(head)-1], ','), s.Document[1:]...)}
+	return api.ExtensionSchema{
+		Resource: s.Resource, ID: s.URN, Document: append(append(head[:len(head)-1], ','), s.Document[1:]...),
+	}
 }
 
 // putSchema creates or replaces an organization's extension schema, whose ID must match the one in the URL. An existing
@@ -54,7 +56,9 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 			p.ExpectVersion = old.Version
 		}
 		result, err := s.Propose(ctx, call, p)
-		isNew, put.Created, put.Modified = !exists, result.Created, result.Modified
+		isNew = !exists
+		put.Created = result.Created
+		put.Modified = result.Modified
 		return err
 	})
 	return api.PutSchema{ExtensionSchema: toAPISchema(put), Created: isNew}, err

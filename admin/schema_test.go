@@ -13,7 +13,8 @@ import (
 const badge = "urn:example:scim:schemas:Badge:1.0:User"
 
 func badgeSchema(attributes string) api.ExtensionSchema {
-	return userSchema(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"` + badge + `","name":"Badge","attributes":[` + attributes + `]}`)
+	return userSchema(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"` + badge +
+		`","name":"Badge","attributes":[` + attributes + `]}`)
 }
 
 func userSchema(document string) api.ExtensionSchema {
@@ -34,14 +35,16 @@ func TestSchema(t *testing.T) {
 	if !put.IsNew() || first == 0 {
 		t.Fatalf("put %+v at version %d", put, first)
 	}
-	if repeated := apitest.Run(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), put.ExtensionSchema); repeated.IsNew() || version() != first {
+	if repeated := apitest.Run(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge),
+		put.ExtensionSchema); repeated.IsNew() || version() != first {
 		t.Fatalf("put again %+v at version %d", repeated, version())
 	}
 	wider := badgeSchema(numberAttribute + `,{"name":"color","type":"string","multiValued":false}`)
 	if wide := apitest.Run(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), wider); wide.IsNew() || version() <= first {
 		t.Fatalf("widened %+v at version %d", wide, version())
 	}
-	if all := apitest.Run(t, h, api.Do.ListSchemas, apitest.AsOperator(org)).Schemas; len(all) != 1 || !strings.Contains(string(all[0].Document), `"color"`) {
+	if all := apitest.Run(t, h, api.Do.ListSchemas, apitest.AsOperator(org)).Schemas; len(all) != 1 ||
+		!strings.Contains(string(all[0].Document), `"color"`) {
 		t.Fatalf("listed %v", all)
 	}
 	group, device := wider, wider
@@ -56,13 +59,20 @@ func TestSchema(t *testing.T) {
 		"another resource": {org, badge, group, directory.KindConflict, "resource"},
 		"unknown resource": {org, badge, device, directory.KindInvalid, "resource"},
 		"another URN":      {org, "urn:example:other", wider, directory.KindInvalid, "id"},
-		"bad type":         {org, badge, badgeSchema(`{"name":"a","type":"text"}`), directory.KindInvalid, "attributes[0].type"},
-		"required":         {org, badge, badgeSchema(`{"name":"a","type":"string","required":true}`), directory.KindInvalid, "attributes[0].required"},
-		"no JSON":          {org, badge, userSchema("{"), directory.KindInvalid, ""},
+		"bad type": {
+			org, badge, badgeSchema(`{"name":"a","type":"text"}`), directory.KindInvalid, "attributes[0].type",
+		},
+		"required": {
+			org, badge, badgeSchema(`{"name":"a","type":"string","required":true}`), directory.KindInvalid,
+			"attributes[0].required",
+		},
+		"no JSON": {org, badge, userSchema("{"), directory.KindInvalid, ""},
 		"standard": {org, "urn:ietf:params:scim:schemas:core:2.0:User",
-			userSchema(`{"id":"urn:ietf:params:scim:schemas:core:2.0:User","attributes":[` + numberAttribute + `]}`), directory.KindInvalid, "id"},
+			userSchema(`{"id":"urn:ietf:params:scim:schemas:core:2.0:User","attributes":[` + numberAttribute + `]}`),
+			directory.KindInvalid, "id"},
 		"attribute of another": {org, badge + ":number",
-			userSchema(`{"id":"` + badge + `:number","name":"x","attributes":[` + numberAttribute + `]}`), directory.KindConflict, "id"},
+			userSchema(`{"id":"` + badge + `:number","name":"x","attributes":[` + numberAttribute + `]}`),
+			directory.KindConflict, "id"},
 		"organization": {"nobody", badge, wider, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -95,7 +105,8 @@ func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 				_, err := api.Run(t.Context(), h.Service, api.Do.PutSchema, apitest.AsOperator(org, badge), with("color"))
 				return err
 			})
-			apitest.WantRejected(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), directory.KindConflict, "color", with("size"))
+			apitest.WantRejected(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), directory.KindConflict,
+				"color", with("size"))
 			if put := apitest.Run(t, h, api.Do.PutSchema, apitest.AsOperator(org, badge), with("color", "size")); put.IsNew() {
 				t.Error("the schema is reported as new")
 			}

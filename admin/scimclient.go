@@ -20,8 +20,13 @@ func (s *Service) toAPISCIMClient(o *state.Organization, c *directory.SCIMClient
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, c.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, c.ID))
 	return api.ScimClient{
-		ID: string(c.ID), Name: c.Name, RedirectURIs: c.RedirectURIs, Created: c.Created.UTC(), Tokens: collections.Map(tokens, toAPIToken),
-		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize", TokenURL: s.deps.Region.URL + "/oauth/token",
+		ID:           string(c.ID),
+		Name:         c.Name,
+		RedirectURIs: c.RedirectURIs,
+		Created:      c.Created.UTC(),
+		Tokens:       collections.Map(tokens, toAPIToken),
+		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize",
+		TokenURL:     s.deps.Region.URL + "/oauth/token",
 	}
 }
 
@@ -29,7 +34,10 @@ func (s *Service) toAPISCIMClient(o *state.Organization, c *directory.SCIMClient
 // is KindForbidden if the plan does not include SCIM, and KindTooLarge if there are too many clients.
 func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.NewScimClient) (api.CreatedScimClient, error) {
 	client := &directory.SCIMClient{
-		ID: directory.SCIMClientID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization), Name: strings.TrimSpace(in.Name), RedirectURIs: in.RedirectURIs,
+		ID:           directory.SCIMClientID(s.deps.NewID()),
+		Organization: directory.OrganizationID(call.Organization),
+		Name:         strings.TrimSpace(in.Name),
+		RedirectURIs: in.RedirectURIs,
 	}
 	if err := directory.ValidateText("name", client.Name); err != nil {
 		return api.CreatedScimClient{}, err
@@ -62,8 +70,12 @@ func (s *Service) getSCIMClient(_ context.Context, call api.Call, o *state.Organ
 
 // listSCIMClients returns an organization's OAuth 2.0 clients, oldest first.
 func (s *Service) listSCIMClients(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimClients, error) {
-	all := slices.SortedStableFunc(o.SCIMClients(), func(a, b *directory.SCIMClient) int { return cmp.Compare(a.Created, b.Created) })
-	return api.ScimClients{Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, c) })}, nil
+	all := slices.SortedStableFunc(o.SCIMClients(), func(a, b *directory.SCIMClient) int {
+		return cmp.Compare(a.Created, b.Created)
+	})
+	return api.ScimClients{
+		Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, c) }),
+	}, nil
 }
 
 // deleteSCIMClient deletes an OAuth 2.0 client, which immediately invalidates its tokens.

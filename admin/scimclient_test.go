@@ -15,8 +15,11 @@ import (
 
 func TestSCIMClient(t *testing.T) {
 	h := newHarness(t)
-	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
-	created := apitest.Run(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), api.NewScimClient{Name: " Okta ", RedirectURIs: []string{"https://idp.example/back"}})
+	org := h.CreateOrganization(t, "acme")
+	other := h.CreateOrganization(t, "other")
+	created := apitest.Run(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), api.NewScimClient{
+		Name: " Okta ", RedirectURIs: []string{"https://idp.example/back"},
+	})
 	id := directory.SCIMClientID(created.ID)
 	stored, ok := h.StoredOrganization(org).SCIMClient(id)
 	if !ok || stored.Name != "Okta" || !seal.EqualHash(stored.SecretHash, seal.HashToken(string(created.Secret))) {
@@ -26,7 +29,8 @@ func TestSCIMClient(t *testing.T) {
 	h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateToken{Tokens: []command.NewToken{
 		{ID: "access", Hash: hash, Kind: directory.TokenAccess, Client: id},
 	}})
-	if all := apitest.Run(t, h, api.Do.ListScimClients, apitest.AsOperator(org)).Clients; len(all) != 1 || len(all[0].Tokens) != 1 || all[0].Tokens[0].ID != "access" {
+	if all := apitest.Run(t, h, api.Do.ListScimClients, apitest.AsOperator(org)).Clients; len(all) != 1 ||
+		len(all[0].Tokens) != 1 || all[0].Tokens[0].ID != "access" {
 		t.Fatalf("listed %+v", all)
 	}
 	if bearer := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(bearer) != 0 {
@@ -50,11 +54,16 @@ func TestSCIMClient_rejectsInvalidInput(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"no name":      {org, api.NewScimClient{Name: " "}, directory.KindInvalid, "name"},
-		"control":      {org, api.NewScimClient{Name: "a\tb"}, directory.KindInvalid, "name"},
-		"long name":    {org, api.NewScimClient{Name: strings.Repeat("x", 201)}, directory.KindInvalid, "name"},
-		"plain http":   {org, api.NewScimClient{Name: "x", RedirectURIs: []string{"http://idp.example/"}}, directory.KindInvalid, "redirect_uris"},
-		"many":         {org, api.NewScimClient{Name: "x", RedirectURIs: make([]string, 11)}, directory.KindTooLarge, "redirect_uris"},
+		"no name":   {org, api.NewScimClient{Name: " "}, directory.KindInvalid, "name"},
+		"control":   {org, api.NewScimClient{Name: "a\tb"}, directory.KindInvalid, "name"},
+		"long name": {org, api.NewScimClient{Name: strings.Repeat("x", 201)}, directory.KindInvalid, "name"},
+		"plain http": {
+			org, api.NewScimClient{Name: "x", RedirectURIs: []string{"http://idp.example/"}}, directory.KindInvalid,
+			"redirect_uris",
+		},
+		"many": {
+			org, api.NewScimClient{Name: "x", RedirectURIs: make([]string, 11)}, directory.KindTooLarge, "redirect_uris",
+		},
 		"organization": {"nobody", api.NewScimClient{Name: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -64,15 +73,18 @@ func TestSCIMClient_rejectsInvalidInput(t *testing.T) {
 	for i := range directory.MaxSCIMClients {
 		apitest.Run(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), api.NewScimClient{Name: fmt.Sprint(i)})
 	}
-	apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), directory.KindTooLarge, "", api.NewScimClient{Name: "one more"})
+	apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), directory.KindTooLarge, "",
+		api.NewScimClient{Name: "one more"})
 }
 
 func TestSCIMCredentials_requirePlanWithSCIM(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{basic}, DefaultPlan: "basic"})
-	apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), directory.KindForbidden, "", api.NewScimToken{Name: "x"})
-	apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), directory.KindForbidden, "", api.NewScimClient{Name: "x"})
+	apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), directory.KindForbidden, "",
+		api.NewScimToken{Name: "x"})
+	apitest.WantRejected(t, h, api.Do.CreateScimClient, apitest.AsOperator(org), directory.KindForbidden, "",
+		api.NewScimClient{Name: "x"})
 }
 
 func TestToken_singleModeRevokesOtherTokens(t *testing.T) {
@@ -86,12 +98,14 @@ func TestToken_singleModeRevokesOtherTokens(t *testing.T) {
 		}
 		old = append(old, token.ID)
 	}
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"scim_token_mode": "single"}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"scim_token_mode": "single"}`))
 	token := apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "new"})
 	if !slices.Equal(token.Voided, old) {
 		t.Fatalf("voided %v, want %v", token.Voided, old)
 	}
-	if left := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(left) != 1 || left[0].ID != token.ID {
+	if left := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(left) != 1 ||
+		left[0].ID != token.ID {
 		t.Fatalf("left %v", left)
 	}
 }

@@ -85,10 +85,18 @@ func (p *userMatcher) matchCached(id directory.ResourceID, matches func(*directo
 
 // userRowFilter returns a predicate that matches the rows about one user. If any row matches the query exactly by ID,
 // name or email address, only exact matches count. Otherwise, every name that contains the query matches.
-func userRowFilter[T any](o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string)) func(T) bool {
+func userRowFilter[T any](
+	o *state.Organization, query string, rows iter.Seq[T], identify func(T) (directory.ResourceID, []string),
+) func(T) bool {
 	exact, partial := newUserMatcher(o, query), newUserMatcher(o, query)
-	return collections.ExactOrSimilar(rows, func(row T) bool { id, names := identify(row); return exact.matchesExactly(id, names...) },
-		func(row T) bool { id, names := identify(row); return partial.matchesPartially(id, names...) })
+	return collections.ExactOrSimilar(rows, func(row T) bool {
+		id, names := identify(row)
+		return exact.matchesExactly(id, names...)
+	},
+		func(row T) bool {
+			id, names := identify(row)
+			return partial.matchesPartially(id, names...)
+		})
 }
 
 // periodFilter returns a predicate that reports whether a time lies within a period.
@@ -102,7 +110,8 @@ func periodFilter(p api.Period) (func(directory.Time) bool, error) {
 		return nil, err
 	}
 	if until != 0 && until <= since {
-		return nil, directory.Errorf(directory.KindInvalid, "until", "%s must be later than %s", "until", message.Field("since"))
+		return nil, directory.Errorf(directory.KindInvalid, "until", "%s must be later than %s", "until",
+			message.Field("since"))
 	}
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }

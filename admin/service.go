@@ -53,7 +53,8 @@ type Deps struct {
 	Now            func() time.Time
 	Logger         *slog.Logger
 	// LocksOut reports whether a user can sign in before a change but not after it.
-	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
+	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User,
+		now directory.Time) bool
 	// OnKeyUse is called with the client's IP address whenever a key is used. It must not block. If it is nil, key
 	// usage is not recorded.
 	OnKeyUse func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
@@ -78,7 +79,8 @@ type Service struct {
 // New validates deps and returns a Service.
 func New(deps Deps) (*Service, error) {
 	switch {
-	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil, deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
+	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil,
+		deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
 		return nil, errors.New("admin: a required dependency is missing")
 	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
 		return nil, errors.New("admin: the identity must have a region and a cluster")
@@ -99,8 +101,14 @@ func New(deps Deps) (*Service, error) {
 		formSecrets: deps.Keyring.Box("typed secret", deps.Identity.Region, deps.Identity.Cluster),
 		cookies:     deps.Keyring.Box("console cookie", deps.Identity.Region, deps.Identity.Cluster),
 		Webhooks: webhook.New(webhook.Deps{
-			Ledger: client, Events: feed, Keyring: deps.Keyring, Identity: deps.Identity, HTTP: cmp.Or(deps.Webhooks, deps.Egress.HTTP()), Dev: deps.Dev,
-			NewID: deps.NewID, Now: deps.Now,
+			Ledger:   client,
+			Events:   feed,
+			Keyring:  deps.Keyring,
+			Identity: deps.Identity,
+			HTTP:     cmp.Or(deps.Webhooks, deps.Egress.HTTP()),
+			Dev:      deps.Dev,
+			NewID:    deps.NewID,
+			Now:      deps.Now,
 		}),
 		operations: make(map[string]api.Handler),
 	}
@@ -110,9 +118,12 @@ func New(deps Deps) (*Service, error) {
 		Logger: cmp.Or(deps.Logger, slog.New(slog.DiscardHandler)),
 	}
 	moves := &move.Service{Ledger: client, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
-	reports := &residency.Service{Ledger: client, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups}
+	reports := &residency.Service{
+		Ledger: client, Nodes: deps.Operator, Keyring: deps.Keyring, Region: deps.Region, Backups: deps.Backups,
+	}
 	brands := brand.Service{Ledger: client}
-	for _, operation := range slices.Concat(s.Operations(), s.recovery.Operations(), moves.Operations(), reports.Operations(), brands.Operations(), deps.Others) {
+	for _, operation := range slices.Concat(s.Operations(), s.recovery.Operations(), moves.Operations(),
+		reports.Operations(), brands.Operations(), deps.Others) {
 		s.operations[operation.ID] = operation
 	}
 	return s, nil

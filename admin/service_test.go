@@ -31,7 +31,9 @@ func (h *harness) beforeNextCommand(kind command.Kind, do func() error) {
 }
 
 func TestNew_rejectsInvalidDeps(t *testing.T) {
-	valid := apitest.Deps(t, &apitest.Harness{Ledger: admintest.NewLedger(t), Cluster: admintest.NewFakeCluster("us-1"), Keyring: seal.GenerateKeyring()})
+	valid := apitest.Deps(t, &apitest.Harness{
+		Ledger: admintest.NewLedger(t), Cluster: admintest.NewFakeCluster("us-1"), Keyring: seal.GenerateKeyring(),
+	})
 	for name, mutate := range map[string]func(*admin.Deps){
 		"no proposer":    func(d *admin.Deps) { d.Proposer = nil },
 		"no operator":    func(d *admin.Deps) { d.Operator = nil },

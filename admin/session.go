@@ -44,7 +44,9 @@ func (s *Service) listSessions(ctx context.Context, call api.Call, in api.Sessio
 	rest := collections.Filter(rows, func(session *directory.Session) bool {
 		return !session.Expired(now) && (after == "" || last.before(session))
 	})
-	sessions, next := paging.Take(rest, size, func(session *directory.Session) string { return newSessionPosition(session).String() })
+	sessions, next := paging.Take(rest, size, func(session *directory.Session) string {
+		return newSessionPosition(session).String()
+	})
 	return api.PersonSessions{NextPage: next, Sessions: collections.Map(sessions, func(s *directory.Session) api.PersonSession {
 		return toAPISession(o, s)
 	})}, nil
@@ -52,8 +54,17 @@ func (s *Service) listSessions(ctx context.Context, call api.Call, in api.Sessio
 
 func toAPISession(o *state.Organization, s *directory.Session) api.PersonSession {
 	out := api.PersonSession{
-		ID: string(s.ID), User: string(s.User), Kind: s.Kind.String(), Connection: string(s.Connection), Email: s.Email, Methods: s.Methods,
-		Agent: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Expires: s.EndsAt().UTC(),
+		ID:         string(s.ID),
+		User:       string(s.User),
+		Kind:       s.Kind.String(),
+		Connection: string(s.Connection),
+		Email:      s.Email,
+		Methods:    s.Methods,
+		Agent:      s.Agent,
+		Address:    s.Address,
+		Created:    s.Created.UTC(),
+		Seen:       s.Seen.UTCOrNil(),
+		Expires:    s.EndsAt().UTC(),
 	}
 	if user, ok := o.UserByNumber(s.UserNumber); ok {
 		out.UserName = user.UserName

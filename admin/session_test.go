@@ -31,9 +31,12 @@ func (h *harness) signInLocal(t *testing.T, org, email string) string {
 func (h *harness) createConnectedOrganization(t *testing.T, slug string) (c *directory.Connection, users []string) {
 	t.Helper()
 	org := h.CreateOrganization(t, slug)
-	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(admintest.NewIssuer(t)))
+	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org),
+		apitest.NewConnection(admintest.NewIssuer(t)))
 	for _, name := range []string{"ann", "bob", "cyd"} {
-		users = append(users, apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: name + "@" + slug + ".example"}).ID)
+		users = append(users,
+			apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org),
+				api.NewUser{Email: name + "@" + slug + ".example"}).ID)
 	}
 	return h.StoredConnection(t, org, created.ID), users
 }
@@ -52,7 +55,8 @@ func TestSessions(t *testing.T) {
 	h := newHarness(t)
 	connection, users := h.createConnectedOrganization(t, "acme")
 	otherConnection, others := h.createConnectedOrganization(t, "other")
-	org, other := string(connection.Organization), string(otherConnection.Organization)
+	org := string(connection.Organization)
+	other := string(otherConnection.Organization)
 	var ids []string
 	for _, user := range users {
 		for range 3 {
@@ -67,7 +71,8 @@ func TestSessions(t *testing.T) {
 		for _, session := range all {
 			seen[session.ID] = true
 		}
-		if len(all) != len(ids) || len(seen) != len(ids) || all[0].UserName != "ann@acme.example" || all[0].Agent != "Firefox on Linux" {
+		if len(all) != len(ids) || len(seen) != len(ids) || all[0].UserName != "ann@acme.example" ||
+			all[0].Agent != "Firefox on Linux" {
 			t.Fatalf("page size %d returned %d sessions, %d distinct: %+v", size, len(all), len(seen), all[0])
 		}
 	}
@@ -94,16 +99,19 @@ func TestSessions(t *testing.T) {
 		t.Fatal("an expired session is listed")
 	}
 	for _, token := range []string{"AAAA", "MS4y", "eA", "MS4yLg==", "eC4yLmE"} {
-		apitest.WantRejected(t, h, api.Do.ListSessions, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SessionQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRejected(t, h, api.Do.ListSessions, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+			api.SessionQuery{Paging: api.Paging{PageToken: token}})
 	}
-	apitest.WantRejected(t, h, api.Do.ListSessions, apitest.AsOperator(org), directory.KindNotFound, "", api.SessionQuery{User: others[0]})
+	apitest.WantRejected(t, h, api.Do.ListSessions, apitest.AsOperator(org), directory.KindNotFound, "",
+		api.SessionQuery{User: others[0]})
 }
 
 func TestLinks(t *testing.T) {
 	h := newHarness(t)
 	connection, users := h.createConnectedOrganization(t, "acme")
 	otherConnection, others := h.createConnectedOrganization(t, "other")
-	org, other := string(connection.Organization), string(otherConnection.Organization)
+	org := string(connection.Organization)
+	other := string(otherConnection.Organization)
 	for _, user := range users {
 		h.SignIn(t, connection, user, "subject/"+user+"\u00e4")
 	}
@@ -123,7 +131,8 @@ func TestLinks(t *testing.T) {
 		t.Fatalf("Ann's links are %+v", annLinks)
 	}
 	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[1], annLinks[0].ID), directory.KindNotFound, "")
-	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(other, users[0], annLinks[0].ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(other, users[0], annLinks[0].ID),
+		directory.KindNotFound, "")
 	apitest.Run(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[0], annLinks[0].ID))
 	apitest.WantRejected(t, h, api.Do.DeleteLink, apitest.AsOperator(org, users[0], annLinks[0].ID), directory.KindNotFound, "")
 	if left := apitest.Run(t, h, api.Do.ListUserLinks, apitest.AsOperator(org, users[0])).Links; len(left) != 0 {
@@ -139,7 +148,8 @@ func TestLinks(t *testing.T) {
 		t.Fatalf("left %+v", left)
 	}
 	apitest.WantRejected(t, h, api.Do.DeleteLinks, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
-	apitest.WantRejected(t, h, api.Do.ListLinks, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "AAAA"})
+	apitest.WantRejected(t, h, api.Do.ListLinks, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+		api.Paging{PageToken: "AAAA"})
 }
 
 func TestAudit(t *testing.T) {
@@ -154,10 +164,12 @@ func TestAudit(t *testing.T) {
 		rows = append(rows, page.Rows...)
 		return page.NextPage
 	})
-	if len(rows) < 3 || rows[0].Event != "domain.claimed" || rows[0].Actor != apitest.Owner || rows[0].Subject != "acme.example" {
+	if len(rows) < 3 || rows[0].Event != "domain.claimed" || rows[0].Actor != apitest.Owner ||
+		rows[0].Subject != "acme.example" {
 		t.Fatalf("rows %+v", rows)
 	}
-	if len(rows) != len(slices.Collect(h.StoredOrganization(org).Audit())) || !slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
+	if len(rows) != len(slices.Collect(h.StoredOrganization(org).Audit())) ||
+		!slices.IsSortedFunc(rows, func(a, b api.AuditRow) int { return b.At.Compare(a.At) }) {
 		t.Fatal("the rows are incomplete or not sorted newest first")
 	}
 	for _, row := range rows {
@@ -165,21 +177,28 @@ func TestAudit(t *testing.T) {
 			t.Fatal("the audit log has a secret")
 		}
 	}
-	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
+	apitest.WantRejected(t, h, api.Do.ListAudit, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+		api.AuditQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
 // Removing a root or break-glass address ends the sessions that were opened with it.
 func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	h := newHarness(t)
-	created := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
-		BreakGlass: []string{"A@acme.example", "b@it.acme.example"}, SignIn: api.SignInPolicy{SessionLifetime: 3600, RequireSSO: true},
-	}})
+	created := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
+			BreakGlass: []string{"A@acme.example", "b@it.acme.example"},
+			SignIn:     api.SignInPolicy{SessionLifetime: 3600, RequireSSO: true},
+		},
+	})
 	if created.SignIn.SessionLifetime != 3600 || !created.SignIn.RequireSSO || created.BreakGlass[0] != "a@acme.example" {
 		t.Fatalf("created %+v", created)
 	}
 	org := created.ID
-	root, a, b := h.signInLocal(t, org, "root@acme.example"), h.signInLocal(t, org, "a@acme.example"), h.signInLocal(t, org, "b@it.acme.example")
+	root := h.signInLocal(t, org, "root@acme.example")
+	a := h.signInLocal(t, org, "a@acme.example")
+	b := h.signInLocal(t, org, "b@it.acme.example")
 	for _, step := range []struct {
 		change string
 		left   []string

@@ -15,9 +15,15 @@ import (
 
 func toAPISettings(s *directory.Settings) api.Settings {
 	return api.Settings{
-		Plans: collections.Map(s.Plans, func(p directory.Plan) api.Plan { return api.Plan(p) }), DefaultPlan: s.DefaultPlan, NewSCIM: s.NewSCIM.String(),
-		SCIMWithoutSignIn: s.SCIMWithoutSignIn, RequestRate: s.RequestRate, ProviderPorts: s.ProviderPorts,
-		EventDays: s.EventDays, EventMegabytes: s.EventMegabytes, Version: s.Version,
+		Plans:             collections.Map(s.Plans, func(p directory.Plan) api.Plan { return api.Plan(p) }),
+		DefaultPlan:       s.DefaultPlan,
+		NewSCIM:           s.NewSCIM.String(),
+		SCIMWithoutSignIn: s.SCIMWithoutSignIn,
+		RequestRate:       s.RequestRate,
+		ProviderPorts:     s.ProviderPorts,
+		EventDays:         s.EventDays,
+		EventMegabytes:    s.EventMegabytes,
+		Version:           s.Version,
 	}
 }
 
@@ -45,14 +51,17 @@ func (s *Service) putSettings(ctx context.Context, call api.Call, in api.Patch[a
 	return out, err
 }
 
-func (s *Service) putSettingsOnce(ctx context.Context, call api.Call, in api.Patch[api.Settings], version uint64) (api.Settings, error) {
+func (s *Service) putSettingsOnce(
+	ctx context.Context, call api.Call, in api.Patch[api.Settings], version uint64,
+) (api.Settings, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Settings{}, err
 	}
 	old := view.Settings()
 	if version != 0 && version != old.Version {
-		return api.Settings{}, directory.Errorf(directory.KindStale, "", "the settings are at version %d, not %d", old.Version, version)
+		return api.Settings{}, directory.Errorf(directory.KindStale, "", "the settings are at version %d, not %d",
+			old.Version, version)
 	}
 	next, err := patchSettings(old, in)
 	if err != nil {
@@ -64,7 +73,9 @@ func (s *Service) putSettingsOnce(ctx context.Context, call api.Call, in api.Pat
 	if err := checkRemovedPlansUnused(view, next); err != nil {
 		return api.Settings{}, err
 	}
-	result, err := s.Propose(ctx, call, &command.PutSettings{ExpectVersion: old.Version, SettingsFields: command.SettingsFields(next.SettingsFields)})
+	result, err := s.Propose(ctx, call, &command.PutSettings{
+		ExpectVersion: old.Version, SettingsFields: command.SettingsFields(next.SettingsFields),
+	})
 	next.Version = result.Version
 	return toAPISettings(next), err
 }
@@ -84,9 +95,14 @@ func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*direct
 		return nil, err
 	}
 	return &directory.Settings{SettingsFields: directory.SettingsFields{
-		Plans: collections.Map(patched.Plans, func(p api.Plan) directory.Plan { return directory.Plan(p) }), DefaultPlan: patched.DefaultPlan, NewSCIM: scim,
-		SCIMWithoutSignIn: patched.SCIMWithoutSignIn, RequestRate: patched.RequestRate, ProviderPorts: patched.ProviderPorts,
-		EventDays: patched.EventDays, EventMegabytes: patched.EventMegabytes,
+		Plans:             collections.Map(patched.Plans, func(p api.Plan) directory.Plan { return directory.Plan(p) }),
+		DefaultPlan:       patched.DefaultPlan,
+		NewSCIM:           scim,
+		SCIMWithoutSignIn: patched.SCIMWithoutSignIn,
+		RequestRate:       patched.RequestRate,
+		ProviderPorts:     patched.ProviderPorts,
+		EventDays:         patched.EventDays,
+		EventMegabytes:    patched.EventMegabytes,
 	}}, nil
 }
 

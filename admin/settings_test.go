@@ -55,12 +55,15 @@ func TestSettings(t *testing.T) {
 		"plan unnamed":  {api.Settings{Plans: []api.Plan{{}}}, directory.KindInvalid, "plans"},
 		"plan spaced":   {api.Settings{Plans: []api.Plan{{Name: " a"}}}, directory.KindInvalid, "plans"},
 		"plan control":  {api.Settings{Plans: []api.Plan{{Name: "a\nb"}}}, directory.KindInvalid, "plans"},
-		"no default":    {api.Settings{Plans: []api.Plan{business}, DefaultPlan: "gold"}, directory.KindInvalid, "default_plan"},
-		"no plans":      {api.Settings{DefaultPlan: "basic"}, directory.KindInvalid, "default_plan"},
-		"rate":          {api.Settings{RequestRate: 1_000_001}, directory.KindInvalid, "request_rate"},
+		"no default": {
+			api.Settings{Plans: []api.Plan{business}, DefaultPlan: "gold"}, directory.KindInvalid, "default_plan",
+		},
+		"no plans": {api.Settings{DefaultPlan: "basic"}, directory.KindInvalid, "default_plan"},
+		"rate":     {api.Settings{RequestRate: 1_000_001}, directory.KindInvalid, "request_rate"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), test.kind, test.field, apitest.SettingsPatch(test.in))
+			apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), test.kind, test.field,
+				apitest.SettingsPatch(test.in))
 		})
 	}
 }
@@ -70,7 +73,8 @@ func TestSettings_oneConcurrentUpdateWins(t *testing.T) {
 	h.PutSettings(t, api.Settings{RequestRate: 1})
 	base := apitest.Run(t, h, api.Do.GetSettings, apitest.AsOperator())
 	apitest.WantOneWinner(t, directory.KindStale, "", func(i int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(), apitest.SettingsPatch(api.Settings{RequestRate: 10 + i, Version: base.Version}))
+		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(),
+			apitest.SettingsPatch(api.Settings{RequestRate: 10 + i, Version: base.Version}))
 		return err
 	})
 }
@@ -79,7 +83,8 @@ func TestSettings_oneConcurrentUpdateWins(t *testing.T) {
 func TestSettings_concurrentFirstWritesAreMerged(t *testing.T) {
 	h := newHarness(t)
 	h.beforeNextCommand(command.KindPutSettings, func() error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(), parseSettingsPatch(`{"request_rate":7}`))
+		_, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(),
+			parseSettingsPatch(`{"request_rate":7}`))
 		return err
 	})
 	got := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(), parseSettingsPatch(`{"scim_without_sign_in":true}`))
@@ -95,19 +100,23 @@ func TestSettings_preservesFieldsNotInPatch(t *testing.T) {
 	var group sync.WaitGroup
 	for _, text := range []string{`{"new_scim": "active"}`, `{"scim_without_sign_in": true}`, `{"default_plan": "business"}`} {
 		group.Go(func() {
-			if _, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(), parseSettingsPatch(text)); err != nil {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PutSettings, apitest.AsOperator(),
+				parseSettingsPatch(text)); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	group.Wait()
 	got := apitest.Run(t, h, api.Do.GetSettings, apitest.AsOperator())
-	if len(got.Plans) != 2 || got.RequestRate != 7 || got.NewSCIM != "active" || !got.SCIMWithoutSignIn || got.DefaultPlan != "business" {
+	if len(got.Plans) != 2 || got.RequestRate != 7 || got.NewSCIM != "active" || !got.SCIMWithoutSignIn ||
+		got.DefaultPlan != "business" {
 		t.Fatalf("%+v", got)
 	}
-	one := parseSettingsPatch(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`) // would lock out organizations on the default plan
+	// would lock out organizations on the default plan
+	one := parseSettingsPatch(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`)
 	apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), directory.KindInvalid, "default_plan", one)
-	if got := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(), parseSettingsPatch(`{"plans": []}`)); got.DefaultPlan != "" || got.RequestRate != 7 {
+	if got := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(),
+		parseSettingsPatch(`{"plans": []}`)); got.DefaultPlan != "" || got.RequestRate != 7 {
 		t.Fatalf("without plans %+v", got)
 	}
 }
@@ -126,16 +135,33 @@ func TestCreateOrganization_setsInitialSCIMState(t *testing.T) {
 		"set in the request":             {in: fields{SCIM: "active"}, want: "active"},
 		"set in the settings":            {settings: api.Settings{NewSCIM: "active"}, want: "active"},
 		"request overrides the settings": {settings: api.Settings{NewSCIM: "active"}, in: fields{SCIM: "off"}, want: "off"},
-		"in the plan":                    {settings: api.Settings{Plans: plans, NewSCIM: "requested"}, in: fields{Plan: "business"}, want: "requested"},
-		"not in the plan":                {settings: api.Settings{Plans: plans, NewSCIM: "active"}, in: fields{Plan: "basic"}, want: "off"},
-		"requested, not in the plan":     {settings: api.Settings{Plans: plans}, in: fields{Plan: "basic", SCIM: "requested"}, kind: directory.KindForbidden, field: "scim"},
-		"requested without a plan":       {settings: api.Settings{Plans: plans}, in: fields{SCIM: "active"}, kind: directory.KindForbidden, field: "scim"},
-		"default plan":                   {settings: api.Settings{Plans: plans, DefaultPlan: "business"}, in: fields{SCIM: "active"}, want: "active"},
-		"unknown plan":                   {settings: api.Settings{Plans: plans}, in: fields{Plan: "gold"}, kind: directory.KindInvalid, field: "plan"},
-		"no plans defined":               {in: fields{Plan: "basic"}, kind: directory.KindInvalid, field: "plan"},
-		"unknown state":                  {in: fields{SCIM: "on"}, kind: directory.KindInvalid, field: "scim"},
-		"invalid principal":              {in: fields{Principal: "a\x00b"}, kind: directory.KindInvalid, field: "scim_principal"},
-		"unknown policy":                 {in: fields{DeletePolicy: "keep"}, kind: directory.KindInvalid, field: "delete_policy"},
+		"in the plan": {
+			settings: api.Settings{Plans: plans, NewSCIM: "requested"}, in: fields{Plan: "business"}, want: "requested",
+		},
+		"not in the plan": {
+			settings: api.Settings{Plans: plans, NewSCIM: "active"}, in: fields{Plan: "basic"}, want: "off",
+		},
+		"requested, not in the plan": {
+			settings: api.Settings{Plans: plans}, in: fields{Plan: "basic", SCIM: "requested"},
+			kind: directory.KindForbidden, field: "scim",
+		},
+		"requested without a plan": {
+			settings: api.Settings{Plans: plans}, in: fields{SCIM: "active"}, kind: directory.KindForbidden, field: "scim",
+		},
+		"default plan": {
+			settings: api.Settings{Plans: plans, DefaultPlan: "business"}, in: fields{SCIM: "active"}, want: "active",
+		},
+		"unknown plan": {
+			settings: api.Settings{Plans: plans}, in: fields{Plan: "gold"}, kind: directory.KindInvalid, field: "plan",
+		},
+		"no plans defined": {in: fields{Plan: "basic"}, kind: directory.KindInvalid, field: "plan"},
+		"unknown state":    {in: fields{SCIM: "on"}, kind: directory.KindInvalid, field: "scim"},
+		"invalid principal": {
+			in: fields{Principal: "a\x00b"}, kind: directory.KindInvalid, field: "scim_principal",
+		},
+		"unknown policy": {
+			in: fields{DeletePolicy: "keep"}, kind: directory.KindInvalid, field: "delete_policy",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
@@ -163,7 +189,8 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 	}
 	wantRejected := func(kind directory.Kind, field, text string) {
 		t.Helper()
-		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), kind, field, apitest.OrganizationPatch(text))
+		apitest.WantRejected(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), kind, field,
+			apitest.OrganizationPatch(text))
 	}
 	wantAccepted(`{"scim": "requested"}`)
 	wantRejected(directory.KindConflict, "scim", `{"scim": "approved"}`) // single sign-on is not set up yet
@@ -185,13 +212,15 @@ func TestUpdateOrganization_validatesSCIMTransitions(t *testing.T) {
 	wantAccepted(`{"plan": "sync-only"}`) // a plan without sign-in does not require single sign-on
 	apitest.Run(t, h, api.Do.DeleteConnection, apitest.AsOperator(org, connection.ID))
 	wantAccepted(`{"scim": "active"}`)
-	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindForbidden, "enabled", apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindForbidden, "enabled",
+		apitest.NewConnection(issuer))
 }
 
 func TestUpdateOrganization_settingsAllowSCIMWithoutSignIn(t *testing.T) {
 	h := newHarness(t)
 	h.PutSettings(t, api.Settings{SCIMWithoutSignIn: true})
-	if org := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(h.CreateOrganization(t, "acme")), apitest.OrganizationPatch(`{"scim": "active"}`)); org.SCIM != "active" {
+	if org := apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(h.CreateOrganization(t, "acme")),
+		apitest.OrganizationPatch(`{"scim": "active"}`)); org.SCIM != "active" {
 		t.Fatalf("%+v", org)
 	}
 }

@@ -22,7 +22,8 @@ const (
 // provider. The URL is returned only once. It returns the same errors as createKey.
 func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.NewSetupLink) (api.CreatedSetupLink, error) {
 	if len(in.Steps) == 0 {
-		return api.CreatedSetupLink{}, directory.Errorf(directory.KindInvalid, "steps", "select at least one step for the setup link")
+		return api.CreatedSetupLink{}, directory.Errorf(directory.KindInvalid, "steps",
+			"select at least one step for the setup link")
 	}
 	if in.ReturnURL != "" {
 		if err := directory.ValidateReturnURL(in.ReturnURL); err != nil {
@@ -31,7 +32,9 @@ func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.New
 	}
 	key := &directory.Key{Kind: directory.KeySetupLink, KeyFields: directory.KeyFields{
 		Name: cmp.Or(strings.TrimSpace(in.Name), "Set-up link"), ReturnURL: in.ReturnURL,
-		Rights: collections.Map(slices.Compact(slices.Sorted(slices.Values(in.Steps))), func(step string) string { return step + setupPermissionSuffix }),
+		Rights: collections.Map(slices.Compact(slices.Sorted(slices.Values(in.Steps))), func(step string) string {
+			return step + setupPermissionSuffix
+		}),
 	}}
 	view, secret, err := s.mintKey(ctx, call, key, in.Expires, defaultSetupLinkLifetime)
 	if err != nil {
@@ -43,7 +46,9 @@ func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.New
 // listSetupLinks returns an organization's setup links, oldest first.
 func (s *Service) listSetupLinks(ctx context.Context, call api.Call, _ api.None) (api.SetupLinks, error) {
 	view, links, err := s.activeKeys(ctx, call, func(k *directory.Key) bool { return k.Kind == directory.KeySetupLink })
-	return api.SetupLinks{Links: collections.Map(links, func(k *directory.Key) api.SetupLink { return s.toAPISetupLink(view, k) })}, err
+	return api.SetupLinks{
+		Links: collections.Map(links, func(k *directory.Key) api.SetupLink { return s.toAPISetupLink(view, k) }),
+	}, err
 }
 
 // revokeSetupLink revokes a setup link and signs out the browsers that opened it.
@@ -53,8 +58,17 @@ func (s *Service) revokeSetupLink(ctx context.Context, call api.Call, _ api.None
 
 func (s *Service) toAPISetupLink(view *state.View, k *directory.Key) api.SetupLink {
 	return api.SetupLink{
-		ID: string(k.ID), Name: k.Name, Steps: collections.Map(k.Rights, func(permission string) string { return strings.TrimSuffix(permission, setupPermissionSuffix) }),
-		ReturnURL: k.ReturnURL, Maker: k.Actor, MakerLeft: s.creatorLostAccess(view, k), Created: k.Created.UTC(), Expires: k.Expires.UTC(),
-		Opened: k.Opened.UTCOrNil(), LastUsed: k.LastUsed.UTCOrNil(),
+		ID:   string(k.ID),
+		Name: k.Name,
+		Steps: collections.Map(k.Rights, func(permission string) string {
+			return strings.TrimSuffix(permission, setupPermissionSuffix)
+		}),
+		ReturnURL: k.ReturnURL,
+		Maker:     k.Actor,
+		MakerLeft: s.creatorLostAccess(view, k),
+		Created:   k.Created.UTC(),
+		Expires:   k.Expires.UTC(),
+		Opened:    k.Opened.UTCOrNil(),
+		LastUsed:  k.LastUsed.UTCOrNil(),
 	}
 }

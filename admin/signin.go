@@ -32,7 +32,9 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 		return api.SignInLog{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.SignIn) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.SignIn) string { return directory.FormatPair(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.SignIn) string {
+		return directory.FormatPair(row.Seq, row.Ordinal)
+	})
 	return api.SignInLog{
 		NextPage: next, Oldest: firstRowTime(o.SignInsFrom(0), func(row *directory.SignIn) directory.Time { return row.At }),
 		Rows: collections.Map(rows, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) }),
@@ -42,11 +44,15 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 // saveSignIns returns all sign-ins that match a query as a CSV file.
 func (s *Service) saveSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.Download, error) {
 	o, rows, err := s.signInRows(ctx, call, &in)
-	return newCSVDownload("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) })), err
+	return newCSVDownload("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow {
+		return toAPISignIn(o, row)
+	})), err
 }
 
 // signInRows returns the sign-ins that match a query, newest first.
-func (s *Service) signInRows(ctx context.Context, call api.Call, q *api.SignInQuery) (*state.Organization, iter.Seq[*directory.SignIn], error) {
+func (s *Service) signInRows(
+	ctx context.Context, call api.Call, q *api.SignInQuery,
+) (*state.Organization, iter.Seq[*directory.SignIn], error) {
 	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
@@ -56,7 +62,9 @@ func (s *Service) signInRows(ctx context.Context, call api.Call, q *api.SignInQu
 		return nil, nil, err
 	}
 	matches := signInFilter(q, o)
-	return o, collections.Filter(signInsByOutcome(o, q.Outcome), func(row *directory.SignIn) bool { return inPeriod(row.At) && matches(row) }), nil
+	return o, collections.Filter(signInsByOutcome(o, q.Outcome), func(row *directory.SignIn) bool {
+		return inPeriod(row.At) && matches(row)
+	}), nil
 }
 
 // firstRowTime returns the time of the first row, or nil if there are no rows.
@@ -69,9 +77,22 @@ func firstRowTime[T any](rows iter.Seq[T], timeOf func(T) directory.Time) *time.
 
 func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	out := api.SignInRow{
-		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Way: row.Method.String(), Outcome: outcomeSignedIn, Reason: row.GeneralReason(), Exact: row.Reason, Reference: row.Reference,
-		More: row.More, Connection: string(row.Connection), User: string(row.User), Email: row.Email, Session: string(row.Session),
-		Linked: row.Linked, Agent: row.Agent, Address: row.Address, Measures: row.Measures,
+		ID:         directory.FormatPair(row.Seq, row.Ordinal),
+		At:         row.At.UTC(),
+		Way:        row.Method.String(),
+		Outcome:    outcomeSignedIn,
+		Reason:     row.GeneralReason(),
+		Exact:      row.Reason,
+		Reference:  row.Reference,
+		More:       row.More,
+		Connection: string(row.Connection),
+		User:       string(row.User),
+		Email:      row.Email,
+		Session:    string(row.Session),
+		Linked:     row.Linked,
+		Agent:      row.Agent,
+		Address:    row.Address,
+		Measures:   row.Measures,
 	}
 	if row.IsRefusal() {
 		out.Outcome = outcomeRefused
@@ -97,9 +118,10 @@ func signInsByOutcome(o *state.Organization, outcome string) iter.Seq[*directory
 func signInFilter(q *api.SignInQuery, o *state.Organization) func(*directory.SignIn) bool {
 	matchesUser := func(*directory.SignIn) bool { return true }
 	if q.User != "" {
-		matchesUser = userRowFilter(o, q.User, o.SignInsAndRefusals(), func(row *directory.SignIn) (directory.ResourceID, []string) {
-			return row.User, []string{row.Email}
-		})
+		matchesUser = userRowFilter(o, q.User, o.SignInsAndRefusals(),
+			func(row *directory.SignIn) (directory.ResourceID, []string) {
+				return row.User, []string{row.Email}
+			})
 	}
 	reference := strings.ToUpper(strings.TrimSpace(q.Reference))
 	return func(row *directory.SignIn) bool {

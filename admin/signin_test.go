@@ -32,8 +32,12 @@ func TestSignIns(t *testing.T) {
 	org := string(connection.Organization)
 	h.SignIn(t, otherConnection, others[0], "x")
 	h.SignIn(t, connection, users[0], "ann")
-	refusal := directory.SignIn{At: directory.Time(h.Ledger.Now().UnixMicro()), Method: directory.SignInProvider, Connection: connection.ID}
-	first, second, third := refusal, refusal, refusal
+	refusal := directory.SignIn{
+		At: directory.Time(h.Ledger.Now().UnixMicro()), Method: directory.SignInProvider, Connection: connection.ID,
+	}
+	first := refusal
+	second := refusal
+	third := refusal
 	first.Reason, first.Reference = "not_provisioned", "4F2A9C01"
 	second.Reason, second.Reference, second.User = "inactive", "0000FFFF", directory.ResourceID(users[1])
 	h.Ledger.MustApply(connection.Organization, &command.RecordRefusals{Rows: []directory.SignIn{first, second}})
@@ -62,26 +66,35 @@ func TestSignIns(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
-	if got := h.listAllSignIns(t, string(otherConnection.Organization), api.SignInQuery{}); !slices.Equal(got, []string{"signed_in ann@other.example "}) {
+	if got := h.listAllSignIns(t, string(otherConnection.Organization), api.SignInQuery{}); !slices.Equal(got,
+		[]string{"signed_in ann@other.example "}) {
 		t.Errorf("the other organization has %q", got)
 	}
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, users[1]))
-	if got := h.listAllSignIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF"}) {
+	if got := h.listAllSignIns(t, org, api.SignInQuery{User: users[1]}); !slices.Equal(got, []string{
+		"signed_in bob@acme.example ", "refused bob@acme.example inactive0000FFFF",
+	}) {
 		t.Errorf("sign-ins of a deleted user: %q", got)
 	}
 	for _, token := range []string{"AAAA", "%", "MS4xLjE"} {
-		apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SignInQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+			api.SignInQuery{Paging: api.Paging{PageToken: token}})
 	}
-	apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_size", api.SignInQuery{Paging: api.Paging{PageSize: 201}})
+	apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator(org), directory.KindInvalid, "page_size",
+		api.SignInQuery{Paging: api.Paging{PageSize: 201}})
 	apitest.WantRejected(t, h, api.Do.ListSignIns, apitest.AsOperator("nowhere"), directory.KindNotFound, "")
 }
 
 // A break-glass sign-in can be found by its email address.
 func TestSignIns_findsBreakGlassSignInByEmail(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"}, BreakGlass: []string{"glass@acme.example"},
-	}}).ID
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
+			BreakGlass: []string{"glass@acme.example"},
+		},
+	}).ID
 	h.signInLocal(t, org, "root@acme.example")
 	h.signInLocal(t, org, "glass@acme.example")
 	want := []string{"signed_in root@acme.exampleglass@acme.example "}

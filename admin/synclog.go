@@ -43,13 +43,18 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 		return api.SyncLog{}, err
 	}
 	rest := collections.Filter(all, func(row *directory.SyncRow) bool { return older(row.Seq, row.Ordinal) })
-	rows, next := paging.Take(rest, size, func(row *directory.SyncRow) string { return directory.FormatPair(row.Seq, row.Ordinal) })
+	rows, next := paging.Take(rest, size, func(row *directory.SyncRow) string {
+		return directory.FormatPair(row.Seq, row.Ordinal)
+	})
 	counts := o.SyncCounts()
 	return api.SyncLog{
 		NextPage: next, Rows: collections.Map(rows, func(row *directory.SyncRow) api.SyncRow { return toAPISyncRow(row, o) }),
 		Counts: api.SyncCounts{
-			Rows: counts.Rows, Failures: counts.Failures,
-			LastFailure: counts.LastFailure.UTCOrNil(), NotifiedAt: counts.NotifiedAt.UTCOrNil(), Missing: counts.Dropped.UTCOrNil(),
+			Rows:        counts.Rows,
+			Failures:    counts.Failures,
+			LastFailure: counts.LastFailure.UTCOrNil(),
+			NotifiedAt:  counts.NotifiedAt.UTCOrNil(),
+			Missing:     counts.Dropped.UTCOrNil(),
 		},
 	}, nil
 }
@@ -57,11 +62,15 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 // saveSyncLog returns all sync log rows that match a query as a CSV file.
 func (s *Service) saveSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.Download, error) {
 	o, rows, err := s.syncRows(ctx, call, &in)
-	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow { return toAPISyncRow(row, o) })), err
+	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow {
+		return toAPISyncRow(row, o)
+	})), err
 }
 
 // syncRows returns the sync log rows that match a query, newest first.
-func (s *Service) syncRows(ctx context.Context, call api.Call, q *api.SyncQuery) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
+func (s *Service) syncRows(
+	ctx context.Context, call api.Call, q *api.SyncQuery,
+) (*state.Organization, iter.Seq[*directory.SyncRow], error) {
 	inPeriod, err := periodFilter(q.Period)
 	if err != nil {
 		return nil, nil, err
@@ -71,7 +80,9 @@ func (s *Service) syncRows(ctx context.Context, call api.Call, q *api.SyncQuery)
 		return nil, nil, err
 	}
 	matches := syncRowFilter(q, o)
-	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return inPeriod(row.At) && matches(row) }), nil
+	return o, collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool {
+		return inPeriod(row.At) && matches(row)
+	}), nil
 }
 
 // toAPISyncRow converts a sync log row to its API form, without the request document. If the actor was a SCIM token or
@@ -79,10 +90,24 @@ func (s *Service) syncRows(ctx context.Context, call api.Call, q *api.SyncQuery)
 // user or group only by ID, the current name is filled in.
 func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	out := api.SyncRow{
-		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Principal: row.Actor, Method: row.Method.String(),
-		Resource: row.Resource, ResourceID: string(row.ID), Name: row.Name, Outcome: syncOutcome(row), Status: row.Status,
-		ScimType: row.ScimType, Detail: row.Detail, RequestID: row.Request, Client: row.Client, Operations: row.Operations,
-		Changes: row.Changes, Quirks: row.Quirks, LeftOut: row.LeftOut,
+		ID:         directory.FormatPair(row.Seq, row.Ordinal),
+		At:         row.At.UTC(),
+		Actor:      row.Actor,
+		Principal:  row.Actor,
+		Method:     row.Method.String(),
+		Resource:   row.Resource,
+		ResourceID: string(row.ID),
+		Name:       row.Name,
+		Outcome:    syncOutcome(row),
+		Status:     row.Status,
+		ScimType:   row.ScimType,
+		Detail:     row.Detail,
+		RequestID:  row.Request,
+		Client:     row.Client,
+		Operations: row.Operations,
+		Changes:    row.Changes,
+		Quirks:     row.Quirks,
+		LeftOut:    row.LeftOut,
 	}
 	if directory.IsProviderActor(row.Actor) {
 		out.Principal = o.Record().PrincipalName()
@@ -100,7 +125,9 @@ func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.Sync
 	var filters []func(*directory.SyncRow) bool
 	if q.User != "" {
 		users := collections.Filter(o.SyncLog(), func(row *directory.SyncRow) bool { return row.Resource == "User" })
-		matchesUser := userRowFilter(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) { return row.ID, []string{row.Name} })
+		matchesUser := userRowFilter(o, q.User, users, func(row *directory.SyncRow) (directory.ResourceID, []string) {
+			return row.ID, []string{row.Name}
+		})
 		filters = append(filters, func(row *directory.SyncRow) bool { return row.Resource == "User" && matchesUser(row) })
 	}
 	if q.Group != "" {
@@ -108,7 +135,8 @@ func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.Sync
 	}
 	return func(row *directory.SyncRow) bool {
 		return (q.Outcome == "" || syncOutcome(row) == q.Outcome) &&
-			(len(filters) == 0 || slices.ContainsFunc(filters, func(matches func(*directory.SyncRow) bool) bool { return matches(row) }))
+			(len(filters) == 0 ||
+				slices.ContainsFunc(filters, func(matches func(*directory.SyncRow) bool) bool { return matches(row) }))
 	}
 }
 
@@ -120,7 +148,8 @@ func groupRowFilter(o *state.Organization, query string) func(*directory.SyncRow
 		return row.Resource == "Group" && (string(row.ID) == query || directory.Fold(row.Name) == key)
 	}, func(row *directory.SyncRow) bool {
 		group, isGroup := o.Group(row.ID)
-		return row.Resource == "Group" && (strings.Contains(directory.Fold(row.Name), key) || isGroup && strings.Contains(group.DisplayNameKey, key))
+		return row.Resource == "Group" &&
+			(strings.Contains(directory.Fold(row.Name), key) || isGroup && strings.Contains(group.DisplayNameKey, key))
 	})
 }
 

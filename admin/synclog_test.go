@@ -68,5 +68,6 @@ func TestListSyncLog(t *testing.T) {
 	for _, id := range []string{"", "1", "x.y", "01.0", "1.0.0", "99999999999999999999.0", "1.-1", "999.0"} {
 		apitest.WantRejected(t, h, api.Do.GetSyncRow, apitest.AsOperator(org, id), directory.KindNotFound, "")
 	}
-	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
+	apitest.WantRejected(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+		api.SyncQuery{Paging: api.Paging{PageToken: "MQ"}})
 }

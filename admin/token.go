@@ -16,20 +16,33 @@ import (
 // hintLength is the number of trailing characters of a token that are stored for display.
 const hintLength = 4
 
-var tokenKinds = [...]string{directory.TokenBearer: "bearer", directory.TokenAccess: "access", directory.TokenRefresh: "refresh"}
+var tokenKinds = [...]string{
+	directory.TokenBearer: "bearer", directory.TokenAccess: "access", directory.TokenRefresh: "refresh",
+}
 
 // toAPIToken converts a token to its API form, which omits the secret value.
 func toAPIToken(t *directory.Token) api.ScimToken {
 	return api.ScimToken{
-		ID: string(t.ID), Kind: tokenKinds[t.Kind], Client: string(t.Client), Name: t.Name, Hint: t.Hint, Created: t.Created.UTC(),
-		Expires: t.Expires.UTCOrNil(), LastUsed: t.LastUsed.UTCOrNil(), LastIP: t.LastIP,
+		ID:       string(t.ID),
+		Kind:     tokenKinds[t.Kind],
+		Client:   string(t.Client),
+		Name:     t.Name,
+		Hint:     t.Hint,
+		Created:  t.Created.UTC(),
+		Expires:  t.Expires.UTCOrNil(),
+		LastUsed: t.LastUsed.UTCOrNil(),
+		LastIP:   t.LastIP,
 	}
 }
 
 // createToken creates a SCIM bearer token, which is returned only once. The error is KindForbidden if the plan does not
 // include SCIM, and KindTooLarge if the organization has too many tokens.
 func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScimToken) (api.CreatedScimToken, error) {
-	token := &directory.Token{ID: directory.TokenID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization), Name: strings.TrimSpace(in.Name)}
+	token := &directory.Token{
+		ID:           directory.TokenID(s.deps.NewID()),
+		Organization: directory.OrganizationID(call.Organization),
+		Name:         strings.TrimSpace(in.Name),
+	}
 	if err := directory.ValidateTokenName(token.Name); err != nil {
 		return api.CreatedScimToken{}, err
 	}
@@ -38,7 +51,8 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	}
 	if in.Expires != nil {
 		if !in.Expires.After(s.deps.Now()) {
-			return api.CreatedScimToken{}, directory.Errorf(directory.KindInvalid, "expires_at", "%s must be in the future", "expires_at")
+			return api.CreatedScimToken{}, directory.Errorf(directory.KindInvalid, "expires_at",
+				"%s must be in the future", "expires_at")
 		}
 		token.Expires = directory.Time(in.Expires.UnixMicro())
 	}

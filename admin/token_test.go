@@ -22,11 +22,13 @@ func TestToken(t *testing.T) {
 		t.Fatalf("token of region %q with hint %q", region, token.Hint)
 	}
 	stored, ok := h.Ledger.FSM.View().TokenByHash(seal.HashToken(text))
-	if !ok || string(stored.ID) != token.ID || string(stored.Organization) != org || stored.Expires != directory.Time(soon.UnixMicro()) {
+	if !ok || string(stored.ID) != token.ID || string(stored.Organization) != org ||
+		stored.Expires != directory.Time(soon.UnixMicro()) {
 		t.Fatalf("the ledger has %+v", stored)
 	}
 	apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: "Second"})
-	if tokens := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(tokens) != 2 || tokens[0].Name != "Okta" || tokens[1].Name != "Second" {
+	if tokens := apitest.Run(t, h, api.Do.ListScimTokens, apitest.AsOperator(org)).Tokens; len(tokens) != 2 ||
+		tokens[0].Name != "Okta" || tokens[1].Name != "Second" {
 		t.Fatalf("listed %v", tokens)
 	}
 	apitest.Run(t, h, api.Do.RevokeScimToken, apitest.AsOperator(org, token.ID))
@@ -38,7 +40,8 @@ func TestToken(t *testing.T) {
 
 func TestToken_rejectsInvalidInput(t *testing.T) {
 	h := newHarness(t)
-	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	org := h.CreateOrganization(t, "acme")
+	other := h.CreateOrganization(t, "other")
 	past := time.Now().Add(-time.Second)
 	for name, test := range map[string]struct {
 		org   string
@@ -66,5 +69,6 @@ func TestToken_enforcesLimitPerOrganization(t *testing.T) {
 	for i := range directory.MaxTokens {
 		apitest.Run(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), api.NewScimToken{Name: fmt.Sprint(i)})
 	}
-	apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), directory.KindTooLarge, "", api.NewScimToken{Name: "one more"})
+	apitest.WantRejected(t, h, api.Do.CreateScimToken, apitest.AsOperator(org), directory.KindTooLarge, "",
+		api.NewScimToken{Name: "one more"})
 }

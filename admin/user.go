@@ -31,9 +31,17 @@ func parseSource(name string) directory.Source {
 // toAPIUser converts a user to its API form, with the attributes that the caller is allowed to read.
 func toAPIUser(call api.Call, o *state.Organization, u *directory.User) api.User {
 	out := api.User{
-		ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName, Emails: u.Emails, ExternalID: u.ExternalID, Active: u.Active,
-		Source: sourceNames[u.Source], Created: u.Created.UTC(), Modified: u.Modified.UTC(),
-		ReferenceID: o.ReferenceID(directory.ReferenceUser, string(u.ID)), Attributes: o.Record().Disclose(u, call.Attributes),
+		ID:              string(u.ID),
+		UserName:        u.UserName,
+		DisplayName:     u.DisplayName,
+		Emails:          u.Emails,
+		ExternalID:      u.ExternalID,
+		Active:          u.Active,
+		Source:          sourceNames[u.Source],
+		Created:         u.Created.UTC(),
+		Modified:        u.Modified.UTC(),
+		ReferenceID:     o.ReferenceID(directory.ReferenceUser, string(u.ID)),
+		Attributes:      o.Record().Disclose(u, call.Attributes),
 		EmailUnverified: u.EmailUnverified,
 	}
 	if imported, ok := o.Imported(u.ID); ok {
@@ -47,7 +55,9 @@ func toAPIUser(call api.Call, o *state.Organization, u *directory.User) api.User
 
 // toAPIUserWithGroups is like toAPIUser, but adds the user's phone number and the given groups. It skips groups that no
 // longer exist.
-func toAPIUserWithGroups(call api.Call, o *state.Organization, u *directory.User, groups iter.Seq[directory.Number]) api.UserWithGroups {
+func toAPIUserWithGroups(
+	call api.Call, o *state.Organization, u *directory.User, groups iter.Seq[directory.Number],
+) api.UserWithGroups {
 	phone := o.PhoneNumber(u)
 	out := api.UserWithGroups{User: toAPIUser(call, o, u), Phone: phone.Number, Confirmed: phone.Confirmed}
 	for number := range groups {
@@ -81,14 +91,17 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 		return api.Users{}, err
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
-	users, next := paging.Take(collections.Filter(rows, func(u *directory.User) bool { return query.matches(o, u, now) }), size, position)
+	users, next := paging.Take(collections.Filter(rows, func(u *directory.User) bool {
+		return query.matches(o, u, now)
+	}), size, position)
 	return api.Users{NextPage: next, Users: toAPIUsersWithRoles(call, o, users, now)}, nil
 }
 
 func toAPIUsersWithRoles(call api.Call, o *state.Organization, users []*directory.User, now directory.Time) []api.User {
 	return collections.Map(users, func(u *directory.User) api.User {
 		out, userAccess := toAPIUser(call, o, u), o.Access(u, now)
-		out.Role, out.Roles = string(userAccess.Role), collections.Map(userAccess.Roles, func(r directory.RoleID) string { return string(r) })
+		out.Role, out.Roles = string(userAccess.Role), collections.Map(userAccess.Roles,
+			func(r directory.RoleID) string { return string(r) })
 		return out
 	})
 }
@@ -104,8 +117,13 @@ type userQuery struct {
 
 func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) (userQuery, error) {
 	q := userQuery{
-		source: parseSource(in.Source), active: in.Active, prefix: directory.Fold(in.Prefix), named: directory.Fold(in.Named),
-		search: directory.Fold(strings.TrimSpace(in.Search)), Filter: access.Filter{Role: directory.RoleID(in.Role)}, reference: in.ReferenceID,
+		source:    parseSource(in.Source),
+		active:    in.Active,
+		prefix:    directory.Fold(in.Prefix),
+		named:     directory.Fold(in.Named),
+		search:    directory.Fold(strings.TrimSpace(in.Search)),
+		Filter:    access.Filter{Role: directory.RoleID(in.Role)},
+		reference: in.ReferenceID,
 	}
 	if q.Role != "" && !view.HasRole(q.Role) {
 		return q, directory.Errorf(directory.KindInvalid, "role", "role %q not found", q.Role)
@@ -139,7 +157,9 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 
 // usersAfter returns the candidates for a query that follow the cursor after, in the order that the query requires. It
 // also returns a function that formats a cursor for that order. The caller must still filter the candidates.
-func (s *Service) usersAfter(o *state.Organization, q *userQuery, after string) (iter.Seq[*directory.User], func(*directory.User) string, error) {
+func (s *Service) usersAfter(
+	o *state.Organization, q *userQuery, after string,
+) (iter.Seq[*directory.User], func(*directory.User) string, error) {
 	if q.prefix != "" || q.named != "" {
 		rows := o.UsersByNamePrefix(q.prefix)
 		if q.named != "" {
@@ -176,7 +196,9 @@ func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.
 		users = append(users, u)
 	}
 	slices.SortFunc(users, func(a, b *directory.User) int { return cmp.Compare(a.UserNameKey, b.UserNameKey) })
-	return collections.Filter(slices.Values(users), func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
+	return collections.Filter(slices.Values(users), func(u *directory.User) bool {
+		return strings.HasPrefix(u.UserNameKey, prefix)
+	})
 }
 
 func userByReference(o *state.Organization, reference string) iter.Seq[*directory.User] {
@@ -244,7 +266,8 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 		if err := s.access.CheckNotLastOwner(o, call, id); err != nil {
 			return err
 		}
-		_, err := s.ProposeWithSyncNote(ctx, call, method, &command.DeleteUser{ID: id, ExpectVersion: u.Version, Erase: in.Erase})
+		_, err := s.ProposeWithSyncNote(ctx, call, method,
+			&command.DeleteUser{ID: id, ExpectVersion: u.Version, Erase: in.Erase})
 		return err
 	})
 }
@@ -263,7 +286,8 @@ func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organ
 		return api.None{}, ledger.NotFound("group", call.ID)
 	case isManagedByIdP(o, group.Source):
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
-			"this group is managed by %s; delete it at the identity provider, or remove it from the group mappings", o.Record().PrincipalName())
+			"this group is managed by %s; delete it at the identity provider, or remove it from the group mappings",
+			o.Record().PrincipalName())
 	}
 	_, err := s.ProposeWithSyncNote(ctx, call, directory.SyncDelete, &command.DeleteGroup{ID: group.ID})
 	return api.None{}, err

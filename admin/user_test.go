@@ -28,7 +28,8 @@ func (h *harness) createUser(org string, source directory.Source, name, email st
 func TestInviteUser(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	created := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: " Ann@Acme.example ", DisplayName: "Ann"})
+	created := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org),
+		api.NewUser{Email: " Ann@Acme.example ", DisplayName: "Ann"})
 	got := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, created.ID))
 	if got.UserName != "Ann@Acme.example" || got.Emails[0] != "ann@acme.example" || got.Source != "invited" ||
 		!got.Active || got.DisplayName != "Ann" || got.Modified != created.Modified {
@@ -36,7 +37,8 @@ func TestInviteUser(t *testing.T) {
 	}
 	stored, _ := h.StoredOrganization(org).User(directory.ResourceID(created.ID))
 	person, err := schema.Decode(schema.User(), []byte(stored.Attributes.Text()))
-	if err != nil || schema.String(person, "userName") != "Ann@Acme.example" || string(schema.Encode(schema.User(), person)) != stored.Attributes.Text() {
+	if err != nil || schema.String(person, "userName") != "Ann@Acme.example" ||
+		string(schema.Encode(schema.User(), person)) != stored.Attributes.Text() {
 		t.Fatalf("the stored document is not canonical: %s, %v", stored.Attributes.Text(), err)
 	}
 	rows := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org), api.SyncQuery{User: "ANN@acme.example"}).Rows
@@ -53,7 +55,10 @@ func TestInviteUser(t *testing.T) {
 		"no address":   {org, api.NewUser{Email: "ann"}, directory.KindInvalid, "email"},
 		"long address": {org, api.NewUser{Email: strings.Repeat("a", 250) + "@b.example"}, directory.KindInvalid, "email"},
 		"control":      {org, api.NewUser{Email: "b@b.example", DisplayName: "a\x07"}, directory.KindInvalid, "display_name"},
-		"long name":    {org, api.NewUser{Email: "b@b.example", DisplayName: strings.Repeat("a", 201)}, directory.KindInvalid, "display_name"},
+		"long name": {
+			org, api.NewUser{Email: "b@b.example", DisplayName: strings.Repeat("a", 201)}, directory.KindInvalid,
+			"display_name",
+		},
 		"organization": {"nobody", api.NewUser{Email: "b@b.example"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,10 +85,13 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 		Teams: []api.InvitedTeam{{Team: "PAYMENTS", Role: "administrator"}, {Team: payments.ID}},
 	})
 	got := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann.ID))
-	if got.Invitation == nil || ann.Invitation == nil || !got.Invitation.Expires.Equal(*ann.Invitation.Expires) || got.Invitation.Sent != ann.Invitation.Sent {
+	if got.Invitation == nil || ann.Invitation == nil || !got.Invitation.Expires.Equal(*ann.Invitation.Expires) ||
+		got.Invitation.Sent != ann.Invitation.Sent {
 		t.Fatalf("invited %+v, then %+v", ann.Invitation, got.Invitation)
 	}
-	if access := apitest.Run(t, h, api.Do.GetUserAccess, apitest.AsOperator(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 || access.Teams[0].Role != "member" {
+	if access := apitest.Run(t, h, api.Do.GetUserAccess,
+		apitest.AsOperator(org, ann.ID)); access.Role != "administrator" || len(access.Teams) != 1 ||
+		access.Teams[0].Role != "member" {
 		t.Errorf("wrong access (the last entry for a team should win): %+v", access)
 	}
 	for name, test := range map[string]struct {
@@ -95,16 +103,22 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 		"owner by an administrator":     {api.Administrator, api.NewUser{Role: "owner"}, directory.KindForbidden, "role"},
 		"confirmed by an administrator": {api.Administrator, api.NewUser{Confirm: true}, directory.KindForbidden, "confirm"},
 		"no such role":                  {api.Owner, api.NewUser{Role: "king"}, directory.KindInvalid, "role"},
-		"no such team":                  {api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Support"}}}, directory.KindInvalid, "teams"},
-		"expiry in the past":            {api.Owner, api.NewUser{Expires: &past}, directory.KindInvalid, "expires_at"},
-		"organization role in a team":   {api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Payments", Role: "owner"}}}, directory.KindInvalid, "role"},
+		"no such team": {
+			api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Support"}}}, directory.KindInvalid, "teams",
+		},
+		"expiry in the past": {api.Owner, api.NewUser{Expires: &past}, directory.KindInvalid, "expires_at"},
+		"organization role in a team": {
+			api.Owner, api.NewUser{Teams: []api.InvitedTeam{{Team: "Payments", Role: "owner"}}}, directory.KindInvalid, "role",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.in.Email = "bob@acme.example"
-			apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(test.authority, org), test.kind, test.field, test.in)
+			apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(test.authority, org), test.kind, test.field,
+				test.in)
 		})
 	}
-	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), api.NewUser{Email: "bob@acme.example", Role: "owner"})
+	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org),
+		api.NewUser{Email: "bob@acme.example", Role: "owner"})
 }
 
 // Only an owner can invite a user whom the identity provider deactivated, and the owner must confirm it.
@@ -119,7 +133,8 @@ func TestInviteUser_deactivatedUserRequiresOwnerConfirmation(t *testing.T) {
 	ann := api.NewUser{Email: "ann@acme.example"}
 	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), directory.KindConflict, "confirm", ann)
 	ann.Confirm = true
-	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Administrator, org), directory.KindForbidden, "confirm", ann)
+	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Administrator, org), directory.KindForbidden,
+		"confirm", ann)
 	apitest.Run(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), ann)
 	apitest.WantRejected(t, h, api.Do.InviteUser, callWithAuthority(api.Owner, org), directory.KindConflict, "userName", ann)
 }
@@ -128,28 +143,34 @@ func TestSendInvitation(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
-	boss := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "boss@acme.example", Role: "owner"})
+	boss := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org),
+		api.NewUser{Email: "boss@acme.example", Role: "owner"})
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Minute)
 	end := h.Ledger.Now().Add(time.Hour)
-	if resent := apitest.Run(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, ann.ID), api.InvitationAgain{Expires: &end}); resent.Invitation.Expires == nil {
+	if resent := apitest.Run(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, ann.ID),
+		api.InvitationAgain{Expires: &end}); resent.Invitation.Expires == nil {
 		t.Errorf("the resent invitation has no expiry: %+v", resent.Invitation)
 	}
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, ann.ID), directory.KindConflict, "")
-	apitest.WantRejected(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, boss.ID), directory.KindForbidden, "")
+	apitest.WantRejected(t, h, api.Do.SendInvitation, callWithAuthority(api.Administrator, org, boss.ID),
+		directory.KindForbidden, "")
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
 	apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{boss.ID}, To: "scim"})
 	apitest.WantRejected(t, h, api.Do.SendInvitation, apitest.AsOperator(org, boss.ID), directory.KindConflict, "")
 	h.Ledger.Advance(2 * time.Hour)
 	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, "nobody"), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}) // the first invitation has expired, so the address is free
+	// the first invitation has expired, so the address is free
+	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
 }
 
 // Filtering by team and role lists each matching user exactly once, for every page size.
 func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.CreateRole, apitest.AsOperator(""), api.NewRole{ID: "billing", RoleFields: api.RoleFields{Name: "Billing"}})
+	apitest.Run(t, h, api.Do.CreateRole, apitest.AsOperator(""), api.NewRole{
+		ID: "billing", RoleFields: api.RoleFields{Name: "Billing"},
+	})
 	team := apitest.Run(t, h, api.Do.CreateTeam, apitest.AsOperator(org), api.TeamFields{Name: "Payments"})
 	for i := range 20 {
 		name := fmt.Sprintf("user-%02d", i)
@@ -159,13 +180,19 @@ func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 		}
 		id := h.createUser(org, source, name, fmt.Sprintf("%c%02d@a.example", 'a'+i%2, i))
 		if i%4 == 0 {
-			apitest.Run(t, h, api.Do.PutTeamMember, api.Call{Caller: apitest.AsOperator(org).Caller, Organization: org, ID: team.ID, ChildID: id}, api.Given{})
+			apitest.Run(t, h, api.Do.PutTeamMember, api.Call{
+				Caller: apitest.AsOperator(org).Caller, Organization: org, ID: team.ID, ChildID: id,
+			}, api.Given{})
 		}
 		if i%5 == 0 {
-			apitest.Run(t, h, api.Do.GiveRole, api.Call{Caller: apitest.AsOperator(org).Caller, Organization: org, ID: id, ChildID: "administrator"}, api.RoleGiven{})
+			apitest.Run(t, h, api.Do.GiveRole, api.Call{
+				Caller: apitest.AsOperator(org).Caller, Organization: org, ID: id, ChildID: "administrator",
+			}, api.RoleGiven{})
 		}
 		if i%6 == 0 {
-			apitest.Run(t, h, api.Do.GiveRole, api.Call{Caller: apitest.AsOperator(org).Caller, Organization: org, ID: id, ChildID: "billing"}, api.RoleGiven{})
+			apitest.Run(t, h, api.Do.GiveRole, api.Call{
+				Caller: apitest.AsOperator(org).Caller, Organization: org, ID: id, ChildID: "billing",
+			}, api.RoleGiven{})
 		}
 	}
 	for _, u := range apitest.Run(t, h, api.Do.ListUsers, apitest.AsOperator(org), api.UserQuery{Role: "billing"}).Users {
@@ -201,7 +228,10 @@ func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 		"search":        {api.UserQuery{Search: " B"}, usersWhere(func(i int) bool { return i%2 == 1 })},
 		"search a name": {api.UserQuery{Search: "SER-1"}, usersWhere(func(i int) bool { return i >= 10 })},
 		"no hit":        {api.UserQuery{Search: "nobody"}, nil},
-		"all filters":   {api.UserQuery{Search: "user-", Team: "Payments", Role: "member"}, usersWhere(func(i int) bool { return i%4 == 0 && i%5 != 0 && i != 2 })},
+		"all filters": {
+			api.UserQuery{Search: "user-", Team: "Payments", Role: "member"},
+			usersWhere(func(i int) bool { return i%4 == 0 && i%5 != 0 && i != 2 }),
+		},
 		"with a prefix": {api.UserQuery{Prefix: "user-0", Search: "a0", Role: "billing"}, []string{"user-00", "user-06"}},
 	} {
 		for _, size := range []int{1, 3, 200} {
@@ -221,8 +251,10 @@ func TestListUsers_filtersByTeamAndRole(t *testing.T) {
 			})
 		}
 	}
-	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "team", api.UserQuery{Team: "Support"})
-	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "role", api.UserQuery{Role: "king"})
+	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "team",
+		api.UserQuery{Team: "Support"})
+	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "role",
+		api.UserQuery{Role: "king"})
 }
 
 func TestListUsers(t *testing.T) {
@@ -235,9 +267,11 @@ func TestListUsers(t *testing.T) {
 		query api.UserQuery
 		want  []string
 	}{
-		"all":        {api.UserQuery{}, []string{"user-0", "user-3", "user-6", "user-1", "user-4", "user-2", "user-5"}},
-		"invited":    {api.UserQuery{Source: "invited"}, []string{"user-1", "user-4"}},
-		"prefix":     {api.UserQuery{Prefix: "USER-"}, []string{"user-0", "user-1", "user-2", "user-3", "user-4", "user-5", "user-6"}},
+		"all":     {api.UserQuery{}, []string{"user-0", "user-3", "user-6", "user-1", "user-4", "user-2", "user-5"}},
+		"invited": {api.UserQuery{Source: "invited"}, []string{"user-1", "user-4"}},
+		"prefix": {
+			api.UserQuery{Prefix: "USER-"}, []string{"user-0", "user-1", "user-2", "user-3", "user-4", "user-5", "user-6"},
+		},
 		"prefix one": {api.UserQuery{Prefix: "user-5"}, []string{"user-5"}},
 		"inactive":   {api.UserQuery{Active: new(false)}, nil},
 	} {
@@ -259,29 +293,35 @@ func TestListUsers(t *testing.T) {
 		}
 	}
 	for _, token := range []string{"?", "zz", "MS4", "OS4x", "MS4xLjE", "LTEuMQ"} {
-		apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.UserQuery{Paging: api.Paging{PageToken: token}})
+		apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+			api.UserQuery{Paging: api.Paging{PageToken: token}})
 	}
 	apitest.WantRejected(t, h, api.Do.ListUsers, apitest.AsOperator("nobody"), directory.KindNotFound, "")
 }
 
 func TestDeleteUser(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"}}).ID
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme", OrganizationFields: api.OrganizationFields{Name: "Acme", SCIM: "active"},
+	}).ID
 	provisioned := h.createUser(org, directory.SourceSCIM, "idp", "idp@a.example")
 	root := h.createUser(org, directory.SourceRoot, "root", "root@a.example")
 	ann := h.createUser(org, directory.SourceInvited, "ann", "ann@a.example")
 	bob := h.createUser(org, directory.SourceInvited, "bob", "bob@a.example")
 	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, provisioned), directory.KindConflict, "")
-	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, root), directory.KindConflict, "", api.UserDeletion{Erase: true})
+	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, root), directory.KindConflict, "",
+		api.UserDeletion{Erase: true})
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, bob), api.UserDeletion{Erase: true})
 	apitest.WantRejected(t, h, api.Do.GetUser, apitest.AsOperator(org, bob), directory.KindNotFound, "")
 
 	apitest.Run(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann))
 	apitest.WantRejected(t, h, api.Do.DeleteUser, apitest.AsOperator(org, ann), directory.KindNotFound, "")
-	if deletion := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann)).Deleted; deletion == nil || deletion.Actor != apitest.Actor || deletion.Expires == nil {
+	if deletion := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann)).Deleted; deletion == nil ||
+		deletion.Actor != apitest.Actor || deletion.Expires == nil {
 		t.Fatalf("deleted %+v", deletion)
 	}
-	if restored := apitest.Run(t, h, api.Do.RestoreUser, apitest.AsOperator(org, ann)); restored.Deleted != nil || restored.UserName != "ann" {
+	if restored := apitest.Run(t, h, api.Do.RestoreUser, apitest.AsOperator(org, ann)); restored.Deleted != nil ||
+		restored.UserName != "ann" {
 		t.Fatalf("restored %+v", restored)
 	}
 	apitest.WantRejected(t, h, api.Do.RestoreUser, apitest.AsOperator(org, ann), directory.KindNotFound, "")
@@ -312,7 +352,8 @@ func TestListDeletedUsers(t *testing.T) {
 	if !slices.Equal(seen, want) {
 		t.Fatalf("saw %v, want %v", seen, want)
 	}
-	apitest.WantRejected(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token", api.Paging{PageToken: "eA"})
+	apitest.WantRejected(t, h, api.Do.ListDeletedUsers, apitest.AsOperator(org), directory.KindInvalid, "page_token",
+		api.Paging{PageToken: "eA"})
 }
 
 func TestConvertUsers(t *testing.T) {
@@ -335,19 +376,23 @@ func TestConvertUsers(t *testing.T) {
 		"many":       {make([]string, directory.MaxConvert+1), "scim", directory.KindTooLarge, "ids"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.WantRejected(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), test.kind, test.field, api.UserConversion{IDs: test.ids, To: test.to})
+			apitest.WantRejected(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), test.kind, test.field,
+				api.UserConversion{IDs: test.ids, To: test.to})
 		})
 	}
-	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{ann, idp, ann}, To: "scim"}).Converted; n != 1 {
+	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org),
+		api.UserConversion{IDs: []string{ann, idp, ann}, To: "scim"}).Converted; n != 1 {
 		t.Fatalf("converted %d", n)
 	}
 	if u := apitest.Run(t, h, api.Do.GetUser, apitest.AsOperator(org, ann)); u.Source != "scim" {
 		t.Fatalf("%+v", u)
 	}
-	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org), api.UserConversion{IDs: []string{ann}, To: "scim"}).Converted; n != 0 {
+	if n := apitest.Run(t, h, api.Do.ConvertUsers, apitest.AsOperator(org),
+		api.UserConversion{IDs: []string{ann}, To: "scim"}).Converted; n != 0 {
 		t.Fatalf("converted %d again", n)
 	}
-	if log := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org)).Rows; len(log) != 2 || log[0].Outcome != "noop" || log[1].Method != "convert" {
+	if log := apitest.Run(t, h, api.Do.ListSyncLog, apitest.AsOperator(org)).Rows; len(log) != 2 ||
+		log[0].Outcome != "noop" || log[1].Method != "convert" {
 		t.Fatalf("logged %+v", log)
 	}
 }

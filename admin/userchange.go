@@ -22,7 +22,8 @@ func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[ap
 			return userNotFound(id)
 		}
 		if isManagedByIdP(o, u.Source) {
-			return directory.Errorf(directory.KindConflict, "", "this user is managed by %s; change the user at the identity provider", o.Record().PrincipalName())
+			return directory.Errorf(directory.KindConflict, "",
+				"this user is managed by %s; change the user at the identity provider", o.Record().PrincipalName())
 		}
 		patched, err := ledger.ApplyPatch(in, api.UserChange{DisplayName: u.DisplayName, Email: u.Email()})
 		if err != nil {
@@ -42,8 +43,11 @@ func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[ap
 }
 
 // buildUserChange validates a requested change to a user and returns the command that applies it.
-func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *directory.User, in *api.UserChange) (command.Payload, error) {
-	name, address := strings.TrimSpace(in.DisplayName), strings.TrimSpace(in.Email)
+func (s *Service) buildUserChange(
+	o *state.Organization, call api.Call, u *directory.User, in *api.UserChange,
+) (command.Payload, error) {
+	name := strings.TrimSpace(in.DisplayName)
+	address := strings.TrimSpace(in.Email)
 	emailChanged := directory.Fold(address) != u.Email()
 	if emailChanged && directory.Fold(name) == u.Email() { // the display name was just the old address
 		name = address
@@ -54,7 +58,8 @@ func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *direc
 		}
 	}
 	if name == "" || len(name) > maxDisplayName {
-		return nil, directory.Errorf(directory.KindInvalid, "display_name", "%s must be 1 to %d characters long", "display_name", maxDisplayName)
+		return nil, directory.Errorf(directory.KindInvalid, "display_name", "%s must be 1 to %d characters long",
+			"display_name", maxDisplayName)
 	}
 	if err := directory.ValidateText("display_name", name); err != nil {
 		return nil, err
@@ -75,11 +80,13 @@ func (s *Service) buildUserChange(o *state.Organization, call api.Call, u *direc
 	if err := s.access.CheckCanChangeEmail(o, call, u); err != nil {
 		return nil, err
 	}
-	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil { // a typo in the last owner's address would leave no owner who can sign in
+	if err := s.access.CheckNotLastOwner(o, call, u.ID); err != nil {
+		// a typo in the last owner's address would leave no owner who can sign in
 		return nil, err
 	}
 	next.Emails, next.Attributes = []string{directory.Fold(address)}, directory.WithEmail(next.Attributes, address)
-	if u.Source == directory.SourceInvited || directory.EmailDomain(u.UserName) != "" { // the userName follows the email address
+	if u.Source == directory.SourceInvited || directory.EmailDomain(u.UserName) != "" {
+		// the userName follows the email address
 		next.UserName, next.UserNameKey = address, next.Emails[0]
 		next.Attributes, _ = directory.ReplaceUserName(next.Attributes, address)
 	}

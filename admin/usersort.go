@@ -17,7 +17,9 @@ import (
 const maxSorted = 2000
 
 // listUsersByName returns a page of users sorted by name.
-func (s *Service) listUsersByName(call api.Call, o *state.Organization, q *userQuery, size int, after string) (api.Users, error) {
+func (s *Service) listUsersByName(
+	call api.Call, o *state.Organization, q *userQuery, size int, after string,
+) (api.Users, error) {
 	name, number, _ := strings.Cut(after, "\x00")
 	_, last, ok := directory.ParsePair(number)
 	if after != "" && !ok {
@@ -25,7 +27,8 @@ func (s *Service) listUsersByName(call api.Call, o *state.Organization, q *userQ
 	}
 	now := directory.Time(s.deps.Now().UnixMicro())
 	matches := func(u *directory.User) bool { return q.matches(o, u, now) }
-	rows, total := collections.Filter(o.UsersSorted(name, directory.Number(last)), matches), -1
+	rows := collections.Filter(o.UsersSorted(name, directory.Number(last)), matches)
+	total := -1
 	if all := (userQuery{source: q.source}); *q == all {
 		total = 0
 		for source := directory.SourceSCIM; source.Valid(); source++ {
@@ -53,7 +56,9 @@ func (s *Service) listUsersByName(call api.Call, o *state.Organization, q *userQ
 
 // collectMatchingUsers returns the matching users sorted by name. If more than maxSorted users match, it returns
 // maxSorted+1 of them, unsorted.
-func (s *Service) collectMatchingUsers(o *state.Organization, q *userQuery, matches func(*directory.User) bool) ([]*directory.User, error) {
+func (s *Service) collectMatchingUsers(
+	o *state.Organization, q *userQuery, matches func(*directory.User) bool,
+) ([]*directory.User, error) {
 	rows, _, err := s.usersAfter(o, q, "")
 	if err != nil {
 		return nil, err

@@ -22,7 +22,9 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	// Activating a second user with the same address would bypass the identity provider's deactivation.
 	for other := range o.UsersByEmail(u.Email()) {
 		if !other.Active && isManagedByIdP(o, other.Source) {
-			return directory.Errorf(directory.KindConflict, "active", "the identity provider deactivated %s, who has the same email address; reactivate the user there", other.UserName)
+			return directory.Errorf(directory.KindConflict, "active",
+				"the identity provider deactivated %s, who has the same email address; reactivate the user there",
+				other.UserName)
 		}
 	}
 	return nil

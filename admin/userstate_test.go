@@ -15,21 +15,25 @@ func TestUpdateUser_onlyOwnersActivate(t *testing.T) {
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}).ID
 	wantRejected := func(authority api.Authority, patch string, want directory.Kind) {
 		t.Helper()
-		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, callWithAuthority(authority, org, ann), parseUserPatch(t, patch)); directory.KindOf(err) != want {
+		if _, err := api.Run(t.Context(), h.Service, api.Do.UpdateUser, callWithAuthority(authority, org, ann),
+			parseUserPatch(t, patch)); directory.KindOf(err) != want {
 			t.Errorf("%s: %v, want %v", patch, err, want)
 		}
 	}
 	wantRejected(api.Administrator, `{"active":false}`, directory.KindForbidden)
 	apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":false}`))
-	if renamed := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann), parseUserPatch(t, `{"display_name":"Ann"}`)); renamed.Active {
+	if renamed := apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Administrator, org, ann),
+		parseUserPatch(t, `{"display_name":"Ann"}`)); renamed.Active {
 		t.Error("changing the name reactivated the user")
 	}
-	if stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann)); !strings.Contains(stored.Attributes.Text(), `"active":false`) {
+	if stored, _ := h.StoredOrganization(org).User(directory.ResourceID(ann)); !strings.Contains(
+		stored.Attributes.Text(), `"active":false`) {
 		t.Errorf("the SCIM document does not mark the user as inactive: %s", stored.Attributes.Text())
 	}
 	wantRejected(api.Administrator, `{"active":true}`, directory.KindForbidden)
 	wantRejected(api.Owner, `{"active":true,"email":"lee@acme.example"}`, directory.KindInvalid)
-	if !apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann), parseUserPatch(t, `{"active":true}`)).Active {
+	if !apitest.Run(t, h, api.Do.UpdateUser, callWithAuthority(api.Owner, org, ann),
+		parseUserPatch(t, `{"active":true}`)).Active {
 		t.Error("the user was not reactivated")
 	}
 }

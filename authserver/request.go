@@ -33,9 +33,11 @@ func (r *Request) ClientCredentials() (id, secret string, err error) {
 	id, secret, ok := parseBasicAuth(r.Authorization)
 	switch {
 	case !ok:
-		return "", "", NewError(CodeInvalidClient, "the Authorization header must use the Basic scheme with the base64-encoded client ID and secret")
+		return "", "", NewError(CodeInvalidClient,
+			"the Authorization header must use the Basic scheme with the base64-encoded client ID and secret")
 	case r.Form.Has("client_secret"):
-		return "", "", NewError(CodeInvalidRequest, "send the client secret either in the Authorization header or as client_secret, not both")
+		return "", "", NewError(CodeInvalidRequest,
+			"send the client secret either in the Authorization header or as client_secret, not both")
 	case formID != "" && formID != id:
 		return "", "", NewError(CodeInvalidRequest, "client_id does not match the client ID in the Authorization header")
 	}

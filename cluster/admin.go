@@ -51,7 +51,9 @@ func (n *Node) Backup(w io.Writer, view *state.View) error {
 // runOnLeader runs an operation on the leader. It calls local if this node is the leader, and otherwise sends a call of
 // the given kind. It retries across leader changes for up to configChangeTimeout. maybeDone reports whether the
 // response to an attempt was lost.
-func (n *Node) runOnLeader(ctx context.Context, local func(context.Context) error, kind peer.Kind, body []byte) (maybeDone bool, err error) {
+func (n *Node) runOnLeader(
+	ctx context.Context, local func(context.Context) error, kind peer.Kind, body []byte,
+) (maybeDone bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
 	backoff := minRetryDelay

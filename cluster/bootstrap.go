@@ -15,9 +15,9 @@ const objectionKind = directory.KindConflict
 
 var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
 
-// A BootstrapCheck lets a node without data object to bootstrapping a new cluster. One founder is enough to bootstrap, because raft
-// lets the others vote without a configuration. So every seed runs the check, and the objection of any seed stops all founders. The
-// check does not run on a node that has data, or that finds a cluster to join.
+// A BootstrapCheck lets a node without data object to bootstrapping a new cluster. One founder is enough to bootstrap,
+// because raft lets the others vote without a configuration. So every seed runs the check, and the objection of any
+// seed stops all founders. The check does not run on a node that has data, or that finds a cluster to join.
 //
 // A nil *BootstrapCheck never objects.
 type BootstrapCheck struct {

@@ -55,7 +55,8 @@ func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
 	o.objects[1].Store(false)
 	c.WaitReady()
 	for i, check := range o.checks {
-		clustertest.Eventually(t, "the objection is cleared", func() bool { return check.Err() == nil }, func() any { return i })
+		clustertest.Eventually(t, "the objection is cleared", func() bool { return check.Err() == nil },
+			func() any { return i })
 	}
 }
 
@@ -74,7 +75,9 @@ func TestBootstrap_waitsForASlowCheck(t *testing.T) {
 		config.BootstrapCheck = []*cluster.BootstrapCheck{slow, fast, nil}[node]
 	}})
 	rounds := calls.Load() + 4
-	clustertest.Eventually(t, "a founder keeps retrying", func() bool { return calls.Load() >= rounds }, func() any { return c.Node(1).Members() })
+	clustertest.Eventually(t, "a founder keeps retrying", func() bool { return calls.Load() >= rounds }, func() any {
+		return c.Node(1).Members()
+	})
 	for i := range 3 {
 		if members := c.Node(i).Members(); len(members) > 0 {
 			t.Errorf("node %d bootstrapped: %v", i, members)
@@ -93,7 +96,8 @@ func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
 	}
 	o.awaitBlocked(t, c)
 
-	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err == nil || !strings.Contains(err.Error(), "stop the node") {
+	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err == nil ||
+		!strings.Contains(err.Error(), "stop the node") {
 		t.Fatalf("restore while the node is running: %v", err)
 	}
 	c.Stop(0)

@@ -110,7 +110,9 @@ func (n *Node) scheduleComparisons(ctx context.Context) {
 
 // participants returns the members that are not known to be excluded, with their state and health.
 func (n *Node) participants(ctx context.Context) []directory.Member {
-	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool { return m.Divergence == directory.DivergenceExcluded })
+	return slices.DeleteFunc(n.surveyHealth(ctx), func(m directory.Member) bool {
+		return m.Divergence == directory.DivergenceExcluded
+	})
 }
 
 // runComparisons computes a digest for each request, and polls the other nodes until they all have the same digest.
@@ -157,7 +159,9 @@ func (n *Node) pollParticipants(ctx context.Context) agreement.Poll {
 // stops.
 func throttledDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
 	hash := sha256.New()
-	err := view.WithQuiet(0).Snapshot(stoppableWriter{&throttledWriter{writer: hash, stopped: stopped, workStart: time.Now()}, stopped})
+	err := view.WithQuiet(0).Snapshot(stoppableWriter{
+		&throttledWriter{writer: hash, stopped: stopped, workStart: time.Now()}, stopped,
+	})
 	return agreement.Sum(hash.Sum(nil)), err
 }
 

@@ -175,7 +175,8 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 			return
 		}
 		if attempt == 0 {
-			w.logger.Warn("the leader's process has exited", "leader", peer.NodeName(lost.address.ID), "voters_ahead", poll.ahead)
+			w.logger.Warn("the leader's process has exited", "leader", peer.NodeName(lost.address.ID), "voters_ahead",
+				poll.ahead)
 		}
 		current := w.leadership.current.Load()
 		if current.isKnown() && current.address != lost.address || w.raft.State() == raft.Leader {

@@ -86,7 +86,8 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	var writers sync.WaitGroup
 	for i := range 40 {
 		writers.Go(func() {
-			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganization(i)); err == nil && !hasOrganization(t, c.Node((faulty+1)%3), i) {
+			if _, err := c.Node(faulty).Propose(writing, clustertest.CreateOrganization(i)); err == nil &&
+				!hasOrganization(t, c.Node((faulty+1)%3), i) {
 				t.Errorf("write %d was acknowledged but is missing", i)
 			}
 		})
@@ -156,7 +157,9 @@ func TestDisk_hungFollowerDoesNotStopWrites(t *testing.T) {
 func setFull(t *testing.T, node *cluster.Node, disk *cluster.FaultyDisk, full bool) {
 	t.Helper()
 	disk.Full.Store(full)
-	clustertest.Eventually(t, "the node has measured its disk", func() bool { return errors.Is(node.DiskWarning(), storage.ErrLowSpace) == full }, nil)
+	clustertest.Eventually(t, "the node has measured its disk", func() bool {
+		return errors.Is(node.DiskWarning(), storage.ErrLowSpace) == full
+	}, nil)
 }
 
 // Only one node has free space at a time. It must become the leader, no matter how many transfers came before.
@@ -184,7 +187,8 @@ func TestDisk_leaderStaysIfAllDisksAreFull(t *testing.T) {
 	}
 	for _, to := range []string{"", c.Name(followers[0])} {
 		err := c.Node(leader).HandOver(t.Context(), to)
-		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), c.Name(followers[0])+" has a full or stalled disk") {
+		if directory.KindOf(err) != directory.KindUnavailable ||
+			!strings.Contains(err.Error(), c.Name(followers[0])+" has a full or stalled disk") {
 			t.Errorf("HandOver(%q) = %v, want an error that mentions the disk", to, err)
 		}
 	}
@@ -227,7 +231,9 @@ func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
 		done <- err
 	}()
 	clustertest.Eventually(t, "a follower has the entry", func() bool {
-		return slices.ContainsFunc(c.Followers(), func(follower int) bool { return c.Node(follower).Status().Last > before.Last })
+		return slices.ContainsFunc(c.Followers(), func(follower int) bool {
+			return c.Node(follower).Status().Last > before.Last
+		})
 	}, nil)
 	if seq := c.Node(leader).Status().Seq; seq != before.Seq || len(done) > 0 {
 		t.Errorf("the leader is at seq %d before its disk has the entry, want %d", seq, before.Seq)

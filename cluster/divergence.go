@@ -131,7 +131,8 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 	}
 	switch poll.Verdict() {
 	case agreement.Outvoted:
-		n.exclude(ctx, fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
+		n.exclude(ctx,
+			fmt.Sprintf("%s agree on a different %s at entry %d", strings.Join(differing, ", "), subjectNames[s], own.Index))
 	case agreement.Split:
 		if s == subjectEntries && !n.divergence.isDisputed() {
 			own.Index = n.findFork(ctx, own.Index, poll.DifferingVoters())
@@ -159,7 +160,9 @@ var subjectNames = map[subject]string{subjectEntries: "running checksum", subjec
 func (n *Node) findFork(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	rivals := slices.DeleteFunc(n.members.voters(), func(s raft.Server) bool { return !slices.Contains(differing, string(s.ID)) })
+	rivals := slices.DeleteFunc(n.members.voters(), func(s raft.Server) bool {
+		return !slices.Contains(differing, string(s.ID))
+	})
 	return uint64(sort.Search(int(last), func(i int) bool {
 		sum, ok := n.divergence.history.At(uint64(i))
 		own := agreement.Checkpoint{Index: uint64(i), Sum: sum}

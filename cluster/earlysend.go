@@ -74,7 +74,9 @@ func (s *earlySender) sendEarly(logs []*raft.Log) {
 
 // sendOrWait handles an AppendEntries request from Raft. If the same entries were already sent to the follower, it
 // waits for that response instead of sending them again.
-func (s *earlySender) sendOrWait(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (s *earlySender) sendOrWait(
+	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
 	if early := s.findEarlyRequest(id, args); early != nil {
 		<-early.done
 		if time.Since(early.finished) < maxResponseAge {

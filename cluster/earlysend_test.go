@@ -30,19 +30,37 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 		request *raft.AppendEntriesRequest // what Raft sends after they are stored
 		want    []sent
 	}{
-		"follower has the preceding entries":           {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
-		"follower was just sent the preceding entries": {func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
-		"an older response arrives late":               {func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)); ack(s, emptyRequest(5, 5)) }, entriesRequest(7, 9, 7), []sent{early}},
-		"raft sends more":                              {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 10, 7), []sent{early, {7, 10, 7}}},
-		"raft starts at an earlier entry":              {func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(6, 8, 7), []sent{early, {6, 8, 7}}},
-		"follower lacks an entry":                      {func(s *earlySender) { ack(s, emptyRequest(6, 5)) }, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"unknown follower":                             {func(*earlySender) {}, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"follower acknowledged only a heartbeat":       {func(s *earlySender) { ack(s, &raft.AppendEntriesRequest{Term: 3}) }, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"follower has the preceding entries": {
+			func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 9, 7), []sent{early},
+		},
+		"follower was just sent the preceding entries": {
+			func(s *earlySender) { ack(s, entriesRequest(5, 7, 5)) }, entriesRequest(7, 9, 7), []sent{early},
+		},
+		"an older response arrives late": {func(s *earlySender) {
+			ack(s, entriesRequest(5, 7, 5))
+			ack(s, emptyRequest(5, 5))
+		}, entriesRequest(7, 9, 7), []sent{early}},
+		"raft sends more": {
+			func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(7, 10, 7), []sent{early, {7, 10, 7}},
+		},
+		"raft starts at an earlier entry": {
+			func(s *earlySender) { ack(s, emptyRequest(7, 5)) }, entriesRequest(6, 8, 7), []sent{early, {6, 8, 7}},
+		},
+		"follower lacks an entry": {
+			func(s *earlySender) { ack(s, emptyRequest(6, 5)) }, entriesRequest(7, 9, 7), []sent{byRaft},
+		},
+		"unknown follower": {func(*earlySender) {}, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"follower acknowledged only a heartbeat": {
+			func(s *earlySender) { ack(s, &raft.AppendEntriesRequest{Term: 3}) }, entriesRequest(7, 9, 7), []sent{byRaft},
+		},
 		"follower rejected a request": {func(s *earlySender) {
 			ack(s, emptyRequest(7, 5))
 			s.recordResponse("b-1", "", emptyRequest(7, 5), false)
 		}, entriesRequest(7, 9, 7), []sent{byRaft}},
-		"a new term started": {func(s *earlySender) { ack(s, emptyRequest(7, 5)); ack(s, later) }, entriesRequest(7, 9, 7), []sent{byRaft}},
+		"a new term started": {func(s *earlySender) {
+			ack(s, emptyRequest(7, 5))
+			ack(s, later)
+		}, entriesRequest(7, 9, 7), []sent{byRaft}},
 		"follower stopped responding": {func(s *earlySender) {
 			ack(s, emptyRequest(7, 5))
 			s.followers["b-1"].lastAck = time.Now().Add(-time.Second)
@@ -50,7 +68,8 @@ func TestEarlySender_sendsEntriesAheadOfRaft(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			calls := make(chan sent, 3)
-			s := newEarlySender(func(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+			s := newEarlySender(func(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest,
+				resp *raft.AppendEntriesResponse) error {
 				calls <- sent{args.PrevLogEntry, args.Entries[len(args.Entries)-1].Index, args.LeaderCommitIndex}
 				resp.Success = true
 				return nil
@@ -95,15 +114,28 @@ func TestEarlySender_announcesCommits(t *testing.T) {
 		steps func(s *earlySender)
 		want  []uint64 // commit indexes
 	}{
-		"follower has the entry":                 {func(s *earlySender) { ack(s, entriesRequest(7, 9, 7)); s.recordCommit(ninth) }, []uint64{9}},
-		"follower acknowledges after the commit": {func(s *earlySender) { s.recordCommit(ninth); ack(s, entriesRequest(7, 9, 7)) }, []uint64{9}},
-		"follower has some of the entries":       {func(s *earlySender) { ack(s, entriesRequest(7, 8, 7)); s.recordCommit(ninth) }, []uint64{8}},
+		"follower has the entry": {func(s *earlySender) {
+			ack(s, entriesRequest(7, 9, 7))
+			s.recordCommit(ninth)
+		}, []uint64{9}},
+		"follower acknowledges after the commit": {func(s *earlySender) {
+			s.recordCommit(ninth)
+			ack(s, entriesRequest(7, 9, 7))
+		}, []uint64{9}},
+		"follower has some of the entries": {func(s *earlySender) {
+			ack(s, entriesRequest(7, 8, 7))
+			s.recordCommit(ninth)
+		}, []uint64{8}},
 		"commit is announced only once": {func(s *earlySender) {
 			ack(s, entriesRequest(7, 9, 7))
 			s.recordCommit(ninth)
 			ack(s, emptyRequest(9, 7))
 		}, []uint64{9}},
-		"no recent read": {func(s *earlySender) { time.Sleep(time.Second); ack(s, entriesRequest(7, 9, 7)); s.recordCommit(ninth) }, nil},
+		"no recent read": {func(s *earlySender) {
+			time.Sleep(time.Second)
+			ack(s, entriesRequest(7, 9, 7))
+			s.recordCommit(ninth)
+		}, nil},
 		"read after the commit": {func(s *earlySender) {
 			time.Sleep(time.Second)
 			ack(s, entriesRequest(7, 9, 7))
@@ -115,8 +147,14 @@ func TestEarlySender_announcesCommits(t *testing.T) {
 			ack(s, emptyRequest(9, 9))
 			s.recordCommit(ninth)
 		}, nil},
-		"follower has no new entries": {func(s *earlySender) { ack(s, emptyRequest(7, 7)); s.recordCommit(ninth) }, nil},
-		"another leader's entry":      {func(s *earlySender) { ack(s, entriesRequest(7, 9, 7)); s.recordCommit(&raft.Log{Index: 9, Term: 4}) }, nil},
+		"follower has no new entries": {func(s *earlySender) {
+			ack(s, emptyRequest(7, 7))
+			s.recordCommit(ninth)
+		}, nil},
+		"another leader's entry": {func(s *earlySender) {
+			ack(s, entriesRequest(7, 9, 7))
+			s.recordCommit(&raft.Log{Index: 9, Term: 4})
+		}, nil},
 		"follower rejected a later request": {func(s *earlySender) {
 			ack(s, entriesRequest(7, 9, 7))
 			s.recordResponse("b-1", "", emptyRequest(9, 7), false)
@@ -126,11 +164,13 @@ func TestEarlySender_announcesCommits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var got []uint64
-				s := newEarlySender(func(_ raft.ServerID, _ raft.ServerAddress, _ *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+				s := newEarlySender(func(_ raft.ServerID, _ raft.ServerAddress, _ *raft.AppendEntriesRequest,
+					resp *raft.AppendEntriesResponse) error {
 					resp.Success = true
 					return nil
 				}, func(_ raft.ServerID, args *raft.AppendEntriesRequest, success bool) {
-					if got = append(got, args.LeaderCommitIndex); !success || len(args.Entries) > 0 || args.PrevLogEntry < args.LeaderCommitIndex {
+					if got = append(got, args.LeaderCommitIndex); !success || len(args.Entries) > 0 ||
+						args.PrevLogEntry < args.LeaderCommitIndex {
 						t.Errorf("sent %+v, success: %v", args, success)
 					}
 				})

@@ -71,7 +71,9 @@ func (d *FaultyDisk) space(string) (free, total uint64, err error) {
 // StartWithDisk is like Start, but uses a disk that can fill up, hang or fail.
 func StartWithDisk(ctx context.Context, config Config, disk *FaultyDisk) (*Node, error) {
 	settings := storage.DefaultSettings()
-	settings.Faults, settings.DiskSpace, settings.SpaceCheckInterval = disk, disk.space, 20*time.Millisecond
+	settings.Faults = disk
+	settings.DiskSpace = disk.space
+	settings.SpaceCheckInterval = 20 * time.Millisecond
 	return start(ctx, config, settings)
 }
 
@@ -107,7 +109,9 @@ func (n *Node) HandOverUnchecked(to string) error {
 
 // StartSimulated is like Start, but the test controls the disk and the Raft RPCs. If release is empty, the current
 // release is used.
-func StartSimulated(config Config, settings storage.Settings, release string, intercept func(raftfix.Network) raftfix.Network) (*Node, error) {
+func StartSimulated(
+	config Config, settings storage.Settings, release string, intercept func(raftfix.Network) raftfix.Network,
+) (*Node, error) {
 	n, err := New(config)
 	if err != nil {
 		return nil, err
@@ -143,5 +147,7 @@ func (n *Node) ReceiveForwarded(c command.Command) error {
 	r := &request{command: c, lifetime: requestLifetime, setsDeadline: true}
 	r.command.RequestID = command.RequestID(seal.NewRequestID())
 	n.encodeRequest(r)
-	return n.enqueue(&proposal{command: r.encoded, deadline: time.Now().Add(time.Second), responder: make(localResponder, 1)}, true)
+	return n.enqueue(&proposal{
+		command: r.encoded, deadline: time.Now().Add(time.Second), responder: make(localResponder, 1),
+	}, true)
 }

@@ -225,7 +225,8 @@ func TestFailover_partitionHeals(t *testing.T) {
 	// The minority neither accepts writes nor confirms reads.
 	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 	defer cancel()
-	if _, err := c.Node(old).Propose(ctx, clustertest.CreateOrganization(2)); directory.KindOf(err) != directory.KindUnavailable {
+	if _, err := c.Node(old).Propose(ctx,
+		clustertest.CreateOrganization(2)); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("write on the minority side: %v, want unavailable", err)
 	}
 	if _, err := c.Node(old).View(ctx, state.Confirmed()); directory.KindOf(err) != directory.KindUnavailable {
@@ -244,7 +245,8 @@ func TestFailover_partitionHeals(t *testing.T) {
 func TestFailover_fullRestartElectsLeaderImmediately(t *testing.T) {
 	heartbeat := time.Duration(0) // default
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		config.Timing.Heartbeat, config.Timing.Election = heartbeat, heartbeat
+		config.Timing.Heartbeat = heartbeat
+		config.Timing.Election = heartbeat
 	}})
 	c.WaitReady()
 	for i := range 3 {

@@ -197,7 +197,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 		// The unreachable seed may hold the data, so following the objection's advice to restore could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
-			return fmt.Errorf("cannot bootstrap while a seed is unreachable, because it may hold the region's data: %w", callErr)
+			return fmt.Errorf("cannot bootstrap while a seed is unreachable, because it may hold the region's data: %w",
+				callErr)
 		}
 		return errors.Join(m.bootstrap(ctx, responses), callErr)
 	}
@@ -279,7 +280,8 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 		return errors.New("waiting for a cluster to join")
 	}
 	if len(founders) < m.config.BootstrapExpect {
-		return fmt.Errorf("%d founders are expected, but only %d addresses are configured", m.config.BootstrapExpect, len(founders))
+		return fmt.Errorf("%d founders are expected, but only %d addresses are configured", m.config.BootstrapExpect,
+			len(founders))
 	}
 	var configuration raft.Configuration
 	for _, host := range founders {
@@ -295,7 +297,9 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 			}
 			self = hello.self
 		}
-		configuration.Servers = append(configuration.Servers, raft.Server{Suffrage: raft.Voter, ID: self.ID, Address: self.Server()})
+		configuration.Servers = append(configuration.Servers, raft.Server{
+			Suffrage: raft.Voter, ID: self.ID, Address: self.Server(),
+		})
 	}
 	for _, hello := range responses {
 		if hello.members > 0 {

@@ -112,7 +112,8 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	if to == "" {
 		others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == m.self.ID })
 		if len(others) == 0 {
-			return nil, directory.Errorf(directory.KindConflict, "", "cannot transfer leadership because there is no other voter")
+			return nil, directory.Errorf(directory.KindConflict, "",
+				"cannot transfer leadership because there is no other voter")
 		}
 		return others, nil
 	}
@@ -124,7 +125,8 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	case servers[i].ID == m.self.ID:
 		return nil, nil
 	case servers[i].Suffrage != raft.Voter:
-		return nil, directory.Errorf(directory.KindConflict, "to", "%s is not a voter yet, so it cannot become the leader", peer.NodeName(servers[i].ID))
+		return nil, directory.Errorf(directory.KindConflict, "to",
+			"%s is not a voter yet, so it cannot become the leader", peer.NodeName(servers[i].ID))
 	}
 	return servers[i : i+1], nil
 }

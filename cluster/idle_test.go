@@ -18,7 +18,8 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	h := newIdleSuppressor(stopped)
 	h.stored.Store(7)
 	for name, request := range map[string]*raft.AppendEntriesRequest{
-		"heartbeat": {Term: 3}, "entries": {Term: 3, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{{Index: 8}}}, "first": emptyRequest(7, 6),
+		"heartbeat": {Term: 3}, "entries": {Term: 3, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{{Index: 8}}},
+		"first": emptyRequest(7, 6),
 	} {
 		if h.hold("b-1", request) {
 			t.Errorf("%s: got a synthetic response", name)
@@ -35,7 +36,10 @@ func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 				t.Error(err)
 			}
 		},
-		"committed": func() { h.applied.Store(7); h.notify() },
+		"committed": func() {
+			h.applied.Store(7)
+			h.notify()
+		},
 	} {
 		h.stored.Store(7)
 		h.applied.Store(6)
@@ -68,11 +72,16 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 		respond func(h *idleSuppressor)
 		want    bool
 	}{
-		"recent response":                    {0, func(*idleSuppressor) {}, true},
-		"old response":                       {2 * maxResponseAge, func(*idleSuppressor) {}, false},
-		"heartbeat response":                 {2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, true) }, true},
-		"heartbeat response in another term": {2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", &raft.AppendEntriesRequest{Term: 4}, true) }, false},
-		"failed heartbeat":                   {0, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, false) }, false},
+		"recent response": {0, func(*idleSuppressor) {}, true},
+		"old response":    {2 * maxResponseAge, func(*idleSuppressor) {}, false},
+		"heartbeat response": {
+			2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, true) }, true,
+		},
+		"heartbeat response in another term": {
+			2 * maxResponseAge,
+			func(h *idleSuppressor) { h.recordResponse("b-1", &raft.AppendEntriesRequest{Term: 4}, true) }, false,
+		},
+		"failed heartbeat": {0, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, false) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newIdleSuppressor(nil)

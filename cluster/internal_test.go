@@ -18,7 +18,10 @@ import (
 )
 
 func TestBatcher_entriesStayWithinLimits(t *testing.T) {
-	b := &batcher{limits: Limits{QueueCommands: 1000, QueueBytes: 8 << 20}, checkWritable: func() error { return nil }, wake: make(chan struct{}, 1), metrics: newMetrics(&Node{})}
+	b := &batcher{
+		limits: Limits{QueueCommands: 1000, QueueBytes: 8 << 20}, checkWritable: func() error { return nil },
+		wake: make(chan struct{}, 1), metrics: newMetrics(&Node{}),
+	}
 	put := func(n, size int) {
 		for range n {
 			if err := b.enqueue(&proposal{command: make([]byte, size), deadline: time.Now().Add(time.Hour)}); err != nil {

@@ -37,9 +37,11 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	case member.State != directory.MemberUp:
 		return directory.Errorf(directory.KindConflict, "", "%s is not responding", member.Node)
 	case member.Divergence == directory.DivergenceExcluded:
-		return directory.Errorf(directory.KindConflict, "", "%s is excluded because a majority of the voters has different data", member.Node)
+		return directory.Errorf(directory.KindConflict, "",
+			"%s is excluded because a majority of the voters has different data", member.Node)
 	case member.Divergence == directory.DivergenceNone:
-		return directory.Errorf(directory.KindConflict, "", "there is nothing to decide: %s reports no unresolved divergence", member.Node)
+		return directory.Errorf(directory.KindConflict, "",
+			"there is nothing to decide: %s reports no unresolved divergence", member.Node)
 	}
 	id = members[i].ID
 	if err := n.HandOver(ctx, id); err != nil {
@@ -48,7 +50,8 @@ func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
 	w.Text(actor)
-	_, err := n.runOnLeader(ctx, func(ctx context.Context) error { return n.resolveDivergence(ctx, id, actor) }, callKeep, w.Bytes())
+	_, err := n.runOnLeader(ctx, func(ctx context.Context) error { return n.resolveDivergence(ctx, id, actor) },
+		callKeep, w.Bytes())
 	return err
 }
 
@@ -101,10 +104,13 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	return nil
 }
 
-// dropLog takes a snapshot and deletes the log before it. New nodes then copy this node's state, which its log may not reproduce.
+// dropLog takes a snapshot and deletes the log before it. New nodes then copy this node's state, which its log may not
+// reproduce.
 func (n *Node) dropLog(ctx context.Context) error {
 	// Wait until diverged nodes are excluded. Otherwise the snapshot could overwrite the data that they must preserve.
-	for slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool { return m.Divergence != directory.DivergenceNone }) {
+	for slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool {
+		return m.Divergence != directory.DivergenceNone
+	}) {
 		if err := pause.For(ctx, disputeInterval); err != nil {
 			return err
 		}
@@ -140,7 +146,8 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		n.setSplit(s, 0)
 		return nil
 	case agreement.Outvoted:
-		return directory.Errorf(directory.KindConflict, "", "a majority of the voters now has data that differs from that of %s", n.identity.Node)
+		return directory.Errorf(directory.KindConflict, "",
+			"a majority of the voters now has data that differs from that of %s", n.identity.Node)
 	}
 	members := n.participants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.
@@ -152,8 +159,9 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		case !slices.Contains(poll.SilentVoters(), member.ID):
 		case s == subjectState:
 			// The node would become a voter again without being compared, and could outvote this node later.
-			return directory.Errorf(directory.KindConflict, "", "%s has not been compared yet: if it is running, try again in a minute; "+
-				"otherwise start it, or remove it", member.Node)
+			return directory.Errorf(directory.KindConflict, "",
+				"%s has not been compared yet: if it is running, try again in a minute; "+
+					"otherwise start it, or remove it", member.Node)
 		case member.State != directory.MemberUp:
 			down = append(down, member.ID)
 		case !poll.CanDemote() || time.Now().Before(catchUpDeadline):

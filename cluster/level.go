@@ -34,7 +34,8 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 		level, laggard := n.supportedLevel(ctx)
 		if level <= current {
 			if laggard != blocked {
-				n.logger.Info("new features are disabled until every node supports them", "level", command.MaxLevel, "waiting_for", laggard)
+				n.logger.Info("new features are disabled until every node supports them", "level", command.MaxLevel,
+					"waiting_for", laggard)
 			}
 			blocked = laggard
 			continue

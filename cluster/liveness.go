@@ -23,7 +23,9 @@ type livenessTracker struct {
 }
 
 func newLivenessTracker() livenessTracker {
-	return livenessTracker{started: time.Now(), firstSeen: make(map[raft.ServerID]time.Time), unreachable: make(map[raft.ServerID]time.Time)}
+	return livenessTracker{
+		started: time.Now(), firstSeen: make(map[raft.ServerID]time.Time), unreachable: make(map[raft.ServerID]time.Time),
+	}
 }
 
 // logChanges logs the nodes that have become unreachable or reachable again.
@@ -48,7 +50,8 @@ func (l *livenessTracker) logChanges(m *membership) {
 			m.logger.Warn("a node is unreachable", "member", peer.NodeName(server.ID), "since", last.UTC())
 		case reachable && wasUnreachable:
 			delete(l.unreachable, server.ID)
-			m.logger.Info("a node is reachable again", "member", peer.NodeName(server.ID), "silent_for", last.Sub(since).Round(time.Millisecond))
+			m.logger.Info("a node is reachable again", "member", peer.NodeName(server.ID), "silent_for",
+				last.Sub(since).Round(time.Millisecond))
 		}
 	}
 	maps.DeleteFunc(l.unreachable, func(id raft.ServerID, _ time.Time) bool { return !containsServer(servers, id) })

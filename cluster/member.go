@@ -109,9 +109,11 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 			return m.addServer(ctx, server.Suffrage, joiner)
 		case peer.NodeName(existing.ID) == peer.NodeName(joiner.ID):
 			if _, err := m.call(ctx, existing, callTerm); err == nil {
-				return fmt.Errorf("node name %q is already in use at %s; give each node its own certificate", peer.NodeName(joiner.ID), existing.Host)
+				return fmt.Errorf("node name %q is already in use at %s; give each node its own certificate",
+					peer.NodeName(joiner.ID), existing.Host)
 			}
-			m.logger.Info("a node restarted without its data; removing its previous incarnation", "member", peer.NodeName(joiner.ID))
+			m.logger.Info("a node restarted without its data; removing its previous incarnation", "member",
+				peer.NodeName(joiner.ID))
 			if err := await(ctx, m.raft.RemoveServer(existing.ID, 0, 0)); err != nil {
 				return fmt.Errorf("remove the previous incarnation: %w", err)
 			}
@@ -285,7 +287,10 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		if err := m.removals.block(ctx, servers[i].ID, actor); err != nil {
 			return err
 		}
-		step = func() error { m.advanceRemoval(ctx); return nil } // reconcileLoop does the remaining steps.
+		step = func() error {
+			m.advanceRemoval(ctx)
+			return nil
+		} // reconcileLoop does the remaining steps.
 	}
 	if err := step(); err != nil {
 		return fmt.Errorf("remove %q: %w", id, err)
@@ -300,7 +305,8 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server) error {
 	others := slices.DeleteFunc(m.voters(), func(s raft.Server) bool { return s.ID == leaving.ID })
 	if len(others) == 0 {
-		return directory.Errorf(directory.KindConflict, "", "cannot remove %s because it is the only voter", peer.NodeName(leaving.ID))
+		return directory.Errorf(directory.KindConflict, "", "cannot remove %s because it is the only voter",
+			peer.NodeName(leaving.ID))
 	}
 	var healthy atomic.Int64
 	var wg sync.WaitGroup
@@ -313,7 +319,8 @@ func (m *membership) checkQuorumWithout(ctx context.Context, leaving raft.Server
 	}
 	wg.Wait()
 	if majority := len(others)/2 + 1; int(healthy.Load()) < majority {
-		return directory.Errorf(directory.KindConflict, "", "only %d of the %d remaining voters are healthy, but a majority requires %d; first restart or remove the voters that are down", healthy.Load(), len(others), majority)
+		return directory.Errorf(directory.KindConflict, "",
+			"only %d of the %d remaining voters are healthy, but a majority requires %d; first restart or remove the voters that are down", healthy.Load(), len(others), majority)
 	}
 	return nil
 }

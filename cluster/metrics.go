@@ -50,8 +50,10 @@ func newMetrics(n *Node) *metrics {
 		readIndexSeconds: histogram("read_index_seconds", "Time to confirm a read.", seconds),
 		readsShared:      counter("reads_shared_total", "Reads that shared a confirmation with another one."),
 		leaderChanges:    counter("leader_changes_total", "Leader changes seen by this node."),
-		crashTakeovers:   counter("crash_takeovers_total", "Elections that this node started because the leader's process had exited."),
-		refusedPeers:     counter("refused_peers_total", "Peer connections rejected because of a wrong region, cluster, node or certificate."),
+		crashTakeovers: counter("crash_takeovers_total",
+			"Elections that this node started because the leader's process had exited."),
+		refusedPeers: counter("refused_peers_total",
+			"Peer connections rejected because of a wrong region, cluster, node or certificate."),
 	}
 }
 
@@ -73,27 +75,56 @@ func (n *Node) gauges() []prometheus.Collector {
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
-		divergence(directory.DivergenceExcluded), divergence(directory.DivergenceDisputed), divergence(directory.DivergenceMismatched),
-		gauge("compared_timestamp_seconds", "When all nodes in service last had the same full state, or 0 if that has not happened since this node started.", func() float64 {
-			return float64(max(0, n.comparisons.status().lastMatch.Unix()))
+		divergence(directory.DivergenceExcluded),
+		divergence(directory.DivergenceDisputed),
+		divergence(directory.DivergenceMismatched),
+		gauge("compared_timestamp_seconds",
+			"When all nodes in service last had the same full state, or 0 if that has not happened since this node started.", func() float64 {
+				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
+			}),
+		gauge("is_leader", "1 while this node is the leader.", func() float64 {
+			return boolToFloat(n.raft.State() == raft.Leader)
 		}),
-		gauge("is_leader", "1 while this node is the leader.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) }),
-		gauge("has_leader", "1 while a leader is known.", func() float64 { return boolToFloat(n.leadership.current.Load().isKnown()) }),
-		gauge("ready", "1 while the node is ready to receive requests.", func() float64 { return boolToFloat(n.Ready() == nil) }),
-		gauge("quiet", "1 while the restored region is in quiet mode and sends no emails or outbound requests; end it with domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
+		gauge("has_leader", "1 while a leader is known.", func() float64 {
+			return boolToFloat(n.leadership.current.Load().isKnown())
+		}),
+		gauge("ready", "1 while the node is ready to receive requests.", func() float64 {
+			return boolToFloat(n.Ready() == nil)
+		}),
+		gauge("quiet",
+			"1 while the restored region is in quiet mode and sends no emails or outbound requests; end it with domicile quiet end.", func() float64 { return boolToFloat(n.Quiet()) }),
 		gauge("term", "The node's current Raft term.", func() float64 { return float64(n.raft.CurrentTerm()) }),
-		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 { return float64(n.raft.CommitIndex()) }),
-		gauge("applied_index", "Index of the last command entry applied to the state.", func() float64 { return float64(n.fsm.Index()) }),
-		gauge("seq", "Sequence number of the last command applied to the state.", func() float64 { return float64(n.fsm.View().Seq()) }),
-		gauge("organizations", "Organizations in the ledger.", func() float64 { return float64(n.fsm.View().OrganizationCount()) }),
-		gauge("frozen_organizations", "Organizations that reject writes because they are being moved.", func() float64 { return float64(n.fsm.View().FrozenCount()) }),
-		gauge("sessions", "Sessions in the ledger, including expired ones that have not been deleted yet.", func() float64 { return float64(n.fsm.View().SessionCount()) }),
-		gauge("last_backup_timestamp_seconds", "Start time of the last completed backup on any node, or 0 if there is none.", func() float64 {
-			return float64(n.fsm.View().Backup().At) / 1e6
+		gauge("commit_index", "Index of the last log entry known to be committed.", func() float64 {
+			return float64(n.raft.CommitIndex())
 		}),
-		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 { return float64(n.storage.LogBytes()) }),
-		gauge("queue_commands", "Commands that the leader has accepted but not yet completed.", func() float64 { return float64(n.batcher.pending.Load()) }),
-		gauge("last_confirmed_seconds", "Time since a leader last confirmed this node's state. More than a year means never.", func() float64 { return n.reads.age().Seconds() }),
+		gauge("applied_index", "Index of the last command entry applied to the state.", func() float64 {
+			return float64(n.fsm.Index())
+		}),
+		gauge("seq", "Sequence number of the last command applied to the state.", func() float64 {
+			return float64(n.fsm.View().Seq())
+		}),
+		gauge("organizations", "Organizations in the ledger.", func() float64 {
+			return float64(n.fsm.View().OrganizationCount())
+		}),
+		gauge("frozen_organizations", "Organizations that reject writes because they are being moved.", func() float64 {
+			return float64(n.fsm.View().FrozenCount())
+		}),
+		gauge("sessions", "Sessions in the ledger, including expired ones that have not been deleted yet.",
+			func() float64 { return float64(n.fsm.View().SessionCount()) }),
+		gauge("last_backup_timestamp_seconds",
+			"Start time of the last completed backup on any node, or 0 if there is none.", func() float64 {
+				return float64(n.fsm.View().Backup().At) / 1e6
+			}),
+		gauge("log_bytes", "Size in bytes of the log entries that are not covered by a snapshot.", func() float64 {
+			return float64(n.storage.LogBytes())
+		}),
+		gauge("queue_commands", "Commands that the leader has accepted but not yet completed.", func() float64 {
+			return float64(n.batcher.pending.Load())
+		}),
+		gauge("last_confirmed_seconds",
+			"Time since a leader last confirmed this node's state. More than a year means never.", func() float64 {
+				return n.reads.age().Seconds()
+			}),
 		gauge("voters", "Number of voting nodes.", func() float64 { return float64(n.countServers(raft.Voter)) }),
 		gauge("nonvoters", "Number of non-voting nodes.", func() float64 { return float64(n.countServers(raft.Nonvoter)) }),
 		gauge("clock_offset_seconds", "How far the ledger's time is ahead of this node's clock.", func() float64 {

@@ -156,10 +156,16 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	})
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
 	n.storage, err = storage.Open(storage.Config{
-		Reseal: true,
-		Dir:    config.DataDir, Keyring: config.Keyring, Identity: n.identity, OnStall: n.onStall, Stall: config.Timing.DiskStall,
+		Reseal:    true,
+		Dir:       config.DataDir,
+		Keyring:   config.Keyring,
+		Identity:  n.identity,
+		OnStall:   n.onStall,
+		Stall:     config.Timing.DiskStall,
 		Restore:   func(in io.Reader) error { return n.instrumentedFSM().Restore(io.NopCloser(in)) },
-		OnFailure: n.onDiskFailure, Logger: n.logger, Settings: settings,
+		OnFailure: n.onDiskFailure,
+		Logger:    n.logger,
+		Settings:  settings,
 	})
 	if err != nil {
 		return err
@@ -195,7 +201,9 @@ func (n *Node) instrumentedFSM() timedFSM {
 
 func (n *Node) startRaft() error {
 	n.transport = newTransport(n)
-	stateMachine := recordingFSM{notifyingFSM{timedFSM: n.instrumentedFSM(), idle: n.transport.idle, sender: n.transport.sender}, n}
+	stateMachine := recordingFSM{
+		notifyingFSM{timedFSM: n.instrumentedFSM(), idle: n.transport.idle, sender: n.transport.sender}, n,
+	}
 	guarded := n.transport.GuardConfigurations(n.storage.Logs, func(err error) { n.onDiskFailure(storage.OpStoreLogs, err) })
 	logs := earlySendLog{LogStore: notifyingLog{LogStore: guarded, idle: n.transport.idle}, sender: n.transport.sender}
 	snapshots := receivingSnapshots{SnapshotStore: indexedSnapshots{n.storage.Snapshots}, installing: &n.installing}
@@ -222,7 +230,8 @@ func (n *Node) raftConfig() *raft.Config {
 	config.LocalID = n.self.ID
 	config.HeartbeatTimeout = n.config.Timing.Heartbeat
 	config.ElectionTimeout = n.config.Timing.Election
-	config.LeaderLeaseTimeout = n.config.Timing.Lease - 1 // stays below the heartbeat timeout when startFirstElection shortens it
+	// stays below the heartbeat timeout when startFirstElection shortens it
+	config.LeaderLeaseTimeout = n.config.Timing.Lease - 1
 	config.CommitTimeout = n.config.Timing.Commit
 	config.SnapshotThreshold = n.config.SnapshotThreshold
 	config.SnapshotInterval = n.config.SnapshotInterval
@@ -252,25 +261,44 @@ func (n *Node) initComponents(joining bool) {
 		wake: make(chan struct{}, 1),
 	}
 	n.reads = &readConfirmer{
-		raft: n.raft, fsm: n.fsm, self: n.self, leadership: n.leadership, callers: n.callers,
-		hasPending: func() bool { return n.batcher.pending.Load() > 0 }, onRead: n.transport.sender.recordRead, ledgerTime: n.batcher.ledgerTime,
+		raft:       n.raft,
+		fsm:        n.fsm,
+		self:       n.self,
+		leadership: n.leadership,
+		callers:    n.callers,
+		hasPending: func() bool { return n.batcher.pending.Load() > 0 },
+		onRead:     n.transport.sender.recordRead,
+		ledgerTime: n.batcher.ledgerTime,
 		checkpoint: n.checkpoint,
 		onTime: func(at directory.Time) {
 			n.clockOffset.Store(int64(at) - n.config.Now().UnixMicro())
 			n.warnOnClockSkew()
 		},
-		timeout: timing.ReadWait, stopped: n.stopped, metrics: n.metrics, started: time.Now(),
+		timeout: timing.ReadWait,
+		stopped: n.stopped,
+		metrics: n.metrics,
+		started: time.Now(),
 	}
 	n.watch = &crashWatch{
 		raft: n.raft, transport: n.transport, link: n.link, callers: n.callers, leadership: n.leadership,
 		self: n.self, logger: n.logger, metrics: n.metrics, watchers: make(map[peer.Conn]struct{}),
 	}
 	n.members = &membership{
-		config: n.config, identity: n.identity, raft: n.raft, self: n.self, link: n.link, callers: n.callers,
-		contacts: &n.transport.contacts, beginRemoval: n.transport.idle.beginRemoval, stable: n.storage.Stable, leadership: n.leadership, logger: n.logger,
+		config:        n.config,
+		identity:      n.identity,
+		raft:          n.raft,
+		self:          n.self,
+		link:          n.link,
+		callers:       n.callers,
+		contacts:      &n.transport.contacts,
+		beginRemoval:  n.transport.idle.beginRemoval,
+		stable:        n.storage.Stable,
+		leadership:    n.leadership,
+		logger:        n.logger,
 		removals:      &removals{view: n.fsm.View, propose: n.Propose, logged: make(map[string]directory.Time)},
 		disputedAt:    n.divergence.disputedAt.Load,
-		caughtUpSince: make(map[raft.ServerID]time.Time), lastAddresses: make(map[raft.ServerID]raft.ServerAddress),
+		caughtUpSince: make(map[raft.ServerID]time.Time),
+		lastAddresses: make(map[raft.ServerID]raft.ServerAddress),
 	}
 	n.members.joining.Store(joining)
 	n.monitor = newMonitor(n)

@@ -88,7 +88,9 @@ func TestHandOver_skipsHungVoter(t *testing.T) {
 	if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
 		t.Errorf("hand over to any voter: %v", err)
 	}
-	clustertest.Eventually(t, "the healthy voter is the leader", func() bool { return c.Node(leader).Status().Leader == c.Name(other) }, nil)
+	clustertest.Eventually(t, "the healthy voter is the leader", func() bool {
+		return c.Node(leader).Status().Leader == c.Name(other)
+	}, nil)
 	propose(t, c.Node(leader), clustertest.CreateOrganization(1))
 	wantNoExit(t, c, leader)
 }
@@ -134,8 +136,10 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 		move  []int
 		seeds func(node int, old, now []string) []string // after the move
 	}{
-		"all at once":                 {3, []int{0, 1, 2}, func(_ int, _, now []string) []string { return now }},
-		"all, one with old seeds":     {3, []int{0, 1, 2}, func(node int, old, now []string) []string { return [][]string{old, now, now}[node] }},
+		"all at once": {3, []int{0, 1, 2}, func(_ int, _, now []string) []string { return now }},
+		"all, one with old seeds": {
+			3, []int{0, 1, 2}, func(node int, old, now []string) []string { return [][]string{old, now, now}[node] },
+		},
 		"one, with old seeds":         {3, []int{2}, func(_ int, old, _ []string) []string { return old }},
 		"one, with unreachable seeds": {3, []int{2}, func(int, []string, []string) []string { return []string{"127.0.0.1:9"} }},
 		"all of five, and one seed":   {5, []int{0, 1, 2, 3, 4}, func(_ int, _, now []string) []string { return now[:1] }},
@@ -228,13 +232,17 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	}, nil)
 	before := len(lines.find())
 	c.Kill(down)
-	clustertest.Eventually(t, "the node is logged as unreachable", func() bool { return len(lines.find("is unreachable")) > 0 }, nil)
+	clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
+		return len(lines.find("is unreachable")) > 0
+	}, nil)
 	time.Sleep(2 * time.Second) // Nothing else may be logged during this time.
 	if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
 		t.Errorf("%d lines about one dead member:\n%s", len(logged), strings.Join(logged, "\n"))
 	}
 	c.Start(down)
-	clustertest.Eventually(t, "the node is logged as reachable again", func() bool { return len(lines.find("answers again", "member="+c.Name(down))) == 1 }, nil)
+	clustertest.Eventually(t, "the node is logged as reachable again", func() bool {
+		return len(lines.find("answers again", "member="+c.Name(down))) == 1
+	}, nil)
 	// The serve command adds the node's own name to every line under the key "node", so a second such key would hide
 	// it.
 	if found := lines.find(" node="); len(found) > 0 {

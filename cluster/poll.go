@@ -94,7 +94,8 @@ func checkpointFields(f wire.Fields, c *agreement.Checkpoint) {
 // handleChecksum serves callChecksum. The request includes the caller's checksum, which is how a diverged leader
 // detects the difference.
 func (s *session) handleChecksum(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
-	requested, theirs := subject(r.Uint()), wire.Read(r, checkpointFields)
+	requested := subject(r.Uint())
+	theirs := wire.Read(r, checkpointFields)
 	if err := r.Err(); err != nil {
 		return err
 	}

@@ -24,11 +24,14 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	clustertest.Eventually(t, "the quorum loss is logged", func() bool { return len(lines.find(lost)) > 0 }, nil)
 	time.Sleep(2 * time.Second) // The line must not be repeated during this time.
 	logged := lines.find(lost)
-	if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(logged) != 1 || !strings.Contains(logged[0], want) {
+	if want := fmt.Sprintf("silent=[%s %s] voters=3", c.Name(0), c.Name(1)); len(logged) != 1 ||
+		!strings.Contains(logged[0], want) {
 		t.Errorf("%q, want one line with %s", logged, want)
 	}
 	c.Start(0)
-	clustertest.Eventually(t, "the quorum's return is logged", func() bool { return len(lines.find(back, "lost_for=")) == 1 }, func() any { return lines.find(back) })
+	clustertest.Eventually(t, "the quorum's return is logged", func() bool {
+		return len(lines.find(back, "lost_for=")) == 1
+	}, func() any { return lines.find(back) })
 }
 
 // A new node that becomes unreachable is not reported as unreachable since before it joined.
@@ -41,7 +44,9 @@ func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
 	fourth := c.Add()
 	c.WaitReady()
 	c.Kill(fourth)
-	clustertest.Eventually(t, "the node is logged as unreachable", func() bool { return len(lines.find("is unreachable", c.Name(fourth))) > 0 }, nil)
+	clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
+		return len(lines.find("is unreachable", c.Name(fourth))) > 0
+	}, nil)
 	line := lines.find("is unreachable", c.Name(fourth))[0]
 	_, text, _ := strings.Cut(line, "since=")
 	since, err := time.Parse("2006-01-02 15:04:05.999999999 -0700 MST", text)

@@ -52,7 +52,8 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 	if removedAt == 0 || containsServer(m.servers(), from.ID) {
 		return nil
 	}
-	name, at := peer.NodeName(from.ID), time.UnixMicro(int64(removedAt)).UTC()
+	name := peer.NodeName(from.ID)
+	at := time.UnixMicro(int64(removedAt)).UTC()
 	r := m.removals
 	r.mu.Lock()
 	logged := r.logged[name] == removedAt
@@ -83,7 +84,10 @@ func (m *membership) recordNewNodes(ctx context.Context) {
 		}
 	}
 	if len(names) > 0 {
-		_, _ = m.removals.propose(ctx, command.Command{Actor: "cluster", Payload: &command.NoteNodes{Names: names[:min(len(names), command.MaxNodes)]}}) // After an error, the next call retries.
+		// After an error, the next call retries.
+		_, _ = m.removals.propose(ctx, command.Command{
+			Actor: "cluster", Payload: &command.NoteNodes{Names: names[:min(len(names), command.MaxNodes)]},
+		})
 	}
 }
 
@@ -104,11 +108,13 @@ func (m *membership) advanceRemoval(ctx context.Context) bool {
 			return await(ctx, m.raft.DemoteVoter(server.ID, 0, 0)) == nil
 		}
 		at := time.UnixMicro(int64(removedAt))
-		if _, err := m.call(ctx, peer.ParseAddress(server.Address), callTerm); err == nil && m.config.Now().Sub(at) < m.config.Timing.Leave {
+		if _, err := m.call(ctx, peer.ParseAddress(server.Address), callTerm); err == nil &&
+			m.config.Now().Sub(at) < m.config.Timing.Leave {
 			continue
 		}
 		if err := m.removeServer(ctx, server); err != nil {
-			m.logger.Warn("failed to delete a removed node from the Raft configuration; will retry", "member", peer.NodeName(server.ID), "error", err)
+			m.logger.Warn("failed to delete a removed node from the Raft configuration; will retry", "member",
+				peer.NodeName(server.ID), "error", err)
 		} else {
 			m.logger.Info("a removed node has left the cluster", "member", peer.NodeName(server.ID))
 		}

@@ -155,11 +155,22 @@ func newShrinkingLoad(t *testing.T, c *clustertest.Cluster) *shrinkingLoad {
 		l.work[i].Go(func() {
 			for n := i; ctx.Err() == nil; n += 4 {
 				create := clustertest.CreateOrganization(n)
-				l.run(t, c.Name(i), func() error { _, err := node.Propose(t.Context(), create); return err })
-				l.run(t, c.Name(i), func() error { _, err := node.View(t.Context(), state.Confirmed()); return err })
-				l.run(t, c.Name(i), func() error { _, err := node.View(t.Context(), state.Local()); return err })
 				l.run(t, c.Name(i), func() error {
-					_, err := node.Propose(t.Context(), command.Command{Organization: create.Organization, Payload: &command.DeleteOrganization{}})
+					_, err := node.Propose(t.Context(), create)
+					return err
+				})
+				l.run(t, c.Name(i), func() error {
+					_, err := node.View(t.Context(), state.Confirmed())
+					return err
+				})
+				l.run(t, c.Name(i), func() error {
+					_, err := node.View(t.Context(), state.Local())
+					return err
+				})
+				l.run(t, c.Name(i), func() error {
+					_, err := node.Propose(t.Context(), command.Command{
+						Organization: create.Organization, Payload: &command.DeleteOrganization{},
+					})
 					return err
 				})
 			}
@@ -197,7 +208,9 @@ func TestRemove_nodeRejectsRequestsImmediately(t *testing.T) {
 	if err := c.Node(removed).Remove(t.Context(), c.Name(removed), "operator"); err != nil {
 		t.Fatal(err)
 	}
-	clustertest.Eventually(t, "the removed node has no leader", func() bool { return c.Node(removed).Status().Leader == "" }, nil)
+	clustertest.Eventually(t, "the removed node has no leader", func() bool {
+		return c.Node(removed).Status().Leader == ""
+	}, nil)
 	start := time.Now()
 	_, writeErr := c.Node(removed).Propose(t.Context(), clustertest.CreateOrganization(1))
 	_, readErr := c.Node(removed).View(t.Context(), state.Confirmed())

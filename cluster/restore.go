@@ -157,7 +157,8 @@ func (c Config) initUnusedDisk(disk *storage.Storage, writeLedger func(io.Writer
 		return storage.NodeFile{}, err
 	}
 	if next > 1 {
-		return storage.NodeFile{}, fmt.Errorf("the data directory %s received data during the restore; stop the node", c.DataDir)
+		return storage.NodeFile{}, fmt.Errorf("the data directory %s received data during the restore; stop the node",
+			c.DataDir)
 	}
 	if err := storage.SuspendNodeFile(c.DataDir); err != nil {
 		return storage.NodeFile{}, err

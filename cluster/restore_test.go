@@ -17,7 +17,9 @@ import (
 )
 
 // newClusterWithBackup starts a cluster of n nodes, creates a few organizations, and takes a backup.
-func newClusterWithBackup(t *testing.T, n int, options clustertest.Options) (c *clustertest.Cluster, backup []byte, digest string) {
+func newClusterWithBackup(
+	t *testing.T, n int, options clustertest.Options,
+) (c *clustertest.Cluster, backup []byte, digest string) {
 	t.Helper()
 	c = clustertest.New(t, n, options)
 	c.WaitIdle()
@@ -89,7 +91,9 @@ func TestRestore_recoversTheRegion(t *testing.T) {
 
 // Two empty nodes that would be enough to bootstrap a cluster must not do so while a seed is unreachable.
 func TestRestore_foundersWaitForEverySeed(t *testing.T) {
-	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 }})
+	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{
+		Configure: func(_ int, config *cluster.Config) { config.BootstrapExpect = 2 },
+	})
 	killAll(c)
 	for i := range 3 {
 		c.Wipe(i)
@@ -120,7 +124,8 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{})
 	wantError := func(t *testing.T, config cluster.Config, backup []byte, want string) {
 		t.Helper()
-		if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("Restore() = %v, want %q", err, want)
 		}
 	}
@@ -194,7 +199,8 @@ func TestRemove_keepsAMajority(t *testing.T) {
 	c.Kill(dead)
 	for _, via := range []int{leader, healthy} {
 		for _, leaving := range []int{leader, healthy} {
-			if err := c.Node(via).Remove(t.Context(), c.Name(leaving), "operator"); directory.KindOf(err) != directory.KindConflict {
+			if err := c.Node(via).Remove(t.Context(), c.Name(leaving),
+				"operator"); directory.KindOf(err) != directory.KindConflict {
 				t.Errorf("request on %s to remove %s while %s is down: %v", c.Name(via), c.Name(leaving), c.Name(dead), err)
 			}
 		}
@@ -237,7 +243,8 @@ func TestVerifyBackup_returnsSummary(t *testing.T) {
 		t.Fatal(err)
 	}
 	status := c.Node(0).Status()
-	if summary.Region != "test" || summary.Cluster != status.Cluster || summary.Seq != status.Seq || summary.Organizations != 10 ||
+	if summary.Region != "test" || summary.Cluster != status.Cluster || summary.Seq != status.Seq ||
+		summary.Organizations != 10 ||
 		hex.EncodeToString(summary.Digest[:]) != digest || time.Since(summary.Time).Abs() > time.Minute {
 		t.Errorf("summary %+v", summary)
 	}

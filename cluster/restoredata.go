@@ -22,7 +22,9 @@ import (
 // All entries in the log are applied, including uncommitted ones, because they cannot be distinguished from
 // acknowledged writes. confirm is called with a summary of the data before anything is written, and aborts the restore
 // by returning an error. If a restore is interrupted, no node starts on the directory until the restore is repeated.
-func RestoreData(ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error) (storage.BackupSummary, error) {
+func RestoreData(
+	ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error,
+) (storage.BackupSummary, error) {
 	summary, err := restoreData(ctx, config, dir, confirm)
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
@@ -30,7 +32,9 @@ func RestoreData(ctx context.Context, config Config, dir string, confirm func(st
 	return summary, nil
 }
 
-func restoreData(ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error) (summary storage.BackupSummary, err error) {
+func restoreData(
+	ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error,
+) (summary storage.BackupSummary, err error) {
 	if config, err = config.withDefaults(); err != nil {
 		return summary, err
 	}
@@ -97,7 +101,8 @@ func sameFile(a, b string) bool {
 func replay(disk *storage.Storage, config Config) (*state.View, error) {
 	identity := config.Credentials.Identity()
 	var halted error
-	stateMachine := fsm.New(state.Identity{Region: identity.Region, Cluster: identity.Cluster}, func(err error) { halted = err })
+	stateMachine := fsm.New(state.Identity{Region: identity.Region, Cluster: identity.Cluster},
+		func(err error) { halted = err })
 	snapshots, err := disk.Snapshots.List()
 	if err != nil {
 		return nil, err

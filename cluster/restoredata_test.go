@@ -95,7 +95,8 @@ func TestRestoreData_acceptsDiskOfAnotherNonvoter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore); err == nil || !strings.Contains(err.Error(), "is not empty") {
+	if _, err := cluster.RestoreData(t.Context(), c.Config(0), disk, confirmRestore); err == nil ||
+		!strings.Contains(err.Error(), "is not empty") {
 		t.Errorf("restore over existing data: %v", err)
 	}
 	c.Wipe(0)
@@ -121,7 +122,8 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	dir := c.DataDir(0)
 	wantError := func(config cluster.Config, dir, want string) {
 		t.Helper()
-		if _, err := cluster.RestoreData(t.Context(), config, dir, confirmRestore); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := cluster.RestoreData(t.Context(), config, dir, confirmRestore); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("RestoreData() = %v, want %q", err, want)
 		}
 	}
@@ -130,8 +132,10 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(c.Config(0), dir, "runs and holds data of this region")
 	c.Kill(1)
 	config := c.Config(1)
-	config.DataDir, config.Seeds = filepath.Join(t.TempDir(), "data"), nil
-	wantError(config, c.DataDir(2), "is in use by another process") // The directory belongs to a node that is running at another address.
+	config.DataDir = filepath.Join(t.TempDir(), "data")
+	config.Seeds = nil
+	// The directory belongs to a node that is running at another address.
+	wantError(config, c.DataDir(2), "is in use by another process")
 	killAll(c)
 	wantError(c.Config(0), t.TempDir(), "no data directory of a node")
 	wantError(c.Config(0), filepath.Join(dir, "nowhere"), "no data directory of a node")
@@ -146,7 +150,8 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(other.Config(0), dir, `belongs to region "test"`)
 
 	errDeclined := errors.New("no")
-	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir, func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
+	if _, err := cluster.RestoreData(t.Context(), c.Config(0), dir,
+		func(storage.BackupSummary) error { return errDeclined }); !errors.Is(err, errDeclined) {
 		t.Errorf("RestoreData() = %v", err)
 	}
 	for i := range 3 { // Nothing was modified, so the region starts as before.
@@ -174,7 +179,8 @@ func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 		if err := os.Rename(filepath.Join(dir, "node.json"), filepath.Join(dir, "node.json.restoring")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := cluster.Start(t.Context(), c.Config(0)); err == nil || !strings.Contains(err.Error(), "repeat the restore") {
+		if _, err := cluster.Start(t.Context(), c.Config(0)); err == nil ||
+			!strings.Contains(err.Error(), "repeat the restore") {
 			t.Errorf("start: %v", err)
 		}
 	}

@@ -39,7 +39,8 @@ const appliedWait = 50 * time.Millisecond
 func (n *Node) awaitMember(ctx context.Context, member peer.Address, seq uint64) {
 	start := time.Now()
 	for wait := minRetryDelay / 5; ; wait = min(2*wait, maxRetryDelay) {
-		if n.hasApplied(ctx, member, seq) || time.Since(start) > appliedWait && n.fetchConfirmationAge(ctx, member.ID) > n.config.Timing.Cutoff {
+		if n.hasApplied(ctx, member, seq) ||
+			time.Since(start) > appliedWait && n.fetchConfirmationAge(ctx, member.ID) > n.config.Timing.Cutoff {
 			return
 		}
 		if pause.For(ctx, wait) != nil {

@@ -20,7 +20,9 @@ func createTokenCommand(organization directory.OrganizationID, n int) command.Co
 }
 
 func revokeTokenCommand(organization directory.OrganizationID, n int) command.Command {
-	return command.Command{Organization: organization, Payload: &command.RevokeToken{ID: directory.TokenID(fmt.Sprintf("token-%d", n))}}
+	return command.Command{
+		Organization: organization, Payload: &command.RevokeToken{ID: directory.TokenID(fmt.Sprintf("token-%d", n))},
+	}
 }
 
 // acceptsToken reports whether a node would accept the token, based on its local view.
@@ -59,7 +61,9 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 // not delayed.
 func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
-	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff }})
+	c := clustertest.New(t, 3, clustertest.Options{
+		Configure: func(_ int, config *cluster.Config) { config.Timing.Cutoff = cutoff },
+	})
 	c.WaitReady()
 	organization := clustertest.CreateOrganization(0)
 	propose(t, c.Node(0), organization)
@@ -91,7 +95,8 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	if first > 2*cutoff {
 		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
-	timePropose(revokeTokenCommand(organization.Organization, 1)) // A new leader may start measuring the node's confirmation age only now.
+	// A new leader may start measuring the node's confirmation age only now.
+	timePropose(revokeTokenCommand(organization.Organization, 1))
 	time.Sleep(cutoff)
 	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))
 	if d := timePropose(revokeTokenCommand(organization.Organization, 2)); d > cutoff/2 {

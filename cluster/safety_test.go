@@ -217,7 +217,8 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 	}})
 	c.WaitReady()
 	newest := func() (index uint64) {
-		found, _ := filepath.Glob(filepath.Join(c.DataDir(0), "snapshots", "*-*[0-9]")) // Skip snapshots that are still being written.
+		// Skip snapshots that are still being written.
+		found, _ := filepath.Glob(filepath.Join(c.DataDir(0), "snapshots", "*-*[0-9]"))
 		for _, path := range found {
 			var term, at uint64
 			_, _ = fmt.Sscanf(filepath.Base(path), "%d-%d-", &term, &at)
@@ -302,7 +303,10 @@ func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 		t.Error("the leader returned a read index from a state that lacks committed entries")
 	}
 	checks := 0
-	hasPending := func() bool { checks++; return checks < 3 }
+	hasPending := func() bool {
+		checks++
+		return checks < 3
+	}
 	if err := c.Node(0).ReadIndexFromEmptyState(t.Context(), hasPending); err != nil || checks != 3 {
 		t.Errorf("with no pending commands: %v after %d checks", err, checks)
 	}
@@ -401,7 +405,9 @@ func TestBackup_holdsNoPlainText(t *testing.T) {
 		t.Fatalf("backup: %v", err)
 	}
 	c.Stop(0)
-	for what, content := range map[string][]byte{"backup": backup.Bytes(), "log": readFile(t, filepath.Join(c.DataDir(0), "raft.db"))} {
+	for what, content := range map[string][]byte{
+		"backup": backup.Bytes(), "log": readFile(t, filepath.Join(c.DataDir(0), "raft.db")),
+	} {
 		if bytes.Contains(content, []byte("canary-7f3a")) {
 			t.Errorf("the %s holds plain text", what)
 		}

@@ -120,6 +120,8 @@ func (w *world) mustCompareEqual() {
 		return leader != nil && leader.node().Compare() == nil
 	})
 	w.await("all nodes compare equal", time.Minute, func() bool {
-		return !slices.ContainsFunc(w.all(), func(m *machine) bool { return m.node() == nil || m.node().Status().Compared.Before(start) })
+		return !slices.ContainsFunc(w.all(), func(m *machine) bool {
+			return m.node() == nil || m.node().Status().Compared.Before(start)
+		})
 	})
 }

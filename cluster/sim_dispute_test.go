@@ -28,7 +28,8 @@ func loseResponses(to *machine, deliver func() bool) fault {
 func TestDivergence_voterWhoseResponseWasLostBreaksTheTie(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, diverged, witness := w.startThreeNodes()
-		log, fork := witness.node().Raft(), leader.node().Raft().LastIndex()+1
+		log := witness.node().Raft()
+		fork := leader.node().Raft().LastIndex() + 1
 		heal := w.faults.add(loseResponses(witness, func() bool { return log.LastIndex() < fork }))
 		w.forkLog([]*machine{diverged})
 		w.await("the witness has stored the entry", time.Second, func() bool { return log.LastIndex() >= fork })

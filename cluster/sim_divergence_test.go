@@ -33,7 +33,8 @@ func (w *world) forkLog(groups ...[]*machine) {
 		})
 		if ok && group >= 0 && len(args.Entries) > 0 && args.Entries[0].Index == index {
 			forged := *args.Entries[0]
-			forged.Data = bytes.ReplaceAll(forged.Data, []byte("Organization -1"), []byte("Organization -"+string(rune('2'+group))))
+			forged.Data = bytes.ReplaceAll(forged.Data, []byte("Organization -1"),
+				[]byte("Organization -"+string(rune('2'+group))))
 			args.Entries = append([]*raft.Log{&forged}, args.Entries[1:]...)
 		}
 		return send()
@@ -61,7 +62,9 @@ func (w *world) forkState(m *machine, variant uint64) {
 func (w *world) awaitDivergence(limit time.Duration, want directory.Divergence, machines ...*machine) {
 	w.t.Helper()
 	w.await("the divergence is "+string(want), limit, func() bool {
-		return !slices.ContainsFunc(machines, func(m *machine) bool { return m.node() == nil || m.node().Status().Divergence != want })
+		return !slices.ContainsFunc(machines, func(m *machine) bool {
+			return m.node() == nil || m.node().Status().Divergence != want
+		})
 	})
 }
 
@@ -121,7 +124,8 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 				w.t.Errorf("member %s has the divergence %q", member.Node, member.Divergence)
 			}
 		}
-		if err := leader.node().HandOver(context.Background(), diverged.name); err == nil || !strings.Contains(err.Error(), "is excluded") {
+		if err := leader.node().HandOver(context.Background(), diverged.name); err == nil ||
+			!strings.Contains(err.Error(), "is excluded") {
 			w.t.Errorf("transfer to the excluded node: %v", err)
 		}
 
@@ -175,7 +179,9 @@ func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 				args.Entries = slices.Clone(args.Entries)
 				for i, entry := range args.Entries {
 					if entry.Type == raft.LogNoop {
-						args.Entries[i] = &raft.Log{Index: entry.Index, Term: entry.Term, Type: raft.LogCommand, Data: extra.Encode()}
+						args.Entries[i] = &raft.Log{
+							Index: entry.Index, Term: entry.Term, Type: raft.LogCommand, Data: extra.Encode(),
+						}
 					}
 				}
 			}
@@ -217,7 +223,8 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 		w.revive(lagging)
 		w.await("the lagging node serves a read", 15*time.Second, func() bool { return w.read(lagging) })
 		if n := lagging.node(); n.FSM().Restores() != 1 || n.Checkpoint() != leader.node().Checkpoint() {
-			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().Restores(), n.Checkpoint(), leader.node().Checkpoint())
+			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().Restores(), n.Checkpoint(),
+				leader.node().Checkpoint())
 		}
 	})
 }
@@ -353,7 +360,8 @@ func TestDivergence_learnerGetsNoVoteDuringADispute(t *testing.T) {
 func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, third := w.startThreeNodes()
-		if err := leader.node().Keep(context.Background(), kept.name, "operator"); directory.KindOf(err) != directory.KindConflict {
+		if err := leader.node().Keep(context.Background(), kept.name,
+			"operator"); directory.KindOf(err) != directory.KindConflict {
 			w.t.Errorf("Keep in a healthy region: %v", err)
 		}
 		for _, m := range w.all() { // After the restart, the nodes first agree on this older state.
@@ -371,7 +379,8 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 		if w.write(leader) || w.write(kept) {
 			w.t.Error("a restart ended the dispute")
 		}
-		if err := third.node().Keep(context.Background(), "nobody", "operator"); directory.KindOf(err) != directory.KindNotFound {
+		if err := third.node().Keep(context.Background(), "nobody",
+			"operator"); directory.KindOf(err) != directory.KindNotFound {
 			w.t.Errorf("Keep of an unknown node: %v", err)
 		}
 
@@ -442,7 +451,8 @@ func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
 		}
 
 		w.kill(third)
-		if err := leader.node().Keep(context.Background(), kept.name, "operator"); directory.KindOf(err) != directory.KindConflict {
+		if err := leader.node().Keep(context.Background(), kept.name,
+			"operator"); directory.KindOf(err) != directory.KindConflict {
 			w.t.Errorf("Keep while a voter cannot be compared: %v", err)
 		}
 		w.revive(third)
@@ -495,7 +505,8 @@ func TestDivergence_restoredRegionRaisesNoAlarm(t *testing.T) {
 			w.wipe(m)
 		}
 		// The operator overrules the majority, and restores from the excluded node's disk.
-		_, err := cluster.RestoreData(context.Background(), w.config(diverged), diverged.dir, func(storage.BackupSummary) error { return nil })
+		_, err := cluster.RestoreData(context.Background(), w.config(diverged), diverged.dir,
+			func(storage.BackupSummary) error { return nil })
 		if err != nil {
 			w.t.Fatal(err)
 		}

@@ -40,7 +40,9 @@ type diskState struct {
 }
 
 func newInvariants(logger *slog.Logger) *invariants {
-	return &invariants{logger: logger, committed: map[uint64]entryID{}, leaders: map[uint64]string{}, disks: map[*machine]diskState{}}
+	return &invariants{
+		logger: logger, committed: map[uint64]entryID{}, leaders: map[uint64]string{}, disks: map[*machine]diskState{},
+	}
 }
 
 func (v *invariants) reportViolation(format string, args ...any) {
@@ -117,7 +119,8 @@ func (v *invariants) checkDisk(p *process) {
 		v.reportViolationLocked("the term of %s decreased from %d to %d", p.machine.name, before.term, now.term)
 	}
 	if before.voteTerm == now.term && before.candidate != "" && before.candidate != now.candidate {
-		v.reportViolationLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate, now.candidate, now.term)
+		v.reportViolationLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate,
+			now.candidate, now.term)
 	}
 }
 
@@ -157,6 +160,7 @@ func (v *invariants) checkRequest(m message) {
 		v.reportViolationLocked("%s sends entry %d of term %d as the leader of term %d", m.from, index, term, args.Term)
 	}
 	if args.LeaderCommitIndex > index {
-		v.reportViolationLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to, args.LeaderCommitIndex, index)
+		v.reportViolationLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to,
+			args.LeaderCommitIndex, index)
 	}
 }

@@ -45,7 +45,9 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	var faultsStopped atomic.Bool
 	w.configure = func(c *cluster.Config) {
 		if trailing > 0 && !faultsStopped.Load() { // Followers then need snapshots.
-			c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = trailing, trailing, 300*time.Millisecond
+			c.TrailingLogs = trailing
+			c.SnapshotThreshold = trailing
+			c.SnapshotInterval = 300 * time.Millisecond
 		}
 	}
 	kinds := slices.DeleteFunc(slices.Clone(faultKinds), func(faultKind) bool { return plan.chance(0.4) })
@@ -67,7 +69,8 @@ func runRandomFaults(w *world, plan *lockedRand) {
 			victim = leader
 		}
 		for more := true; more; more = plan.chance(0.5) { // Faults on one node often occur together.
-			kind, d := pick(plan, kinds), plan.between(20*time.Millisecond, 3*time.Second)
+			kind := pick(plan, kinds)
+			d := plan.between(20*time.Millisecond, 3*time.Second)
 			w.logger.Info("SIM fault", "kind", kind.name, "node", victim.name, "for", d)
 			kind.inject(w, victim, d)
 		}
@@ -112,7 +115,8 @@ func stopSnapshots(w *world) {
 
 func runClients(ctx context.Context, w *world) {
 	for pause.For(ctx, w.between(5*time.Millisecond, 400*time.Millisecond)) == nil {
-		m, request := pick(w.lockedRand, w.all()), pick(w.lockedRand, []func(*machine) bool{w.write, w.write, w.read})
+		m := pick(w.lockedRand, w.all())
+		request := pick(w.lockedRand, []func(*machine) bool{w.write, w.write, w.read})
 		w.clients.requests.Go(func() { request(m) })
 	}
 }

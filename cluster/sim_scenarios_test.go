@@ -117,8 +117,11 @@ func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 		term := r.CurrentTerm() + 1
 		candidate.node().Campaign()
 
-		transport, to := rival.node().RaftTransport(), candidate.node().RaftTransport().LocalAddr()
-		request := &raft.RequestPreVoteRequest{RPCHeader: newRPCHeader(transport.LocalAddr()), Term: term, LastLogIndex: r.LastIndex(), LastLogTerm: term - 1}
+		transport := rival.node().RaftTransport()
+		to := candidate.node().RaftTransport().LocalAddr()
+		request := &raft.RequestPreVoteRequest{
+			RPCHeader: newRPCHeader(transport.LocalAddr()), Term: term, LastLogIndex: r.LastIndex(), LastLogTerm: term - 1,
+		}
 		grants := func() bool {
 			var response raft.RequestPreVoteResponse
 			return transport.(raft.WithPreVote).RequestPreVote("", to, request, &response) == nil && response.Granted
@@ -182,9 +185,12 @@ func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 			return send()
 		}})
 		// These are the calls of a replication goroutine that wakes up from its backoff.
-		transport, to := old.node().RaftTransport(), third.node().RaftTransport().LocalAddr()
-		appendErr := transport.AppendEntries("", to, &raft.AppendEntriesRequest{Term: term, PrevLogEntry: 1}, new(raft.AppendEntriesResponse))
-		installErr := transport.InstallSnapshot("", to, &raft.InstallSnapshotRequest{Term: term}, new(raft.InstallSnapshotResponse), strings.NewReader(""))
+		transport := old.node().RaftTransport()
+		to := third.node().RaftTransport().LocalAddr()
+		appendErr := transport.AppendEntries("", to, &raft.AppendEntriesRequest{Term: term, PrevLogEntry: 1},
+			new(raft.AppendEntriesResponse))
+		installErr := transport.InstallSnapshot("", to, &raft.InstallSnapshotRequest{Term: term},
+			new(raft.InstallSnapshotResponse), strings.NewReader(""))
 		if appendErr == nil || installErr == nil {
 			w.t.Errorf("errors: %v and %v; want two", appendErr, installErr)
 		}
@@ -209,13 +215,16 @@ func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 			w.t.Fatal(err)
 		}
 		defer data.Close()
-		from, to := leader.node().RaftTransport().LocalAddr(), follower.node().RaftTransport().LocalAddr()
+		from := leader.node().RaftTransport().LocalAddr()
+		to := follower.node().RaftTransport().LocalAddr()
 		request := &raft.InstallSnapshotRequest{
-			RPCHeader: newRPCHeader(from), SnapshotVersion: meta.Version, Term: r.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+			RPCHeader: newRPCHeader(from), SnapshotVersion: meta.Version, Term: r.CurrentTerm(),
+			LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex,
 		}
 		var response raft.InstallSnapshotResponse
-		if err := leader.node().RaftTransport().InstallSnapshot("", to, request, &response, data); err != nil || !response.Success {
+		if err := leader.node().RaftTransport().InstallSnapshot("", to, request, &response, data); err != nil ||
+			!response.Success {
 			w.t.Errorf("response: %+v, %v; want success", response, err)
 		}
 		if restores := follower.node().FSM().Restores(); restores != 0 {
@@ -348,12 +357,16 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 		w.kill(absent)
 		added := w.addMachine()
 		w.start(added)
-		w.await("the new node is a voter", 10*time.Second, func() bool { return countVoters(second) == 4 && countVoters(added) == 4 })
+		w.await("the new node is a voter", 10*time.Second, func() bool {
+			return countVoters(second) == 4 && countVoters(added) == 4
+		})
 		w.mustServe(time.Second, second, added)
 
 		w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to == second.name }))
 		w.clients.requests.Go(func() { w.write(leader) })
-		w.await("the new node is ahead", time.Second, func() bool { return added.node().Raft().LastIndex() > second.node().Raft().LastIndex() })
+		w.await("the new node is ahead", time.Second, func() bool {
+			return added.node().Raft().LastIndex() > second.node().Raft().LastIndex()
+		})
 		w.kill(leader)
 		w.revive(absent)
 		w.mustServe(10*time.Second, second, absent, added)
@@ -368,7 +381,9 @@ func TestSimulation_nodeWhoseJoinWasNotCommittedJoinsAgain(t *testing.T) {
 			added := w.addMachine()
 			heal := w.faults.add(dropEntries(func(m message) bool { return m.from == leader.name && m.to != added.name }))
 			w.start(added)
-			w.await("the new node has the entry", time.Second, func() bool { return added.node() != nil && len(added.node().Members()) == 4 })
+			w.await("the new node has the entry", time.Second, func() bool {
+				return added.node() != nil && len(added.node().Members()) == 4
+			})
 			time.Sleep(300 * time.Millisecond)
 			w.kill(leader)
 			heal()

@@ -231,7 +231,9 @@ func (w *world) start(m *machine) {
 	settings.Faults = simDisk{w, p}
 	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 39, 1 << 40, nil }
 	w.logger.Info("SIM start", "node", m.name)
-	n, err := cluster.StartSimulated(config, settings, m.release, func(inner raftfix.Network) raftfix.Network { return simTransport{inner, w, p} })
+	n, err := cluster.StartSimulated(config, settings, m.release, func(inner raftfix.Network) raftfix.Network {
+		return simTransport{inner, w, p}
+	})
 	if err != nil {
 		w.reportViolation("%s failed to start: %v", m.name, err)
 		m.process.Store(nil)
@@ -325,7 +327,8 @@ func (w *world) describe() string {
 		} else {
 			r := n.Raft()
 			lines = append(lines, fmt.Sprintf("%s: %s in term %d, %d of %d entries committed, seq %d, %d of %d members vote",
-				m.name, r.State(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), n.FSM().View().Seq(), countVoters(m), len(n.Members())))
+				m.name, r.State(), r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), n.FSM().View().Seq(),
+				countVoters(m), len(n.Members())))
 		}
 	}
 	return strings.Join(lines, "\n")

@@ -25,21 +25,22 @@ const maxLoopStall = 30 * time.Second
 
 // Status summarizes the state of a node for operators.
 type Status struct {
-	Node        string               `json:"node"`
-	ID          string               `json:"id"`
-	Region      string               `json:"region"`
-	Cluster     string               `json:"cluster"`
-	Address     string               `json:"address"`
-	Role        string               `json:"role"`   // leader, follower, candidate or shutdown
-	Leader      string               `json:"leader"` // the leader's node name, "" when none is known
-	Term        uint64               `json:"term"`
-	Last        uint64               `json:"last"`    // index of the last log entry
-	Commit      uint64               `json:"commit"`  // index of the last entry known to be committed
-	Applied     uint64               `json:"applied"` // index of the last applied command entry
-	Seq         uint64               `json:"seq"`     // seq of the last applied command
-	At          time.Time            `json:"at"`      // latest timestamp in the state
-	Level       uint64               `json:"level"`
-	ClockOffset time.Duration        `json:"clock_offset"` // how far the ledger's time is ahead of this node's clock, in nanoseconds
+	Node    string    `json:"node"`
+	ID      string    `json:"id"`
+	Region  string    `json:"region"`
+	Cluster string    `json:"cluster"`
+	Address string    `json:"address"`
+	Role    string    `json:"role"`   // leader, follower, candidate or shutdown
+	Leader  string    `json:"leader"` // the leader's node name, "" when none is known
+	Term    uint64    `json:"term"`
+	Last    uint64    `json:"last"`    // index of the last log entry
+	Commit  uint64    `json:"commit"`  // index of the last entry known to be committed
+	Applied uint64    `json:"applied"` // index of the last applied command entry
+	Seq     uint64    `json:"seq"`     // seq of the last applied command
+	At      time.Time `json:"at"`      // latest timestamp in the state
+	Level   uint64    `json:"level"`
+	// how far the ledger's time is ahead of this node's clock, in nanoseconds
+	ClockOffset time.Duration        `json:"clock_offset"`
 	LastContact time.Duration        `json:"last_contact"` // nanoseconds since this node was last confirmed; -1 if never
 	Draining    bool                 `json:"draining"`
 	Removed     bool                 `json:"removed"` // this node is no longer a member
@@ -122,7 +123,9 @@ const surveyTimeout = 500 * time.Millisecond
 
 // health returns the health information that this node reports about itself.
 func (n *Node) health() directory.Health {
-	h := directory.Health{Version: n.comparisons.release, Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC()}
+	h := directory.Health{
+		Version: n.comparisons.release, Seq: n.fsm.View().Seq(), Certificate: n.config.Credentials.NotAfter().UTC(),
+	}
 	h.DiskFull, h.Divergence = n.storage.IsLowOnSpace(), n.divergence.state()
 	var disk syscall.Statfs_t
 	if err := syscall.Statfs(n.config.DataDir, &disk); err == nil { // On error, the disk size is reported as unknown.
@@ -196,7 +199,8 @@ func (n *Node) Ready() error {
 		return errDiffers
 	}
 	// If no voter has free space, taking all nodes out of the load balancer would only stop reads as well.
-	if err := n.storage.Healthy(); err != nil && (!errors.Is(err, storage.ErrLowSpace) || n.readiness.otherVoterHasSpace.Load()) {
+	if err := n.storage.Healthy(); err != nil &&
+		(!errors.Is(err, storage.ErrLowSpace) || n.readiness.otherVoterHasSpace.Load()) {
 		return err
 	}
 	if n.members.isRemoved() {

@@ -40,7 +40,8 @@ func TestTrace_propagatesToLeader(t *testing.T) {
 	if len(received) != 1 {
 		t.Fatalf("the receiving node has %d traces", len(received))
 	}
-	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) { // The leader also proposes its own commands.
+	if leaderTraces := readTraceIDs(t, path(leader), "cluster.commit"); !slices.Contains(leaderTraces, received[0]) {
+		// The leader also proposes its own commands.
 		t.Errorf("the leader's spans belong to traces %v, want one with trace %s", leaderTraces, received[0])
 	}
 }

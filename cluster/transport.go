@@ -49,7 +49,9 @@ func newTransport(n *Node) *transport {
 }
 
 // AppendEntries implements raft.Transport.
-func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *transport) AppendEntries(
+	id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+) error {
 	if isHeartbeat(args) { // Raft sends up to ten heartbeats per timeout, which is most of the cost of an idle region.
 		time.Sleep(time.Until(t.contacts.last(id).Add(t.heartbeatDelay)))
 	}
@@ -58,7 +60,9 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 	}
 	raftfix.LimitCommitIndex(args)
 	if t.idle.hold(id, args) {
-		*resp = raft.AppendEntriesResponse{RPCHeader: args.RPCHeader, Term: args.Term, LastLog: args.PrevLogEntry, Success: true}
+		*resp = raft.AppendEntriesResponse{
+			RPCHeader: args.RPCHeader, Term: args.Term, LastLog: args.PrevLogEntry, Success: true,
+		}
 		return nil
 	}
 	err := t.sender.sendOrWait(id, to, args, resp)
@@ -71,7 +75,8 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(
-	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
+	data io.Reader,
 ) error {
 	if err := t.node.withhold(0); err != nil {
 		return err

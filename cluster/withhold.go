@@ -36,7 +36,9 @@ func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *ra
 	}
 	var disputed raft.Log
 	if n.storage.Logs.GetLog(n.divergence.disputedAt.Load(), &disputed) == nil { // A snapshot may have replaced the entry.
-		probe := raft.AppendEntriesRequest{RPCHeader: args.RPCHeader, Term: args.Term, PrevLogEntry: disputed.Index, PrevLogTerm: disputed.Term}
+		probe := raft.AppendEntriesRequest{
+			RPCHeader: args.RPCHeader, Term: args.Term, PrevLogEntry: disputed.Index, PrevLogTerm: disputed.Term,
+		}
 		var response raft.AppendEntriesResponse
 		if err := n.transport.Transport.AppendEntries(id, to, &probe, &response); err != nil || response.Success {
 			return err

@@ -14,7 +14,8 @@ import (
 // users get from groups is not affected.
 func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (command.Result, *directory.Error) {
 	if len(p.Drop)+len(p.Put) > directory.MaxGrantsBatch {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d changes can be made in one request", directory.MaxGrantsBatch)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"at most %d changes can be made in one request", directory.MaxGrantsBatch)
 	}
 	drop, refusal := tx.resolveGrants(o, p.Drop, false)
 	if refusal != nil {
@@ -79,7 +80,8 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	}
 	slices.Sort(newTeams)
 	if o.StoredTeamCount()+len(slices.Compact(newTeams)) > directory.MaxTeams {
-		return directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d teams with manually added members", directory.MaxTeams)
+		return directory.Errorf(directory.KindTooLarge, "",
+			"an organization can have at most %d teams with manually added members", directory.MaxTeams)
 	}
 	return nil
 }
@@ -126,7 +128,9 @@ func (tx *txn) endOverrides(o *state.Organization, lists ...[]*directory.Grant) 
 
 // resolveGrants looks up the users of a command's grants and returns the grant records. If validate is true, it also
 // checks that each grant can be added.
-func (tx *txn) resolveGrants(o *state.Organization, list []command.Grant, validate bool) ([]*directory.Grant, *directory.Error) {
+func (tx *txn) resolveGrants(
+	o *state.Organization, list []command.Grant, validate bool,
+) ([]*directory.Grant, *directory.Error) {
 	grants := make([]*directory.Grant, 0, len(list))
 	for _, g := range list {
 		user, ok := o.User(g.User)
@@ -167,7 +171,8 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 		}
 	}
 	if grant.Override && !o.IsInTeam(user, grant.Team, tx.now) {
-		return directory.Errorf(directory.KindConflict, "override", "user %s is not a member of team %s, so there is no role to override", user.ID, grant.Team)
+		return directory.Errorf(directory.KindConflict, "override",
+			"user %s is not a member of team %s, so there is no role to override", user.ID, grant.Team)
 	}
 	return nil
 }
@@ -178,7 +183,8 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the settings are at version %d, not %d", old.Version, p.ExpectVersion)
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the settings are at version %d, not %d",
+			old.Version, p.ExpectVersion)
 	}
 	if refusal := asRefusal(p.Settings.Validate()); refusal != nil {
 		return command.Result{}, refusal
@@ -191,7 +197,9 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	}
 	before := accessValues(o)
 	next := p.Settings
-	next.Actor, next.Modified, next.Version = tx.actor, tx.now, tx.seq
+	next.Actor = tx.actor
+	next.Modified = tx.now
+	next.Version = tx.seq
 	if tx.state.Level() >= command.TenthLevel {
 		o.TouchTeamsOfFormerGroups()
 	}

@@ -26,7 +26,8 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "id", "an application ID is required")
 	}
 	base := cmp.Or(old, next)
-	if refusal := applicationRule.check(string(p.ID), p.ExpectVersion, exists, base.Version, state.Applications.Count(tx.state)); refusal != nil {
+	if refusal := applicationRule.check(string(p.ID), p.ExpectVersion, exists, base.Version,
+		state.Applications.Count(tx.state)); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next.Created = base.Created
@@ -52,7 +53,8 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 	if p.ID == "" || p.Public == "" || len(p.Private) == 0 ||
 		max(len(p.ID), len(p.Public), len(p.Private)) > directory.MaxSigningKeyText {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "key",
-			"a signing key must have an ID, a public key and a private key of at most %d bytes each", directory.MaxSigningKeyText)
+			"a signing key must have an ID, a public key and a private key of at most %d bytes each",
+			directory.MaxSigningKeyText)
 	}
 	keys := tx.state.SigningKeys(p.Use)
 	newest := new(directory.SigningKey)
@@ -60,7 +62,8 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 		newest = keys[len(keys)-1]
 	}
 	if p.Expect != newest.ID {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest signing key is %q, not %q", newest.ID, p.Expect)
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the newest signing key is %q, not %q",
+			newest.ID, p.Expect)
 	}
 	for _, use := range directory.KeyUses() {
 		for _, key := range tx.state.SigningKeys(use) {

@@ -12,9 +12,11 @@ import (
 
 func putApplicationCommand(id string, version uint64) *command.PutApplication {
 	return &command.PutApplication{
-		ID:                directory.ApplicationID(id),
-		ExpectVersion:     version,
-		ApplicationFields: directory.ApplicationFields{Name: "Portal", RedirectURIs: []string{"https://portal.example/callback"}},
+		ID:            directory.ApplicationID(id),
+		ExpectVersion: version,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Portal", RedirectURIs: []string{"https://portal.example/callback"},
+		},
 	}
 }
 
@@ -44,7 +46,8 @@ func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
 	second.SecretHash, second.PreviousHash = testHash(1), testHash(2)
 	l.do("", second)
 	a, _ := l.fsm.View().Application("portal")
-	if a.Created != testEpoch || a.Modified != testEpoch+1 || a.SecretHash != testHash(1) || a.PreviousHash != testHash(2) || a.IsPublic() {
+	if a.Created != testEpoch || a.Modified != testEpoch+1 || a.SecretHash != testHash(1) ||
+		a.PreviousHash != testHash(2) || a.IsPublic() {
 		t.Errorf("application %+v", a)
 	}
 	for i := range directory.MaxApplications - 1 {
@@ -57,17 +60,21 @@ func TestPutApplication_validatesAndEnforcesLimit(t *testing.T) {
 }
 
 func putSigningKeyCommand(id, expect string) *command.PutSigningKey {
-	return &command.PutSigningKey{ID: id, Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: "{}", Expect: expect}
+	return &command.PutSigningKey{
+		ID: id, Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: "{}", Expect: expect,
+	}
 }
 
 func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	l := newLedger(t).raiseToLevel2()
 	for name, change := range map[string]func(*command.PutSigningKey){
-		"no use":               func(p *command.PutSigningKey) { p.Use = "" },
-		"no id":                func(p *command.PutSigningKey) { p.ID = "" },
-		"no private key":       func(p *command.PutSigningKey) { p.Private = nil },
-		"no public key":        func(p *command.PutSigningKey) { p.Public = "" },
-		"public key too large": func(p *command.PutSigningKey) { p.Public = strings.Repeat("a", directory.MaxSigningKeyText+1) },
+		"no use":         func(p *command.PutSigningKey) { p.Use = "" },
+		"no id":          func(p *command.PutSigningKey) { p.ID = "" },
+		"no private key": func(p *command.PutSigningKey) { p.Private = nil },
+		"no public key":  func(p *command.PutSigningKey) { p.Public = "" },
+		"public key too large": func(p *command.PutSigningKey) {
+			p.Public = strings.Repeat("a", directory.MaxSigningKeyText+1)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -79,7 +86,8 @@ func TestPutSigningKey_validatesAndOrdersKeys(t *testing.T) {
 	l.TB = t
 	// Two nodes try to create the first key, and only one succeeds. Keys are ordered by creation, not by ID, even if
 	// they have the same timestamp.
-	results := l.send(l.command("", putSigningKeyCommand("z", "")), l.command("", putSigningKeyCommand("y", "")), l.command("", putSigningKeyCommand("a", "z")))
+	results := l.send(l.command("", putSigningKeyCommand("z", "")), l.command("", putSigningKeyCommand("y", "")),
+		l.command("", putSigningKeyCommand("a", "z")))
 	if results[0].Error != nil || directory.KindOf(results[1].Err()) != directory.KindStale || results[2].Error != nil {
 		t.Fatalf("results %+v", results)
 	}

@@ -255,7 +255,8 @@ func checkVersion(expected, current uint64) *directory.Error {
 // write won.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
-		return directory.Errorf(directory.KindStale, "", "the resource was created by another request and is now at version %d", current)
+		return directory.Errorf(directory.KindStale, "",
+			"the resource was created by another request and is now at version %d", current)
 	}
 	return checkVersion(expected, current)
 }

@@ -16,8 +16,12 @@ func stagePart(tx *txn, p *command.StagePart) (command.Result, *directory.Error)
 		return command.Result{}, nil
 	}
 	_, exists := tx.state.Part(tx.organizationID, p.ID)
-	if !exists && (state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts || tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d MiB of archives can be pending; finish or discard an import first", directory.MaxPendingArchiveBytes>>20)
+	if !exists &&
+		(state.ArchiveParts.Count(tx.state) >= directory.MaxPendingArchiveParts ||
+			tx.state.PendingArchiveBytes()+len(p.Content) > directory.MaxPendingArchiveBytes) {
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"at most %d MiB of archives can be pending; finish or discard an import first",
+			directory.MaxPendingArchiveBytes>>20)
 	}
 	state.ArchiveParts.Put(tx.state, &directory.ArchivePart{
 		Organization: tx.organizationID, ID: p.ID, Content: p.Content, Expires: tx.now + directory.ArchiveTTL,
@@ -33,7 +37,8 @@ func dropParts(tx *txn, _ *command.DropParts) (command.Result, *directory.Error)
 
 // arrivalEvents maps each kind of arrival to its audit event.
 var arrivalEvents = map[directory.ArrivalKind]string{
-	directory.ArrivalMoved: "organization.arrived", directory.ArrivalCopied: "organization.copied", directory.ArrivalRestored: "organization.restored",
+	directory.ArrivalMoved: "organization.arrived", directory.ArrivalCopied: "organization.copied",
+	directory.ArrivalRestored: "organization.restored",
 }
 
 func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
@@ -67,9 +72,16 @@ func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
 	}
 	if p.Why == directory.ArrivalMoved {
 		tx.state.RecordArrival(tx.organizationID)
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: p.From.Region.Name})
+		tx.enqueueMessage(directory.Message{
+			Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: p.From.Region.Name,
+		})
 		state.Moves.Put(tx.state, &directory.Move{
-			Organization: tx.organizationID, State: directory.MoveArrived, Other: p.From, Frozen: p.Frozen, Modified: tx.now, Version: tx.seq,
+			Organization: tx.organizationID,
+			State:        directory.MoveArrived,
+			Other:        p.From,
+			Frozen:       p.Frozen,
+			Modified:     tx.now,
+			Version:      tx.seq,
 		})
 	}
 	tx.auditTransfer(arrivalEvents[p.Why], o, &p.From)
@@ -98,13 +110,16 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	}
 	switch {
 	case len(parts) < len(ids):
-		return nil, directory.Errorf(directory.KindConflict, "", "%d of %d parts of the archive are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
+		return nil, directory.Errorf(directory.KindConflict, "",
+			"%d of %d parts of the archive are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
 	case size > directory.MaxArchiveBytes:
-		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB", directory.MaxArchiveBytes>>20)
+		return nil, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB",
+			directory.MaxArchiveBytes>>20)
 	}
 	a, err := state.ReadArchive(io.MultiReader(parts...), tx.organizationID, tx.state.Level())
 	if err != nil { // not included in the result, because its text may differ between releases
-		return nil, directory.Errorf(directory.KindInvalid, "", "the uploaded parts are not a valid archive of this organization")
+		return nil, directory.Errorf(directory.KindInvalid, "",
+			"the uploaded parts are not a valid archive of this organization")
 	}
 	return a, nil
 }
@@ -123,15 +138,18 @@ func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *di
 		return refusal
 	}
 	if tx.state.HasConflict(a) {
-		return directory.Errorf(directory.KindConflict, "", "another organization already uses the same identity provider client or the same credential")
+		return directory.Errorf(directory.KindConflict, "",
+			"another organization already uses the same identity provider client or the same credential")
 	}
 	for _, role := range usedRoles(a.Organization) {
 		if !tx.state.HasRole(role) {
-			return directory.Errorf(directory.KindConflict, "", "the organization uses the role %q; create it in this cluster first", role)
+			return directory.Errorf(directory.KindConflict, "",
+				"the organization uses the role %q; create it in this cluster first", role)
 		}
 	}
 	if !tx.state.Settings().HasPlan(fields.Plan) {
-		return directory.Errorf(directory.KindConflict, "", "the organization uses the plan %q; create it in this cluster first", fields.Plan)
+		return directory.Errorf(directory.KindConflict, "",
+			"the organization uses the plan %q; create it in this cluster first", fields.Plan)
 	}
 	return nil
 }

@@ -19,7 +19,9 @@ import (
 // generator of those entries.
 func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
 	f, w := newFSM(t), newGenerator(seed)
-	w.level, w.favorConnections, w.without = command.MaxLevel, seed%2 == 1, map[command.Kind]bool{command.KindDeleteOrganization: true}
+	w.level = command.MaxLevel
+	w.favorConnections = seed%2 == 1
+	w.without = map[command.Kind]bool{command.KindDeleteOrganization: true}
 	for i := range entries {
 		data, _ := w.entry(f.View())
 		apply(t, f, uint64(i+1), data)
@@ -38,7 +40,10 @@ func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
 
 // arrivalCommands returns the commands that create an organization from an archive.
 func arrivalCommands(archive []byte) []command.Payload {
-	return []command.Payload{&command.StagePart{Content: string(archive)}, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}}}
+	return []command.Payload{
+		&command.StagePart{Content: string(archive)},
+		&command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}},
+	}
 }
 
 // archiveFrames returns the frames of an archive, each prefixed with its tag.
@@ -66,7 +71,9 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 		do := func(id directory.OrganizationID, payloads ...command.Payload) {
 			for _, p := range payloads {
 				c := command.Command{RequestID: seal.NewRequestID(), Deadline: f.View().At(), Organization: id, Payload: p}
-				entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()}}
+				entry := command.Entry{
+					Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: c.Deadline, Commands: [][]byte{c.Encode()},
+				}
 				if refusal := step(entry.Encode())[0].Error; refusal != nil {
 					t.Fatalf("seed %d: %s: %v", seed, p.Kind(), refusal)
 				}
@@ -83,10 +90,15 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 			do(id, &command.DeleteOrganization{})
 			do(id, arrivalCommands(archive)...)
 			after, _ := f.View().Organization(id)
-			wantFrames, gotFrames := archiveFrames(archive), archiveFrames(archiveOf(t, f.View(), after))
-			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool { return strings.Contains(frame, "organization.arrived") })
-			if !slices.Equal(wantFrames[2:len(wantFrames)-1], gotFrames[2:len(gotFrames)-1]) || fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
-				t.Errorf("seed %d: %s changed in the round trip: %d frames before, %d after", seed, id, len(wantFrames), len(gotFrames))
+			wantFrames := archiveFrames(archive)
+			gotFrames := archiveFrames(archiveOf(t, f.View(), after))
+			gotFrames = slices.DeleteFunc(gotFrames, func(frame string) bool {
+				return strings.Contains(frame, "organization.arrived")
+			})
+			if !slices.Equal(wantFrames[2:len(wantFrames)-1], gotFrames[2:len(gotFrames)-1]) ||
+				fmt.Sprint(before.Record()) != fmt.Sprint(after.Record()) {
+				t.Errorf("seed %d: %s changed in the round trip: %d frames before, %d after", seed, id, len(wantFrames),
+					len(gotFrames))
 			}
 			restored, _ := twin.View().Organization(id)
 			for row := range restored.Events(directory.EventPosition{}) {

@@ -44,14 +44,16 @@ func tooManyAttempts() *directory.Error {
 // validateAttempt checks the number of keys, their limits and the expiry time, and rejects duplicate keys.
 func validateAttempt(tx *txn, p *command.CountAttempt) *directory.Error {
 	if len(p.Counts) < 1 || len(p.Counts) > directory.MaxAttemptCounts {
-		return directory.Errorf(directory.KindInvalid, "counts", "an attempt must be counted against 1 to %d keys", directory.MaxAttemptCounts)
+		return directory.Errorf(directory.KindInvalid, "counts", "an attempt must be counted against 1 to %d keys",
+			directory.MaxAttemptCounts)
 	}
 	if p.Expires <= tx.now || p.Expires > tx.now+directory.MaxAttemptTTL {
 		return directory.Errorf(directory.KindInvalid, "expires", "an attempt counter must expire within one day")
 	}
 	for i, count := range p.Counts {
 		if count.Limit < 1 || count.Limit > directory.MaxAttemptLimit {
-			return directory.Errorf(directory.KindInvalid, "limit", "the limit must be between 1 and %d attempts", directory.MaxAttemptLimit)
+			return directory.Errorf(directory.KindInvalid, "limit", "the limit must be between 1 and %d attempts",
+				directory.MaxAttemptLimit)
 		}
 		for _, other := range p.Counts[:i] {
 			if other.Key == count.Key {

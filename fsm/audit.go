@@ -37,7 +37,9 @@ func (tx *txn) writeAuditRow() {
 	if row == nil {
 		return
 	}
-	row.Seq, row.At, row.Actor = tx.seq, tx.now, tx.actor
+	row.Seq = tx.seq
+	row.At = tx.now
+	row.Actor = tx.actor
 	o, refusal := tx.organization()
 	if refusal == nil {
 		o.AppendAudit(tx.chainAuditRow(row.Truncate(), o.LastAudit))

@@ -14,7 +14,8 @@ import (
 func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(2)
 	fields := command.OrganizationFields{
-		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Plan: "enterprise",
+		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		Plan: "enterprise",
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
@@ -40,7 +41,8 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	l.do("acme", &command.DeleteConnection{ID: "connection"})
 	got := l.auditLines()
 	for i, want := range []string{
-		"connection.deleted connection", "user.erased user-0", "user.restored user-0", "users.converted  2", "link.deleted connection",
+		"connection.deleted connection", "user.erased user-0", "user.restored user-0", "users.converted  2",
+		"link.deleted connection",
 		"sessions.ended user-0 owner", "schema.deleted urn:acme:a", "schema.changed urn:acme:a", "client.deleted client",
 		"token.revoked token", "client.created client", "token.created token n", "organization.changed acme name, plan",
 		"connection.changed connection created", "organization.created acme Acme",
@@ -76,7 +78,8 @@ func TestAudit_recordsCredentialChanges(t *testing.T) {
 	l.do("acme", &command.DeleteCredentials{Email: address})
 	got := l.auditLines()
 	wantList(t, "audit", got[:len(got)-before],
-		"credentials.deleted "+address, "credentials.passkey_deleted "+address, "session.break_glass glass@acme.example session-4",
+		"credentials.deleted "+address, "credentials.passkey_deleted "+address,
+		"session.break_glass glass@acme.example session-4",
 		"session.local "+address+" session-3", "credentials.recovery_changed "+address, "credentials.passkey_added "+address,
 		"credentials.link_made "+address)
 }
@@ -87,10 +90,14 @@ func TestAudit_isEmptyAtLevelOne(t *testing.T) {
 	if n := len(slices.Collect(l.organization("acme").Audit())); n != 0 {
 		t.Errorf("%d rows in a ledger of level 1", n)
 	}
-	l.mustReject("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)}, directory.KindInvalid)
+	l.mustReject("acme", &command.CreateUser{
+		ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true),
+	}, directory.KindInvalid)
 	l.raiseToLevel2()
 	l.do("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)})
-	group := &command.CreateGroup{ID: "group", Source: directory.SourceJIT, GroupFields: command.GroupFields{DisplayNameKey: "group"}}
+	group := &command.CreateGroup{
+		ID: "group", Source: directory.SourceJIT, GroupFields: command.GroupFields{DisplayNameKey: "group"},
+	}
 	l.mustReject("acme", group, directory.KindInvalid)
 	if o := l.organization("acme"); o.UserCount(directory.SourceJIT) != 1 || o.UserCount(directory.SourceSCIM) != 0 {
 		t.Error("the user was not counted as a just-in-time user")
@@ -117,7 +124,8 @@ func TestAudit_bounded(t *testing.T) {
 	}
 	truncated := directory.AuditRow{Actor: long, Subject: long, Detail: long}.Truncate()
 	if len(truncated.Detail) > directory.MaxAuditDetail || len(truncated.Subject) > 320 || len(truncated.Actor) > 200 {
-		t.Errorf("an oversized row was truncated to %d, %d and %d bytes, which exceeds the limits", len(truncated.Actor), len(truncated.Subject), len(truncated.Detail))
+		t.Errorf("an oversized row was truncated to %d, %d and %d bytes, which exceeds the limits",
+			len(truncated.Actor), len(truncated.Subject), len(truncated.Detail))
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)

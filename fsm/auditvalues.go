@@ -49,7 +49,8 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 	}
 	for _, v := range longer {
 		old, next := find(before, v.field).items, find(after, v.field).items
-		if both := slices.Concat(old, next); slices.Equal(old, next) || len(both) == 1 && (both[0] == "false" || both[0] == "0") {
+		if both := slices.Concat(old, next); slices.Equal(old, next) ||
+			len(both) == 1 && (both[0] == "false" || both[0] == "0") {
 			continue // unchanged, or a zero value of a created or deleted record
 		}
 		if change := (directory.AuditChange{Field: v.field}); v.secret {
@@ -162,21 +163,37 @@ func structValues(prefix string, fields reflect.Value) (all []auditValue) {
 }
 
 func userValues(u *directory.User) []auditValue {
-	return []auditValue{stringValue("user_name", u.UserName), stringValue("display_name", u.DisplayName), listValue("emails", u.Emails), boolValue("active", u.Active)}
+	return []auditValue{
+		stringValue("user_name", u.UserName),
+		stringValue("display_name", u.DisplayName),
+		listValue("emails", u.Emails),
+		boolValue("active", u.Active),
+	}
 }
 
 func registrationValues(c *directory.Connection) []auditValue {
 	return []auditValue{
-		stringValue("issuer", c.Issuer), stringValue("client_id", c.ClientID), secretValue("client_secret", string(c.ClientSecret)),
-		timeValue("client_secret_expires_at", c.SecretExpires), listValue("domains", c.Domains), boolValue("enabled", c.Enabled),
-		stringValue("auth_method", string(c.AuthMethod)), listValue("scopes", c.Scopes), stringValue("response_mode", string(c.ResponseMode)), stringValue("prompt", c.Prompt),
-		intValue("max_age", c.MaxAge), listValue("acr_values", c.ACRValues), boolValue("shared_redirect", c.SharedRedirect),
-		boolValue("just_in_time", c.JustInTime), boolValue("vouches_for_domains", c.Authoritative),
+		stringValue("issuer", c.Issuer),
+		stringValue("client_id", c.ClientID),
+		secretValue("client_secret", string(c.ClientSecret)),
+		timeValue("client_secret_expires_at", c.SecretExpires),
+		listValue("domains", c.Domains),
+		boolValue("enabled", c.Enabled),
+		stringValue("auth_method", string(c.AuthMethod)),
+		listValue("scopes", c.Scopes),
+		stringValue("response_mode", string(c.ResponseMode)),
+		stringValue("prompt", c.Prompt),
+		intValue("max_age", c.MaxAge),
+		listValue("acr_values", c.ACRValues),
+		boolValue("shared_redirect", c.SharedRedirect),
+		boolValue("just_in_time", c.JustInTime),
+		boolValue("vouches_for_domains", c.Authoritative),
 	}
 }
 
 func requestValues(r *directory.ConnectionRequest) []auditValue {
-	return append(registrationValues(r.ToConnection()), listValue("break_glass", r.BreakGlass), boolValue("phone.may_change", r.Phone.MayChange),
+	return append(registrationValues(r.ToConnection()), listValue("break_glass", r.BreakGlass),
+		boolValue("phone.may_change", r.Phone.MayChange),
 		boolValue("phone.must_confirm", r.Phone.MustConfirm), boolValue("directory_sync", r.DirectorySync))
 }
 
@@ -189,7 +206,8 @@ func accessValues(o *state.Organization) []auditValue {
 		}
 		return string(id)
 	}
-	roles, teams := make([]string, len(rules.Roles)), make([]string, len(rules.Teams))
+	roles := make([]string, len(rules.Roles))
+	teams := make([]string, len(rules.Teams))
 	for i, m := range rules.Roles {
 		roles[i] = groupName(m.Group) + ": " + string(m.Role)
 	}
@@ -197,9 +215,17 @@ func accessValues(o *state.Organization) []auditValue {
 		teams[i] = groupName(m.Group) + ": " + cmp.Or(o.TeamName(m.Team), string(m.Team)) + " (" + string(m.Role) + ")"
 	}
 	return []auditValue{
-		stringValue("mode", s.Mode.String()), boolValue("waiting", s.Waiting), boolValue("owner_by_group", s.OwnerByGroup), stringValue("default_role", string(rules.DefaultRole)),
-		listValue("roles", roles), listValue("filter", rules.Filter), stringValue("team_role", string(rules.TeamRole)), listValue("teams", teams),
-		intValue("guard.people", s.Guard.People), intValue("guard.percent", s.Guard.Percent), durationValue("guard.window", s.Guard.Window),
+		stringValue("mode", s.Mode.String()),
+		boolValue("waiting", s.Waiting),
+		boolValue("owner_by_group", s.OwnerByGroup),
+		stringValue("default_role", string(rules.DefaultRole)),
+		listValue("roles", roles),
+		listValue("filter", rules.Filter),
+		stringValue("team_role", string(rules.TeamRole)),
+		listValue("teams", teams),
+		intValue("guard.people", s.Guard.People),
+		intValue("guard.percent", s.Guard.Percent),
+		durationValue("guard.window", s.Guard.Window),
 	}
 }
 
@@ -209,20 +235,23 @@ func keyValues(k *directory.Key) []auditValue {
 		orgIDs[i] = string(o)
 	}
 	return []auditValue{
-		stringValue("name", k.Name), listValue("rights", k.Rights), listValue("organizations", orgIDs), originValue("return_url", k.ReturnURL), timeValue("expires_at", k.Expires),
+		stringValue("name", k.Name), listValue("rights", k.Rights), listValue("organizations", orgIDs),
+		originValue("return_url", k.ReturnURL), timeValue("expires_at", k.Expires),
 		listValue("attributes", k.Attributes),
 	}
 }
 
 func webhookValues(w *directory.Webhook) []auditValue {
 	return []auditValue{
-		stringValue("name", w.Name), originValue("url", w.URL), listValue("types", w.Types), boolValue("paused", w.Paused), secretValue("secret", string(w.Secret)),
+		stringValue("name", w.Name), originValue("url", w.URL), listValue("types", w.Types),
+		boolValue("paused", w.Paused), secretValue("secret", string(w.Secret)),
 		listValue("attributes", w.Attributes),
 	}
 }
 
 func settingsValues(s *directory.Settings) []auditValue {
-	plans, ports := make([]string, len(s.Plans)), make([]string, len(s.ProviderPorts))
+	plans := make([]string, len(s.Plans))
+	ports := make([]string, len(s.ProviderPorts))
 	for i, plan := range s.Plans {
 		plans[i] = plan.Name
 		for _, part := range []struct {
@@ -238,17 +267,30 @@ func settingsValues(s *directory.Settings) []auditValue {
 		ports[i] = strconv.Itoa(int(port))
 	}
 	return []auditValue{
-		listValue("plans", plans), stringValue("default_plan", s.DefaultPlan), stringValue("new_scim", s.NewSCIM.String()), boolValue("scim_without_sign_in", s.SCIMWithoutSignIn),
-		intValue("request_rate", s.RequestRate), listValue("provider_ports", ports), intValue("event_days", s.EventDays), intValue("event_megabytes", s.EventMegabytes),
+		listValue("plans", plans),
+		stringValue("default_plan", s.DefaultPlan),
+		stringValue("new_scim", s.NewSCIM.String()),
+		boolValue("scim_without_sign_in", s.SCIMWithoutSignIn),
+		intValue("request_rate", s.RequestRate),
+		listValue("provider_ports", ports),
+		intValue("event_days", s.EventDays),
+		intValue("event_megabytes", s.EventMegabytes),
 	}
 }
 
 func applicationValues(a *directory.Application) []auditValue {
 	return []auditValue{
-		stringValue("name", a.Name), listValue("redirect_uris", a.RedirectURIs), listValue("post_logout_redirect_uris", a.LogoutURIs),
-		stringValue("backchannel_logout_uri", a.BackChannelURI), stringValue("initiate_login_uri", a.InitiateURI), boolValue("default", a.Default),
-		stringValue("description", a.Description), secretValue("client_secret", string(a.SecretHash[:])),
-		stringValue("id_token_signed_response_alg", a.Algorithm), boolValue("refresh_tokens", a.RefreshTokens), listValue("attributes", a.Attributes),
+		stringValue("name", a.Name),
+		listValue("redirect_uris", a.RedirectURIs),
+		listValue("post_logout_redirect_uris", a.LogoutURIs),
+		stringValue("backchannel_logout_uri", a.BackChannelURI),
+		stringValue("initiate_login_uri", a.InitiateURI),
+		boolValue("default", a.Default),
+		stringValue("description", a.Description),
+		secretValue("client_secret", string(a.SecretHash[:])),
+		stringValue("id_token_signed_response_alg", a.Algorithm),
+		boolValue("refresh_tokens", a.RefreshTokens),
+		listValue("attributes", a.Attributes),
 	}
 }
 

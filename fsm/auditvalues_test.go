@@ -37,13 +37,19 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	l.withAcme(1)
 	person := func(name string) command.UserFields {
 		f := testUserFields(7, true)
-		f.UserName, f.UserNameKey, f.DisplayName, f.Emails = "eve@acme.example", "eve@acme.example", name, []string{"eve@acme.example"}
+		f.UserName = "eve@acme.example"
+		f.UserNameKey = "eve@acme.example"
+		f.DisplayName = name
+		f.Emails = []string{"eve@acme.example"}
 		return f
 	}
 	l.changeAs("user:1", "acme", &command.CreateUser{ID: "eve", Source: directory.SourceInvited, UserFields: person("Eve")})
 	l.changeAs("user:1", "acme", &command.ReplaceUser{ID: "eve", UserFields: person("Eve Adams")})
 	l.changeAs("token:1", "acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)})
-	l.changeAs("operator", "acme", &command.PutWebhook{ID: "hook", Secret: []byte("sealed-1"), WebhookFields: directory.WebhookFields{Name: "Chat", URL: "https://chat.example/hidden/path"}})
+	l.changeAs("operator", "acme", &command.PutWebhook{
+		ID: "hook", Secret: []byte("sealed-1"),
+		WebhookFields: directory.WebhookFields{Name: "Chat", URL: "https://chat.example/hidden/path"},
+	})
 	l.changeAs("user:1", "acme", &command.DeleteUser{ID: "eve"})
 	rows := slices.Collect(l.organization("acme").Audit())
 	for i, want := range []string{
@@ -58,7 +64,8 @@ func TestAudit_recordsValuesOfManualChanges(t *testing.T) {
 	}
 	l.changeAs("user:1", "acme", &command.EraseUser{ID: "eve"})
 	for row := range l.organization("acme").Audit() {
-		if text := fmt.Sprint(*row); strings.Contains(text, "eve@") || strings.Contains(text, "Adams") || strings.Contains(text, "sealed") {
+		if text := fmt.Sprint(*row); strings.Contains(text, "eve@") || strings.Contains(text, "Adams") ||
+			strings.Contains(text, "sealed") {
 			t.Errorf("a row still has personal or secret data after the erasure: %s", text)
 		}
 	}
@@ -72,7 +79,8 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})
 	l.withAcme(0)
 	l.changeAs("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Plan: "gold",
+		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		Plan:   "gold",
 		SignIn: directory.SignInPolicy{SessionIdle: 3600_000_000},
 	}})
 	for row := range l.organization("acme").Audit() {
@@ -107,7 +115,8 @@ func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 		l.do("", &command.NoteBackup{Began: l.now, Seq: 7, Size: 8})
 	}
 	const organizations = 2
-	if all := regionRows(); len(all) != directory.MaxRegionAudit+organizations || all[len(all)-organizations] != "operator organization.deleted acme acme" {
+	if all := regionRows(); len(all) != directory.MaxRegionAudit+organizations ||
+		all[len(all)-organizations] != "operator organization.deleted acme acme" {
 		t.Errorf("%d rows, the last are %q", len(all), all[len(all)-organizations:])
 	}
 	if restored := cloneViaSnapshot(t, l.fsm); restored.View().Digest() != l.fsm.View().Digest() {
@@ -127,8 +136,10 @@ func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 func TestOriginValue_omitsSecretParts(t *testing.T) {
 	for address, want := range map[string]string{
 		"": "", "https://chat.example": "https://chat.example", "https://chat.example/": "https://chat.example",
-		"https://chat.example:8443/hidden": "https://chat.example:8443/…", "https://chat.example?token=hidden": "https://chat.example/…",
-		"https://hook:hidden@chat.example/a@b": "https://chat.example/…", "https://chat.example#hidden": "https://chat.example/…",
+		"https://chat.example:8443/hidden":     "https://chat.example:8443/…",
+		"https://chat.example?token=hidden":    "https://chat.example/…",
+		"https://hook:hidden@chat.example/a@b": "https://chat.example/…",
+		"https://chat.example#hidden":          "https://chat.example/…",
 	} {
 		if got := strings.Join(originValue("url", address).items, ""); got != want {
 			t.Errorf("%s is logged as %s, want %s", address, got, want)

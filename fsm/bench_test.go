@@ -102,7 +102,10 @@ func BenchmarkAddMember(b *testing.B) {
 			for i := range members {
 				members[i] = benchUser(i).ID
 			}
-			group := &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: benchGroupDocument}, Members: members}
+			group := &command.CreateGroup{
+				ID: "group", Source: directory.SourceSCIM,
+				GroupFields: command.GroupFields{Attributes: benchGroupDocument}, Members: members,
+			}
 			l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload { return group }))
 			last := []directory.ResourceID{benchUser(size).ID}
 			entries := l.benchEntries(b.N, 1, func(i int) command.Payload {
@@ -129,7 +132,10 @@ func BenchmarkCreateGroup(b *testing.B) {
 	}
 	one := func(p command.Payload) [][]byte { return l.benchEntries(1, 1, func(int) command.Payload { return p }) }
 	change := directory.ChangeID{1}
-	create := &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: benchGroupDocument}, Staged: change}
+	create := &command.CreateGroup{
+		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{Attributes: benchGroupDocument},
+		Staged: change,
+	}
 	b.ReportAllocs()
 	for b.Loop() {
 		b.StopTimer()
@@ -224,16 +230,21 @@ func benchSessions(b *testing.B, n int) *ledger {
 	l := newLedger(b)
 	l.do("", &command.RaiseLevel{Level: 2})
 	l.do(org, &command.CreateOrganization{})
-	connection := l.do(org, &command.PutConnection{ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true})
+	connection := l.do(org, &command.PutConnection{
+		ID: "connection", Issuer: "https://idp.example", ClientID: "client", Enabled: true,
+	})
 	l.applyEntries(l.benchEntries(n, 64, func(i int) command.Payload { return benchUser(i) }))
 	l.applyEntries(l.benchEntries(n, 64, func(i int) command.Payload {
 		u := benchUser(i)
 		return &command.OpenSession{
-			ID: directory.SessionID(fmt.Sprintf("61bbc4c8-7f76-453a-919d-%012d", i)), Hash: benchHash(i), User: u.ID, Connection: "connection",
+			ID: directory.SessionID(fmt.Sprintf("61bbc4c8-7f76-453a-919d-%012d", i)), Hash: benchHash(i), User: u.ID,
+			Connection:        "connection",
 			ConnectionVersion: connection.Version, Transaction: benchHash(n + i), TransactionExpiry: l.now + 600_000_000,
 			Lifetime: int64(directory.DefaultSessionLifetime), Issuer: "https://idp.example", Subject: u.ExternalID,
-			SessionDetails: command.SessionDetails{Idle: 3600_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox on Linux", Address: "192.0.2.7"},
-			ProviderSID:    fmt.Sprintf("7f76-453a-%012d", i),
+			SessionDetails: command.SessionDetails{
+				Idle: 3600_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox on Linux", Address: "192.0.2.7",
+			},
+			ProviderSID: fmt.Sprintf("7f76-453a-%012d", i),
 		}
 	}))
 	if got := l.fsm.View().SessionCount(); got != n {
@@ -303,7 +314,10 @@ func BenchmarkFeedHeap(b *testing.B) {
 		l := newBenchLedger(b, 500)
 		heapWithLimit := func(megabytes int) uint64 {
 			l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
-				return &command.PutSettings{ExpectVersion: l.fsm.View().Settings().Version, SettingsFields: command.SettingsFields{EventMegabytes: megabytes}}
+				return &command.PutSettings{
+					ExpectVersion:  l.fsm.View().Settings().Version,
+					SettingsFields: command.SettingsFields{EventMegabytes: megabytes},
+				}
 			}))
 			l.applyPerUser(func(i int) command.Payload {
 				u := benchUser(i % 500)
@@ -330,9 +344,12 @@ func BenchmarkPutAccess(b *testing.B) {
 		}
 		l.applyEntries(l.benchEntries(1, 1, func(int) command.Payload {
 			name := fmt.Sprint("group-", g)
-			return &command.CreateGroup{ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{
-				DisplayName: name, DisplayNameKey: name, ExternalID: name, Attributes: benchGroupDocument,
-			}}
+			return &command.CreateGroup{
+				ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members,
+				GroupFields: command.GroupFields{
+					DisplayName: name, DisplayNameKey: name, ExternalID: name, Attributes: benchGroupDocument,
+				},
+			}
 		}))
 	}
 	b.ReportAllocs()

@@ -38,5 +38,8 @@ func brandValues(b *directory.BrandFields) []auditValue {
 	if b.Logo != "" {
 		logo = fmt.Sprintf("sha256:%.6x", sha256.Sum256([]byte(b.Logo)))
 	}
-	return []auditValue{stringValue("name", b.Name), stringValue("color", b.Color), stringValue("support_url", b.Support), stringValue("logo", logo)}
+	return []auditValue{
+		stringValue("name", b.Name), stringValue("color", b.Color), stringValue("support_url", b.Support),
+		stringValue("logo", logo),
+	}
 }

@@ -15,18 +15,24 @@ import (
 // in test copies.
 func TestPutBrand_validatesAndIsArchived(t *testing.T) {
 	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
-	ledger.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
+	ledger.MustApply("acme", &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"},
+	})
 	brand := directory.BrandFields{Name: "Harbour", Color: "#7a1fa2", Support: "mailto:it@harbour.example", Logo: "\x89PNG"}
 	version := ledger.MustApply("acme", &command.PutBrand{BrandFields: brand}).Version
 	for want, p := range map[directory.Kind]*command.PutBrand{
-		directory.KindStale:    {BrandFields: directory.BrandFields{Name: "Other"}},
-		directory.KindTooLarge: {ExpectVersion: version, BrandFields: directory.BrandFields{Logo: strings.Repeat("x", 256<<10+1)}},
+		directory.KindStale: {BrandFields: directory.BrandFields{Name: "Other"}},
+		directory.KindTooLarge: {
+			ExpectVersion: version, BrandFields: directory.BrandFields{Logo: strings.Repeat("x", 256<<10+1)},
+		},
 	} {
-		if result, _ := ledger.Propose(t.Context(), command.Command{Organization: "acme", Payload: p}); directory.KindOf(result.Err()) != want {
+		if result, _ := ledger.Propose(t.Context(),
+			command.Command{Organization: "acme", Payload: p}); directory.KindOf(result.Err()) != want {
 			t.Errorf("%v, want %v", result.Err(), want)
 		}
 	}
-	if repeated := ledger.MustApply("acme", &command.PutBrand{ExpectVersion: version, BrandFields: brand}); repeated.Changed || repeated.Version != version {
+	if repeated := ledger.MustApply("acme",
+		&command.PutBrand{ExpectVersion: version, BrandFields: brand}); repeated.Changed || repeated.Version != version {
 		t.Errorf("repeating the command changed the brand: %+v", repeated)
 	}
 	view := ledger.FSM.View()
@@ -36,7 +42,8 @@ func TestPutBrand_validatesAndIsArchived(t *testing.T) {
 		if err := view.Archive(&archive, o, scope); err != nil {
 			t.Fatal(err)
 		}
-		if arrived, err := state.ReadArchive(&archive, "acme", command.MaxLevel); err != nil || arrived.Brand().BrandFields != want {
+		if arrived, err := state.ReadArchive(&archive, "acme", command.MaxLevel); err != nil ||
+			arrived.Brand().BrandFields != want {
 			t.Errorf("scope %d: %v", scope, err)
 		}
 	}

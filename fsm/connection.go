@@ -26,8 +26,15 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 		return command.Result{}, refusal
 	}
 	next := &directory.Connection{
-		ID: p.ID, Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret, ConnectionSettings: p.ConnectionSettings,
-		Enabled: p.Enabled, SecretExpires: p.SecretExpires, PreviousSecret: p.PreviousSecret, Domains: p.Domains,
+		ID:                 p.ID,
+		Issuer:             p.Issuer,
+		ClientID:           p.ClientID,
+		ClientSecret:       p.ClientSecret,
+		ConnectionSettings: p.ConnectionSettings,
+		Enabled:            p.Enabled,
+		SecretExpires:      p.SecretExpires,
+		PreviousSecret:     p.PreviousSecret,
+		Domains:            p.Domains,
 	}
 	if refusal := checkConnectionUnique(tx, o, next); refusal != nil {
 		return command.Result{}, refusal
@@ -43,7 +50,9 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 // connection request.
 func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...string) {
 	if len(changes) > 0 && tx.state.Level() >= command.SecondLevel {
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", ")})
+		tx.enqueueMessage(directory.Message{
+			Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", "),
+		})
 	}
 }
 
@@ -66,7 +75,8 @@ func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Conne
 	}
 	for other := range o.Connections() {
 		if next.Name != "" && other.Name == next.Name && other.ID != next.ID {
-			return directory.Errorf(directory.KindConflict, "name", "another connection in the organization already has this name")
+			return directory.Errorf(directory.KindConflict, "name",
+				"another connection in the organization already has this name")
 		}
 	}
 	return checkConnectionDomains(tx, o, next)
@@ -83,9 +93,11 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 		switch {
 		case !taken || other.ID == next.ID:
 		case tx.state.Level() >= command.SixthLevel:
-			return directory.Errorf(directory.KindConflict, "domains", "domain %q is already used by another connection", domain)
+			return directory.Errorf(directory.KindConflict, "domains",
+				"domain %q is already used by another connection", domain)
 		default:
-			return directory.Errorf(directory.KindConflict, "domains", "domain %q is already used by connection %s", domain, other.ID)
+			return directory.Errorf(directory.KindConflict, "domains", "domain %q is already used by connection %s",
+				domain, other.ID)
 		}
 	}
 	return nil
@@ -94,7 +106,10 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 // writeConnection replaces old with next, and deletes the sessions and links that the change invalidates. old is nil
 // for a new connection.
 func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connection) {
-	next.Organization, next.Created, next.Modified, next.Version = tx.organizationID, tx.now, tx.now, tx.seq
+	next.Organization = tx.organizationID
+	next.Created = tx.now
+	next.Modified = tx.now
+	next.Version = tx.seq
 	if old != nil {
 		next.Created = old.Created
 		if next.SecretExpires == old.SecretExpires {
@@ -102,7 +117,8 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 		}
 		next.Algorithm, next.AlgorithmOffered = "", ""
 		if old.SameClient(next) {
-			next.Algorithm, next.AlgorithmOffered = old.Algorithm, old.AlgorithmOffered
+			next.Algorithm = old.Algorithm
+			next.AlgorithmOffered = old.AlgorithmOffered
 		}
 		invalidateSessionsAndLinks(tx, o, old, next)
 	}
@@ -125,7 +141,9 @@ func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *direc
 // connectionChanges returns the names of the changed fields, for the audit log.
 func connectionChanges(old, next *directory.Connection) []string {
 	if old == nil {
-		return append([]string{"created"}, fieldChanges{{"shared_callback_trusted", next.SharesRedirectWithoutIssuer()}}.names()...)
+		return append([]string{"created"}, fieldChanges{
+			{"shared_callback_trusted", next.SharesRedirectWithoutIssuer()},
+		}.names()...)
 	}
 	return fieldChanges{
 		{"name", old.Name != next.Name},
@@ -140,7 +158,10 @@ func connectionChanges(old, next *directory.Connection) []string {
 		{"max_age", old.MaxAge != next.MaxAge},
 		{"acr_values", !slices.Equal(old.ACRValues, next.ACRValues)},
 		{"shared_redirect", old.SharedRedirect != next.SharedRedirect},
-		{"shared_callback_trusted", next.SharesRedirectWithoutIssuer() && !(old.SharesRedirectWithoutIssuer() && old.Issuer == next.Issuer)},
+		{
+			"shared_callback_trusted",
+			next.SharesRedirectWithoutIssuer() && !(old.SharesRedirectWithoutIssuer() && old.Issuer == next.Issuer),
+		},
 		{"just_in_time", old.JustInTime != next.JustInTime},
 		{"vouches_for_domains", old.Authoritative != next.Authoritative},
 		{"domains", !slices.Equal(old.Domains, next.Domains)},

@@ -20,7 +20,9 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 		t.Fatalf("%+v", first)
 	}
 	put := func(enabled bool, domains ...string) *command.PutConnection {
-		return &command.PutConnection{ID: "second", Issuer: "https://b.example", ClientID: "b", Enabled: enabled, Domains: domains}
+		return &command.PutConnection{
+			ID: "second", Issuer: "https://b.example", ClientID: "b", Enabled: enabled, Domains: domains,
+		}
 	}
 	l.mustReject("acme", put(true, "other.example", "more.example"), directory.KindConflict)
 	l.mustReject("acme", put(false, "acme.example", "acme.example"), directory.KindInvalid)
@@ -29,13 +31,17 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.do("acme", put(true, "other.example"))
 	l.do("acme", put(false, "more.example")) // allowed while the connection is disabled
 
-	l.do("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) { p.Domains, p.BreakGlass = []string{"acme.example"}, nil }))
+	l.do("acme", putConnectionRequestCommand("another", "third", func(p *command.PutConnectionRequest) {
+		p.Domains, p.BreakGlass = []string{"acme.example"}, nil
+	}))
 	l.stepRequest("another", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	activate := &command.StepConnectionRequest{ID: "another", To: directory.ConnectionRequestActive}
 	l.mustReject("acme", activate, directory.KindConflict)
 	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	l.do("acme", activate)
-	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindConflict) // enabling it again conflicts too
+	// enabling it again conflicts too
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive},
+		directory.KindConflict)
 	l.stepRequest("another", directory.ConnectionRequestDisabled)
 	l.stepRequest("request", directory.ConnectionRequestActive)
 	l.mustReject("acme", put(true, "more.example"), directory.KindConflict)

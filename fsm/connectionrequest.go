@@ -29,11 +29,17 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 	if refusal := checkRequestConnection(tx, o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next.Connection, next.ConnectionRequestChoices = p.Connection, p.ConnectionRequestChoices
-	next.State, next.Author, next.Modified, next.Version = directory.ConnectionRequestDraft, tx.actor, tx.now, tx.seq
+	next.Connection = p.Connection
+	next.ConnectionRequestChoices = p.ConnectionRequestChoices
+	next.State = directory.ConnectionRequestDraft
+	next.Author = tx.actor
+	next.Modified = tx.now
+	next.Version = tx.seq
 	old, exists := o.ConnectionRequest(p.ID)
 	if exists && old.State != directory.ConnectionRequestDraft {
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageConnectionRequest, Subject: string(p.ID), Detail: next.State.String()})
+		tx.enqueueMessage(directory.Message{
+			Kind: directory.MessageConnectionRequest, Subject: string(p.ID), Detail: next.State.String(),
+		})
 	}
 	state.ConnectionRequests.Put(o, next)
 	tx.audit("request.changed", string(p.ID), "", auditDiff(tx, old, next, requestValues)...)
@@ -60,7 +66,9 @@ func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnec
 
 // prepareConnectionRequest checks that the request can be created or edited. For an edit, it copies the fields that are
 // preserved into next.
-func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest) *directory.Error {
+func prepareConnectionRequest(
+	o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest,
+) *directory.Error {
 	old, exists := o.ConnectionRequest(p.ID)
 	switch {
 	case !exists && p.ExpectVersion != 0:
@@ -77,7 +85,8 @@ func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionReq
 	case p.ExpectVersion != old.Version:
 		return checkVersion(p.ExpectVersion, old.Version)
 	case !old.State.IsEditable():
-		return directory.Errorf(directory.KindConflict, "state", "the connection request is %s and cannot be edited; create a new one", old.State)
+		return directory.Errorf(directory.KindConflict, "state",
+			"the connection request is %s and cannot be edited; create a new one", old.State)
 	}
 	// Clone the strings so that the new record does not keep the old record's buffer alive.
 	next.Note, next.Reviewer = strings.Clone(old.Note), strings.Clone(old.Reviewer)
@@ -85,7 +94,9 @@ func prepareConnectionRequest(o *state.Organization, p *command.PutConnectionReq
 	return nil
 }
 
-func stepConnectionRequest(tx *txn, o *state.Organization, p *command.StepConnectionRequest) (command.Result, *directory.Error) {
+func stepConnectionRequest(
+	tx *txn, o *state.Organization, p *command.StepConnectionRequest,
+) (command.Result, *directory.Error) {
 	old, ok := o.ConnectionRequest(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
@@ -94,13 +105,17 @@ func stepConnectionRequest(tx *txn, o *state.Organization, p *command.StepConnec
 		return command.Result{}, refusal
 	}
 	if !old.State.CanTransitionTo(p.To) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "cannot change the state of the connection request from %s to %s", old.State, p.To)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "state",
+			"cannot change the state of the connection request from %s to %s", old.State, p.To)
 	}
 	if len(p.Note) > directory.MaxNote {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes", directory.MaxNote)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes",
+			directory.MaxNote)
 	}
 	next := *old
-	next.State, next.Modified, next.Version = p.To, tx.now, tx.seq
+	next.State = p.To
+	next.Modified = tx.now
+	next.Version = tx.seq
 	if p.To == directory.ConnectionRequestReturned || p.To == directory.ConnectionRequestApproved {
 		next.Reviewer, next.Note = tx.actor, p.Note
 	}
@@ -113,7 +128,8 @@ func stepConnectionRequest(tx *txn, o *state.Organization, p *command.StepConnec
 		if refusal := put(tx, o, &next); refusal != nil {
 			return command.Result{}, refusal
 		}
-		if org := o.Record(); next.DirectorySync && old.State == directory.ConnectionRequestApproved && org.SCIM < directory.SCIMApproved {
+		if org := o.Record(); next.DirectorySync && old.State == directory.ConnectionRequestApproved &&
+			org.SCIM < directory.SCIMApproved {
 			tx.setProvisioningState(org, directory.SCIMApproved, "")
 			tx.notifyProvisioningState(directory.SCIMApproved)
 		}
@@ -148,7 +164,8 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 		carryOverSecret(old, next)
 	}
 	if next.AuthMethod.NeedsSecret() && len(next.ClientSecret) == 0 {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "a connection that uses %s requires a client secret", next.AuthMethod)
+		return directory.Errorf(directory.KindInvalid, "client_secret",
+			"a connection that uses %s requires a client secret", next.AuthMethod)
 	}
 	writeConnection(tx, o, old, next)
 	disableActiveRequest(tx, o, request.Connection)
@@ -168,7 +185,8 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:
-		next.ClientSecret, next.PreviousSecret = old.ClientSecret, old.PreviousSecret
+		next.ClientSecret = old.ClientSecret
+		next.PreviousSecret = old.PreviousSecret
 		if next.SecretExpires == 0 {
 			next.SecretExpires = old.SecretExpires
 		}
@@ -217,19 +235,24 @@ func disableActiveRequest(tx *txn, o *state.Organization, id directory.Connectio
 	for _, old := range slices.Collect(o.ConnectionRequests()) {
 		if old.Connection == id && old.State == directory.ConnectionRequestActive {
 			next := *old
-			next.State, next.Modified, next.Version = directory.ConnectionRequestDisabled, tx.now, tx.seq
+			next.State = directory.ConnectionRequestDisabled
+			next.Modified = tx.now
+			next.Version = tx.seq
 			state.ConnectionRequests.Put(o, &next)
 		}
 	}
 }
 
-func deleteConnectionRequest(tx *txn, o *state.Organization, p *command.DeleteConnectionRequest) (command.Result, *directory.Error) {
+func deleteConnectionRequest(
+	tx *txn, o *state.Organization, p *command.DeleteConnectionRequest,
+) (command.Result, *directory.Error) {
 	request, ok := o.ConnectionRequest(p.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
 	}
 	if request.State == directory.ConnectionRequestActive {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "state", "cannot delete an active connection request; disable it first")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "state",
+			"cannot delete an active connection request; disable it first")
 	}
 	state.ConnectionRequests.Delete(o, request)
 	tx.audit("request.deleted", string(p.ID), "", auditDiff(tx, request, nil, requestValues)...)

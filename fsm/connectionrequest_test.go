@@ -43,10 +43,14 @@ func wantList(t *testing.T, label string, got []string, want ...string) {
 
 // putConnectionRequestCommand returns a command that requests a connection with a client secret and a break-glass
 // address.
-func putConnectionRequestCommand(id, connection string, change ...func(*command.PutConnectionRequest)) *command.PutConnectionRequest {
+func putConnectionRequestCommand(
+	id, connection string, change ...func(*command.PutConnectionRequest),
+) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
-		ID: directory.ConnectionRequestID(id), Connection: directory.ConnectionID(connection), ConnectionRequestChoices: directory.ConnectionRequestChoices{
-			Issuer: "https://new.example", ClientID: connection, ClientSecret: seal.Sealed("secret of " + id), SecretExpires: testEpoch + 1000,
+		ID: directory.ConnectionRequestID(id), Connection: directory.ConnectionID(connection),
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://new.example", ClientID: connection, ClientSecret: seal.Sealed("secret of " + id),
+			SecretExpires:      testEpoch + 1000,
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPost, Prompt: "login"},
 			Domains:            []string{"acme.example", "more.example"}, BreakGlass: []string{"glass@mail.more.example"},
 			Phone: directory.PhonePolicy{MayChange: true},
@@ -70,7 +74,8 @@ func (l *ledger) stepRequest(id string, states ...directory.ConnectionRequestSta
 func (l *ledger) putActiveRequest(p *command.PutConnectionRequest) {
 	l.Helper()
 	l.do("acme", p)
-	l.stepRequest(string(p.ID), directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
+	l.stepRequest(string(p.ID), directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved,
+		directory.ConnectionRequestActive)
 }
 
 func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
@@ -87,7 +92,9 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 		"unknown method":   {func(p *command.PutConnectionRequest) { p.AuthMethod = "none" }, directory.KindInvalid},
 		"invalid domain":   {func(p *command.PutConnectionRequest) { p.Domains = []string{"example"} }, directory.KindInvalid},
 		"too many domains": {func(p *command.PutConnectionRequest) { p.Domains = make([]string, 101) }, directory.KindTooLarge},
-		"break-glass address outside the domains": {func(p *command.PutConnectionRequest) { p.BreakGlass = []string{"a@else.example"} }, directory.KindInvalid},
+		"break-glass address outside the domains": {
+			func(p *command.PutConnectionRequest) { p.BreakGlass = []string{"a@else.example"} }, directory.KindInvalid,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -96,12 +103,15 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	}
 	l.TB = t
 	l.mustReject("other", putConnectionRequestCommand("request", "connection"), directory.KindConflict)
-	l.do("other", putConnectionRequestCommand("request", "new")) // request IDs and unused connection IDs can repeat across organizations
+	// request IDs and unused connection IDs can repeat across organizations
+	l.do("other", putConnectionRequestCommand("request", "new"))
 	first := l.do("acme", putConnectionRequestCommand("request", "new"))
 	l.mustReject("acme", putConnectionRequestCommand("request", "new"), directory.KindConflict)
 	l.mustReject("acme", putConnectionRequestCommand("another", "new"), directory.KindConflict)
 	expecting := func(version uint64) *command.PutConnectionRequest {
-		return putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ExpectVersion, p.ClientID = version, "changed" })
+		return putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
+			p.ExpectVersion, p.ClientID = version, "changed"
+		})
 	}
 	l.mustReject("acme", expecting(first.Version+1), directory.KindStale)
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestReturned)
@@ -110,7 +120,8 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 		t.Errorf("a returned request: %+v", q)
 	}
 	l.do("acme", expecting(q.Version))
-	if q, _ = l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestDraft || q.Note != "note" || q.ClientID != "changed" || q.Created != l.now {
+	if q, _ = l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestDraft ||
+		q.Note != "note" || q.ClientID != "changed" || q.Created != l.now {
 		t.Errorf("a changed request: %+v", q)
 	}
 	for i := range directory.MaxConnectionRequests - 1 {
@@ -126,60 +137,77 @@ func TestStepConnectionRequest_activates(t *testing.T) {
 	l.putActiveRequest(putConnectionRequestCommand("request", "new"))
 	o := l.organization("acme")
 	c, _ := o.Connection("new")
-	if !c.Enabled || c.Issuer != "https://new.example" || c.Prompt != "login" || string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
+	if !c.Enabled || c.Issuer != "https://new.example" || c.Prompt != "login" ||
+		string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
 	}
 	q, _ := o.ConnectionRequest("request")
-	if q.State != directory.ConnectionRequestActive || len(q.ClientSecret) != 0 || q.SecretExpires != 0 || q.Version <= c.Version-1 {
+	if q.State != directory.ConnectionRequestActive || len(q.ClientSecret) != 0 || q.SecretExpires != 0 ||
+		q.Version <= c.Version-1 {
 		t.Errorf("request %+v", q)
 	}
-	if org := o.Record(); org.AccountKind("glass@mail.more.example") != directory.AccountBreakGlass || !org.Phone.MayChange || org.Version != q.Version {
+	if org := o.Record(); org.AccountKind("glass@mail.more.example") != directory.AccountBreakGlass ||
+		!org.Phone.MayChange || org.Version != q.Version {
 		t.Errorf("organization %+v", org)
 	}
-	wantList(t, "messages", l.outboxLines(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ", "4  ", "1 request active")
-	wantList(t, "audit", l.auditLines(), "request.active request note", "request.approved request note", "request.submitted request note", "request.changed request")
+	wantList(t, "messages", l.outboxLines(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ",
+		"4  ", "1 request active")
+	wantList(t, "audit", l.auditLines(), "request.active request note", "request.approved request note",
+		"request.submitted request note", "request.changed request")
 
 	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "request"}, directory.KindConflict)
-	l.mustReject("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ExpectVersion = q.Version }), directory.KindConflict)
+	l.mustReject("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
+		p.ExpectVersion = q.Version
+	}), directory.KindConflict)
 	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	if c, _ := l.organization("acme").Connection("new"); c.Enabled {
 		t.Error("a disabled request's connection is enabled")
 	}
 	l.stepRequest("request", directory.ConnectionRequestActive) // uses the secret that the connection already has
-	if c, _ := l.organization("acme").Connection("new"); !c.Enabled || string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
+	if c, _ := l.organization("acme").Connection("new"); !c.Enabled || string(c.ClientSecret) != "secret of request" ||
+		c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
 	}
 }
 
 func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestSubmitted}, directory.KindNotFound)
-	first := l.do("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ClientSecret = nil }))
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestSubmitted},
+		directory.KindNotFound)
+	first := l.do("acme",
+		putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) { p.ClientSecret = nil }))
 	step := func(version uint64, to directory.ConnectionRequestState, note string) *command.StepConnectionRequest {
 		return &command.StepConnectionRequest{ID: "request", ExpectVersion: version, To: to, Note: note}
 	}
 	l.mustReject("acme", step(first.Version+1, directory.ConnectionRequestSubmitted, ""), directory.KindStale)
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
 	l.mustReject("acme", step(0, 77, ""), directory.KindConflict)
-	l.mustReject("acme", step(0, directory.ConnectionRequestSubmitted, strings.Repeat("n", directory.MaxNote+1)), directory.KindTooLarge)
+	l.mustReject("acme", step(0, directory.ConnectionRequestSubmitted, strings.Repeat("n", directory.MaxNote+1)),
+		directory.KindTooLarge)
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindInvalid) // no secret
 	l.do("acme", &command.PutConnection{ID: "rival", Issuer: "https://new.example", ClientID: "new"})
-	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // another connection has the issuer and client ID
+	// another connection has the issuer and client ID
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
 	l.do("acme", &command.DeleteConnection{ID: "rival"})
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.do("other", &command.PutConnection{ID: "new", Issuer: "https://other.example", ClientID: "new"})
-	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict) // the connection ID now belongs to another organization
+	// the connection ID now belongs to another organization
+	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
 	l.do("other", &command.DeleteOrganization{})
-	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved || l.acmeRecord().Phone.MayChange {
+	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved ||
+		l.acmeRecord().Phone.MayChange {
 		t.Error("a rejected command changed the state")
 	}
 	// With private_key_jwt, the request needs no secret.
 	version := l.do("acme", step(0, directory.ConnectionRequestDraft, "")).Version
 	l.do("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
-		p.ExpectVersion, p.ClientSecret, p.AuthMethod = version, nil, directory.AuthPrivateKey
+		p.ExpectVersion = version
+		p.ClientSecret = nil
+		p.AuthMethod = directory.AuthPrivateKey
 	}))
-	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
+	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved,
+		directory.ConnectionRequestActive)
 }
 
 // A newer request for a connection replaces the active one, rotates the secret, and deletes the sessions and links that
@@ -201,8 +229,11 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 	if l.fsm.View().SessionCount() != 1 {
 		t.Error("a rotation ended a session")
 	}
-	l.putActiveRequest(putConnectionRequestCommand("third", "connection", same, func(p *command.PutConnectionRequest) { p.ClientSecret, p.SecretExpires = nil, 0 }))
-	if c, _ := l.organization("acme").Connection("connection"); string(c.ClientSecret) != "secret of second" || string(c.PreviousSecret) != "secret of first" || c.SecretExpires != testEpoch+1000 {
+	l.putActiveRequest(putConnectionRequestCommand("third", "connection", same, func(p *command.PutConnectionRequest) {
+		p.ClientSecret, p.SecretExpires = nil, 0
+	}))
+	if c, _ := l.organization("acme").Connection("connection"); string(c.ClientSecret) != "secret of second" ||
+		string(c.PreviousSecret) != "secret of first" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("without a new secret: %+v", c)
 	}
 	l.putActiveRequest(putConnectionRequestCommand("fourth", "connection"))
@@ -215,7 +246,8 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 	}
 	off, _ := l.organization("acme").Connection("connection")
 	l.do("acme", &command.PutConnection{ID: off.ID, Issuer: off.Issuer, ClientID: off.ClientID, ClientSecret: off.ClientSecret})
-	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive) // the request enables a connection that was disabled manually
+	// the request enables a connection that was disabled manually
+	l.stepRequest("fourth", directory.ConnectionRequestDisabled, directory.ConnectionRequestActive)
 	if c, _ := l.organization("acme").Connection("connection"); !c.Enabled {
 		t.Error("reactivating the request did not enable its connection")
 	}
@@ -257,7 +289,8 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 				p.AuthMethod = c.to
 			}))
 			got, _ := l.organization("acme").Connection("connection")
-			if text := fmt.Sprint(string(got.ClientSecret), " ", string(got.PreviousSecret), " ", got.SecretExpires); text != c.want {
+			if text := fmt.Sprint(string(got.ClientSecret), " ", string(got.PreviousSecret), " ",
+				got.SecretExpires); text != c.want {
 				t.Errorf("%q, want %q", text, c.want)
 			}
 		})
@@ -268,10 +301,14 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
 	})
 	l.do("acme", putConnectionRequestCommand("request", "connection", func(p *command.PutConnectionRequest) {
-		p.Issuer, p.ClientID, p.ClientSecret = "https://idp.example", "client", nil
+		p.Issuer = "https://idp.example"
+		p.ClientID = "client"
+		p.ClientSecret = nil
 	}))
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
-	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive}, directory.KindInvalid) // no secret
+	// no secret
+	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive},
+		directory.KindInvalid)
 }
 
 func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
@@ -293,14 +330,16 @@ func TestPutConnection_resetsRemindersForNewExpiry(t *testing.T) {
 		t.Errorf("Reminded = %d after the expiry time changed, want 0", c.Reminded)
 	}
 	wantList(t, "audit", l.auditLines(),
-		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes", "connection.changed connection secret_expires")
+		"connection.changed connection secret_expires, scopes", "connection.changed connection scopes",
+		"connection.changed connection secret_expires")
 }
 
 // An address that is no longer a break-glass address or the root address is signed out immediately.
 func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	fields := command.OrganizationFields{
-		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
+		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		RootEmail:  "root@acme.example",
 		BreakGlass: []string{"a@acme.example", "b@sub.acme.example"},
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
@@ -336,5 +375,6 @@ func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
 	l.mustReject("acme", &command.UpdateOrganization{OrganizationFields: bad}, directory.KindInvalid)
 	bad.Slug = "new"
 	l.mustReject("new", &command.CreateOrganization{OrganizationFields: bad}, directory.KindInvalid)
-	wantList(t, "messages", l.outboxLines(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ", "4  ", "3 a@acme.example ", "3 b@sub.acme.example ", "4  a@acme.example, b@sub.acme.example")
+	wantList(t, "messages", l.outboxLines(), "8 root@acme.example ", "8 a@acme.example ", "8 b@sub.acme.example ",
+		"4  ", "3 a@acme.example ", "3 b@sub.acme.example ", "4  a@acme.example, b@sub.acme.example")
 }

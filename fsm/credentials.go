@@ -20,7 +20,8 @@ func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (comm
 	case p.Hash == directory.Hash{}:
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "hash", "an enrollment link requires a hash")
 	case p.Expires <= tx.now || p.Expires > tx.now+directory.MaxEnrollmentLinkTTL:
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "expires", "an enrollment link must expire within one week")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "expires",
+			"an enrollment link must expire within one week")
 	}
 	next, refusal := loadOrInitCredentials(tx, o, p.Email, p.Handle)
 	if refusal != nil {
@@ -42,7 +43,8 @@ func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (comm
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
 	link, valid := c.EnrollmentLink(setup.Link, now)
 	if setup.Link != (directory.Hash{}) && !valid {
-		return directory.Errorf(directory.KindStale, "link", "the enrollment link has already been used, has expired, or was replaced by a newer one")
+		return directory.Errorf(directory.KindStale, "link",
+			"the enrollment link has already been used, has expired, or was replaced by a newer one")
 	}
 	c.Links = nil
 	if valid && setup.Next != (directory.Hash{}) {
@@ -82,11 +84,14 @@ func putPasskey(tx *txn, o *state.Organization, p *command.PutPasskey) (command.
 func validatePasskey(p *command.PutPasskey) *directory.Error {
 	switch {
 	case p.ID == "" || len(p.ID) > directory.MaxPasskeyID:
-		return directory.Errorf(directory.KindInvalid, "passkey", "the passkey ID must be 1 to %d bytes", directory.MaxPasskeyID)
+		return directory.Errorf(directory.KindInvalid, "passkey", "the passkey ID must be 1 to %d bytes",
+			directory.MaxPasskeyID)
 	case p.PublicKey == "" || len(p.PublicKey) > directory.MaxPasskeyKey:
-		return directory.Errorf(directory.KindInvalid, "passkey", "the passkey's public key must be 1 to %d bytes", directory.MaxPasskeyKey)
+		return directory.Errorf(directory.KindInvalid, "passkey", "the passkey's public key must be 1 to %d bytes",
+			directory.MaxPasskeyKey)
 	case len(p.Name) > directory.MaxPasskeyName:
-		return directory.Errorf(directory.KindInvalid, "name", "the passkey name must be at most %d characters", directory.MaxPasskeyName)
+		return directory.Errorf(directory.KindInvalid, "name", "the passkey name must be at most %d characters",
+			directory.MaxPasskeyName)
 	case len(p.AAGUID) > maxAAGUID:
 		return directory.Errorf(directory.KindInvalid, "aaguid", "the AAGUID must be at most %d bytes", maxAAGUID)
 	}
@@ -133,7 +138,8 @@ func putRecovery(tx *txn, o *state.Organization, p *command.PutRecovery) (comman
 // account.
 func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	if len(p.Hashes) > directory.MaxRecoveryCodes {
-		return directory.Errorf(directory.KindTooLarge, "recovery", "an account can have at most %d recovery codes", directory.MaxRecoveryCodes)
+		return directory.Errorf(directory.KindTooLarge, "recovery", "an account can have at most %d recovery codes",
+			directory.MaxRecoveryCodes)
 	}
 	for i, hash := range p.Hashes {
 		if hash == (directory.Hash{}) || slices.Contains(p.Hashes[:i], hash) {
@@ -143,7 +149,8 @@ func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	for _, hash := range p.Hashes {
 		holder, taken := tx.state.CredentialsByRecovery(hash)
 		if taken && (holder.Organization != tx.organizationID || holder.Email != p.Email) {
-			return directory.Errorf(directory.KindConflict, "recovery", "these recovery codes cannot be used; generate new ones")
+			return directory.Errorf(directory.KindConflict, "recovery",
+				"these recovery codes cannot be used; generate new ones")
 		}
 	}
 	return nil
@@ -152,7 +159,8 @@ func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 func deleteCredentials(tx *txn, o *state.Organization, p *command.DeleteCredentials) (command.Result, *directory.Error) {
 	current, ok := o.Credentials(p.Email)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "this email address has no passkeys or recovery codes")
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
+			"this email address has no passkeys or recovery codes")
 	}
 	tx.signInUser = userForCredentials(o, p.Email)
 	endLocalSessions(tx, o, current)
@@ -203,7 +211,8 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 	}
 	kind, user := o.AccountKind(email)
 	if kind == directory.AccountNone || kind == directory.AccountInvited && o.InvitationExpired(user, tx.now) {
-		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email", "this email address has no account in the organization")
+		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email",
+			"this email address has no account in the organization")
 	}
 	if current, ok := o.Credentials(email); ok {
 		return *current, nil
@@ -213,7 +222,8 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 		next.User = directory.ResourceID(strings.Clone(string(user.ID))) // clone, to avoid keeping the whole user record alive
 	}
 	if handle == "" || len(handle) > maxHandle {
-		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "handle", "the user handle must be 1 to %d bytes", maxHandle)
+		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "handle",
+			"the user handle must be 1 to %d bytes", maxHandle)
 	}
 	if _, taken := tx.state.CredentialsByHandle(handle); taken {
 		return directory.Credentials{}, directory.Errorf(directory.KindConflict, "handle", "the user handle is already in use")

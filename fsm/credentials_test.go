@@ -21,14 +21,20 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")
 	l.invite("b", "b@acme.example")
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other", RootEmail: "a@acme.example"}})
+	l.do("other", &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "other", RootEmail: "a@acme.example"},
+	})
 	r := l.do("acme", l.putPasskeyCommand("a@acme.example", 0))
 	c, _ := l.organization("acme").Credentials("a@acme.example")
-	if c.Handle != "handle-a@acme.example" || c.Version != r.Seq || c.Created != l.now || c.Passkeys[0].Created != l.now || c.Organization != "acme" {
+	if c.Handle != "handle-a@acme.example" || c.Version != r.Seq || c.Created != l.now ||
+		c.Passkeys[0].Created != l.now || c.Organization != "acme" {
 		t.Errorf("credentials %+v", c)
 	}
 	for name, change := range map[string]func(*command.PutPasskey) directory.Kind{
-		"already registered": func(p *command.PutPasskey) directory.Kind { p.ID = "key-0"; return directory.KindConflict },
+		"already registered": func(p *command.PutPasskey) directory.Kind {
+			p.ID = "key-0"
+			return directory.KindConflict
+		},
 		"registered for another address": func(p *command.PutPasskey) directory.Kind {
 			p.ID, p.Email = "key-0", "b@acme.example"
 			return directory.KindConflict
@@ -37,12 +43,18 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 			p.Email, p.Handle = "b@acme.example", "handle-a@acme.example"
 			return directory.KindConflict
 		},
-		"no id": func(p *command.PutPasskey) directory.Kind { p.ID = ""; return directory.KindInvalid },
+		"no id": func(p *command.PutPasskey) directory.Kind {
+			p.ID = ""
+			return directory.KindInvalid
+		},
 		"long id": func(p *command.PutPasskey) directory.Kind {
 			p.ID = strings.Repeat("x", 1024)
 			return directory.KindInvalid
 		},
-		"no key": func(p *command.PutPasskey) directory.Kind { p.PublicKey = ""; return directory.KindInvalid },
+		"no key": func(p *command.PutPasskey) directory.Kind {
+			p.PublicKey = ""
+			return directory.KindInvalid
+		},
 		"long key": func(p *command.PutPasskey) directory.Kind {
 			p.PublicKey = strings.Repeat("x", 1025)
 			return directory.KindInvalid
@@ -51,9 +63,18 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 			p.Name = strings.Repeat("x", 101)
 			return directory.KindInvalid
 		},
-		"long AAGUID":          func(p *command.PutPasskey) directory.Kind { p.AAGUID += "x"; return directory.KindInvalid },
-		"not an email address": func(p *command.PutPasskey) directory.Kind { p.Email = "acme.example"; return directory.KindInvalid },
-		"no local part":        func(p *command.PutPasskey) directory.Kind { p.Email = "@acme.example"; return directory.KindInvalid },
+		"long AAGUID": func(p *command.PutPasskey) directory.Kind {
+			p.AAGUID += "x"
+			return directory.KindInvalid
+		},
+		"not an email address": func(p *command.PutPasskey) directory.Kind {
+			p.Email = "acme.example"
+			return directory.KindInvalid
+		},
+		"no local part": func(p *command.PutPasskey) directory.Kind {
+			p.Email = "@acme.example"
+			return directory.KindInvalid
+		},
 		"unknown address": func(p *command.PutPasskey) directory.Kind {
 			p.Email = "eve@acme.example"
 			return directory.KindForbidden
@@ -77,10 +98,12 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 		l.do("acme", l.putPasskeyCommand("a@acme.example", n))
 	}
 	l.mustReject("acme", l.putPasskeyCommand("a@acme.example", 99), directory.KindTooLarge)
-	if found, ok := l.fsm.View().CredentialsByPasskey("key-9"); !ok || found.Email != "a@acme.example" || found.Created != c.Created {
+	if found, ok := l.fsm.View().CredentialsByPasskey("key-9"); !ok || found.Email != "a@acme.example" ||
+		found.Created != c.Created {
 		t.Errorf("by passkey: %+v", found)
 	}
-	if got := strings.Count(l.messages(directory.MessageCredentials), "acme  a@acme.example passkey added"); got != directory.MaxPasskeys {
+	if got := strings.Count(l.messages(directory.MessageCredentials),
+		"acme  a@acme.example passkey added"); got != directory.MaxPasskeys {
 		t.Errorf("%d messages", got)
 	}
 	l.checkAndRestore()
@@ -97,7 +120,8 @@ func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l.mustReject("acme", &command.DeletePasskey{Email: "b@acme.example", ID: "key-0"}, directory.KindNotFound)
 	l.mustReject("nowhere", missing, directory.KindNotFound)
 	l.do("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-0"})
-	if c, ok := l.organization("acme").Credentials("a@acme.example"); !ok || len(c.Passkeys) != 1 || c.Passkeys[0].ID != "key-1" {
+	if c, ok := l.organization("acme").Credentials("a@acme.example"); !ok || len(c.Passkeys) != 1 ||
+		c.Passkeys[0].ID != "key-1" {
 		t.Errorf("credentials %+v", c)
 	}
 	l.do("acme", &command.DeletePasskey{Email: "a@acme.example", ID: "key-1"})
@@ -157,11 +181,14 @@ func TestPutRecovery_validatesAndReplacesCodes(t *testing.T) {
 func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 	setAddresses := func(root string, breakGlass ...string) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
-			Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: root, BreakGlass: breakGlass,
+			Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+			RootEmail: root, BreakGlass: breakGlass,
 		}}
 	}
 	userFieldsFor := func(address string) command.UserFields {
-		return command.UserFields{Active: true, UserName: address, UserNameKey: address, Attributes: "{}", Emails: []string{"mail-" + address}}
+		return command.UserFields{
+			Active: true, UserName: address, UserNameKey: address, Attributes: "{}", Emails: []string{"mail-" + address},
+		}
 	}
 	const root, address = "root@acme.example", "a@acme.example"
 	for name, c := range map[string]struct {
@@ -177,7 +204,9 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 		},
 		"all renamed": {
 			[]command.Payload{&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)}},
-			[]command.Payload{&command.RenameUsers{}}, []command.Payload{&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)}}, false,
+			[]command.Payload{&command.RenameUsers{}},
+			[]command.Payload{&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)}},
+			false,
 		},
 		"converted to a SCIM user": {
 			nil, []command.Payload{&command.ConvertUsers{IDs: []directory.ResourceID{"a"}, To: directory.SourceSCIM}},
@@ -187,7 +216,8 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			[]command.Payload{
 				&command.ReplaceUser{ID: "a", UserFields: userFieldsFor(address)},
 				&command.CreateUser{ID: "b", Source: directory.SourceInvited, UserFields: command.UserFields{
-					Active: true, UserName: "b@acme.example", UserNameKey: "b@acme.example", Attributes: "{}", Emails: []string{address},
+					Active: true, UserName: "b@acme.example", UserNameKey: "b@acme.example", Attributes: "{}",
+					Emails: []string{address},
 				}},
 			},
 			[]command.Payload{&command.RenameUsers{}}, nil, false,
@@ -201,7 +231,11 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			[]command.Payload{setAddresses(root)}, false,
 		},
 		"deactivated": {
-			nil, []command.Payload{&command.ReplaceUser{ID: "a", UserFields: command.UserFields{UserName: address, UserNameKey: address, Attributes: "{}"}}},
+			nil, []command.Payload{
+				&command.ReplaceUser{
+					ID: "a", UserFields: command.UserFields{UserName: address, UserNameKey: address, Attributes: "{}"},
+				},
+			},
 			nil, true,
 		},
 		"break-glass address removed": {
@@ -213,7 +247,8 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			[]command.Payload{setAddresses(root)}, []command.Payload{setAddresses(address)}, false,
 		},
 		"root user became a break-glass address": {
-			[]command.Payload{&command.DeleteUser{ID: "a"}, setAddresses(address)}, []command.Payload{setAddresses(root, address)}, nil, true,
+			[]command.Payload{&command.DeleteUser{ID: "a"}, setAddresses(address)},
+			[]command.Payload{setAddresses(root, address)}, nil, true,
 		},
 		"invited person is a break-glass address too": {
 			[]command.Payload{setAddresses(root, address)}, []command.Payload{&command.DeleteUser{ID: "a"}}, nil, true,
@@ -241,7 +276,8 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 			_, code := l.fsm.View().CredentialsByRecovery(testHash(500))
 			_, handle := l.fsm.View().CredentialsByHandle("handle-" + address)
 			if found != c.wantKept || key != c.wantKept || code != c.wantKept || handle != c.wantKept {
-				t.Errorf("credentials found by address: %v, by passkey: %v, by code: %v, by handle: %v; want %v", found, key, code, handle, c.wantKept)
+				t.Errorf("credentials found by address: %v, by passkey: %v, by code: %v, by handle: %v; want %v", found,
+					key, code, handle, c.wantKept)
 			}
 		})
 	}
@@ -251,7 +287,8 @@ func TestCredentials_areDeletedWithTheirAccount(t *testing.T) {
 func TestDeleteCredentials_endsSessions(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
+		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		RootEmail:  "root@acme.example",
 		BreakGlass: []string{"one@acme.example", "two@acme.example"},
 	}})
 	l.invite("a", "a@acme.example")
@@ -286,7 +323,8 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	twice := count(0, 3, end)
 	twice.Counts = append(twice.Counts, twice.Counts[0])
 	for name, p := range map[string]*command.CountAttempt{
-		"no key": {Expires: end}, "many keys": {Counts: make([]command.AttemptCount, directory.MaxAttemptCounts+1), Expires: end},
+		"no key":        {Expires: end},
+		"many keys":     {Counts: make([]command.AttemptCount, directory.MaxAttemptCounts+1), Expires: end},
 		"one key twice": twice, "no limit": count(0, 0, end), "large limit": count(0, directory.MaxAttemptLimit+1, end),
 		"expiry in the past": count(0, 3, l.now), "expiry too far ahead": count(0, 3, l.now+directory.MaxAttemptTTL+1),
 	} {
@@ -322,7 +360,9 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 // An attempt for an unknown address is validated like any other, but is not stored.
 func TestCountAttempt_doesNotStoreVoidAttempts(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	p := &command.CountAttempt{Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true}
+	p := &command.CountAttempt{
+		Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true,
+	}
 	for range 3 {
 		if r := l.do("", p); r.Changed {
 			t.Errorf("result %+v", r)
@@ -367,17 +407,21 @@ func TestPutSetupLink_linksAreSingleUseAndExpire(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", address)
 	link := func(n int) *command.PutSetupLink {
-		return &command.PutSetupLink{Email: address, Handle: "handle-" + address, Hash: testHash(n), Expires: l.now + 60_000_000}
+		return &command.PutSetupLink{
+			Email: address, Handle: "handle-" + address, Hash: testHash(n), Expires: l.now + 60_000_000,
+		}
 	}
 	for name, c := range map[string]struct {
 		change func(*command.PutSetupLink)
 		want   directory.Kind
 	}{
-		"outsider":             {func(p *command.PutSetupLink) { p.Email = "eve@acme.example" }, directory.KindForbidden},
-		"no hash":              {func(p *command.PutSetupLink) { p.Hash = directory.Hash{} }, directory.KindInvalid},
-		"expiry in the past":   {func(p *command.PutSetupLink) { p.Expires = l.now }, directory.KindInvalid},
-		"expiry too far ahead": {func(p *command.PutSetupLink) { p.Expires = l.now + directory.MaxEnrollmentLinkTTL + 1 }, directory.KindInvalid},
-		"no handle":            {func(p *command.PutSetupLink) { p.Handle = "" }, directory.KindInvalid},
+		"outsider":           {func(p *command.PutSetupLink) { p.Email = "eve@acme.example" }, directory.KindForbidden},
+		"no hash":            {func(p *command.PutSetupLink) { p.Hash = directory.Hash{} }, directory.KindInvalid},
+		"expiry in the past": {func(p *command.PutSetupLink) { p.Expires = l.now }, directory.KindInvalid},
+		"expiry too far ahead": {
+			func(p *command.PutSetupLink) { p.Expires = l.now + directory.MaxEnrollmentLinkTTL + 1 }, directory.KindInvalid,
+		},
+		"no handle": {func(p *command.PutSetupLink) { p.Handle = "" }, directory.KindInvalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := link(1)

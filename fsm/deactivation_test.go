@@ -11,9 +11,12 @@ import (
 // must not hide the failure.
 func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	l.do("acme", &command.CreateUser{ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker")})
+	l.do("acme", &command.CreateUser{
+		ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker"),
+	})
 	failure := directory.SyncRow{
-		At: l.now, Resource: "User", ID: userID(0), Name: "user.0@acme.example", Detail: directory.NotDeactivated + `"marker@acme.example" is not an id`,
+		At: l.now, Resource: "User", ID: userID(0), Name: "user.0@acme.example",
+		Detail:   directory.NotDeactivated + `"marker@acme.example" is not an id`,
 		Document: `{"active":false,"manager":"manager"}`,
 	}
 	l.logFailures(failure)
@@ -28,6 +31,7 @@ func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 		}
 	}
 	if left := l.findMarkers(); marked != 2 || len(left) > 0 {
-		t.Errorf("%d of 2 entries are still marked as failed deactivations; remaining values of the erased user: %q", marked, left)
+		t.Errorf("%d of 2 entries are still marked as failed deactivations; remaining values of the erased user: %q",
+			marked, left)
 	}
 }

@@ -41,7 +41,8 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 // be missing writes.
 func (tx *txn) checkCopyComplete(p *command.DeleteOrganization) *directory.Error {
 	if freeze, ok := tx.state.Freeze(tx.organizationID); p.Copy != "" && (!ok || freeze.Seq != p.Frozen) {
-		return directory.Errorf(directory.KindStale, "", "the organization started accepting writes again after its copy was saved")
+		return directory.Errorf(directory.KindStale, "",
+			"the organization started accepting writes again after its copy was saved")
 	}
 	return nil
 }

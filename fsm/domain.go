@@ -13,20 +13,25 @@ func putDomain(tx *txn, o *state.Organization, p *command.PutDomain) (command.Re
 		return command.Result{}, refusal
 	}
 	if p.Challenge == "" || len(p.Challenge) > directory.MaxChallenge {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "challenge", "the challenge must be 1 to %d bytes", directory.MaxChallenge)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "challenge",
+			"the challenge must be 1 to %d bytes", directory.MaxChallenge)
 	}
 	if refusal := checkDomainAvailable(tx, p.Name); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next := &directory.Domain{Organization: tx.organizationID, Name: p.Name, Challenge: p.Challenge, Created: tx.now, Version: tx.seq}
+	next := &directory.Domain{
+		Organization: tx.organizationID, Name: p.Name, Challenge: p.Challenge, Created: tx.now, Version: tx.seq,
+	}
 	old, exists := o.Domain(p.Name)
 	switch {
-	case exists && (old.State == directory.DomainVerified || old.State == directory.DomainPending && old.Challenge == p.Challenge):
+	case exists &&
+		(old.State == directory.DomainVerified || old.State == directory.DomainPending && old.Challenge == p.Challenge):
 		return command.Result{Version: old.Version, Created: old.Created}, nil
 	case exists:
 		next.Created = old.Created
 	case state.Domains.Count(o) >= directory.MaxDomains:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "domain", "at most %d domains are allowed", directory.MaxDomains)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "domain", "at most %d domains are allowed",
+			directory.MaxDomains)
 	}
 	state.Domains.Put(o, next)
 	tx.audit("domain.claimed", p.Name, "")
@@ -36,7 +41,8 @@ func putDomain(tx *txn, o *state.Organization, p *command.PutDomain) (command.Re
 func checkDomain(tx *txn, o *state.Organization, p *command.CheckDomain) (command.Result, *directory.Error) {
 	old, ok := o.Domain(p.Name)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the organization has not claimed the domain %q", p.Name)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
+			"the organization has not claimed the domain %q", p.Name)
 	}
 	if old.Challenge != p.Challenge {
 		return command.Result{Version: old.Version, Created: old.Created}, nil
@@ -113,7 +119,8 @@ func reportDomainStatus(tx *txn, domain *directory.Domain, status string) {
 func deleteDomain(tx *txn, o *state.Organization, p *command.DeleteDomain) (command.Result, *directory.Error) {
 	domain, ok := o.Domain(p.Name)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the organization has not claimed the domain %q", p.Name)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
+			"the organization has not claimed the domain %q", p.Name)
 	}
 	state.Domains.Delete(o, domain)
 	changed := ""

@@ -19,11 +19,16 @@ func (l *ledger) reportDNSCheck(found bool) command.Result {
 func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
-	claim := func() *directory.Domain { domain, _ := l.organization("acme").Domain("new.example"); return domain }
-	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"}); r.Changed || r.Version != claim().Version {
+	claim := func() *directory.Domain {
+		domain, _ := l.organization("acme").Domain("new.example")
+		return domain
+	}
+	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"}); r.Changed ||
+		r.Version != claim().Version {
 		t.Errorf("repeating the claim: %+v", r)
 	}
-	if r := l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "old", Found: true}); r.Changed || claim().State != directory.DomainPending {
+	if r := l.do("acme", &command.CheckDomain{Name: "new.example", Challenge: "old", Found: true}); r.Changed ||
+		claim().State != directory.DomainPending {
 		t.Errorf("a check for another challenge: %+v", r)
 	}
 	l.reportDNSCheck(false)
@@ -32,10 +37,12 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 	}
 	before := l.acmeRecord().Version
 	found := l.reportDNSCheck(true)
-	if org := l.acmeRecord(); org.Version != found.Version || org.Version == before || fmt.Sprint(org.Domains) != "[acme.example new.example]" {
+	if org := l.acmeRecord(); org.Version != found.Version || org.Version == before ||
+		fmt.Sprint(org.Domains) != "[acme.example new.example]" {
 		t.Errorf("organization %+v", org)
 	}
-	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "fresh"}); r.Changed || claim().Challenge != "challenge" {
+	if r := l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "fresh"}); r.Changed ||
+		claim().Challenge != "challenge" {
 		t.Errorf("the claim of a verified domain: %+v", r)
 	}
 	for range 3 {
@@ -56,7 +63,8 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 		t.Error("a lost domain still resolves to the organization")
 	}
 	wantList(t, "messages", l.outboxLines(), "5 new.example lost") // the earlier messages have expired
-	wantList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example", "domain.verified new.example", "domain.claimed new.example")
+	wantList(t, "audit", l.auditLines(), "domain.lost new.example", "domain.missed new.example",
+		"domain.verified new.example", "domain.claimed new.example")
 	l.do("acme", &command.PutDomain{Name: "new.example", Challenge: "again"})
 	if claim().State != directory.DomainPending || claim().Created != testEpoch {
 		t.Errorf("a lost domain that is claimed again: %+v", claim())
@@ -65,14 +73,18 @@ func TestDomains_areVerifiedLostAndClaimedAgain(t *testing.T) {
 
 func TestDomains_belongToOneOrganization(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
-	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other", Domains: []string{"other.example"}}})
+	l.do("other", &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "other", Domains: []string{"other.example"}},
+	})
 	for name, c := range map[string]struct {
 		put  command.PutDomain
 		want directory.Kind
 	}{
-		"invalid domain":                 {command.PutDomain{Name: "new", Challenge: "c"}, directory.KindInvalid},
-		"no challenge":                   {command.PutDomain{Name: "new.example"}, directory.KindInvalid},
-		"long challenge":                 {command.PutDomain{Name: "new.example", Challenge: strings.Repeat("c", 256)}, directory.KindInvalid},
+		"invalid domain": {command.PutDomain{Name: "new", Challenge: "c"}, directory.KindInvalid},
+		"no challenge":   {command.PutDomain{Name: "new.example"}, directory.KindInvalid},
+		"long challenge": {
+			command.PutDomain{Name: "new.example", Challenge: strings.Repeat("c", 256)}, directory.KindInvalid,
+		},
 		"domain of another organization": {command.PutDomain{Name: "other.example", Challenge: "c"}, directory.KindConflict},
 		"no organization":                {command.PutDomain{}, directory.KindNotFound},
 	} {
@@ -103,7 +115,9 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 	}
 
 	// When an operator's update removes the domain, its claim is deleted too.
-	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}}})
+	l.do("acme", &command.UpdateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}},
+	})
 	if _, ok := l.organization("acme").Domain("new.example"); ok {
 		t.Error("the claim was not deleted")
 	}

@@ -42,7 +42,9 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 			if fork.Seq != applied[0].Seq+1 {
 				t.Errorf("seq %d follows %d", fork.Seq, applied[0].Seq)
 			}
-			if _, fromReal := DryRun(l.fsm.View(), l.command("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() || after.SessionCount() != fromReal.SessionCount() {
+			if _, fromReal := DryRun(l.fsm.View(),
+				l.command("", &command.RaiseLevel{})); after.OrganizationCount() != fromReal.OrganizationCount() ||
+				after.SessionCount() != fromReal.SessionCount() {
 				t.Error("the view of the dry run differs from the real one")
 			}
 		})

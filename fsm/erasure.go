@@ -10,7 +10,8 @@ import (
 // an erasure applied to every organization with the same IDs.
 func (tx *txn) dropErasuresOfTestCopies() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
-		if tx.state.Tombstone(o.Record().ID).Arrived != 0 { // The organization arrived from an archive, so a test copy may have preceded it.
+		if tx.state.Tombstone(o.Record().ID).Arrived != 0 {
+			// The organization arrived from an archive, so a test copy may have preceded it.
 			tx.state.DropErasuresOfExistingUsers(o)
 		}
 	}

@@ -28,7 +28,8 @@ func personFields(address, externalID, name string) command.UserFields {
 	key := directory.Fold(address)
 	return command.UserFields{
 		Active: true, UserName: address, UserNameKey: key, ExternalID: externalID, DisplayName: name, Emails: []string{key},
-		Attributes: fmt.Sprintf(`{"userName":%q,"externalId":%q,"displayName":%q,"title":%q}`, address, externalID, name, "Title of "+name),
+		Attributes: fmt.Sprintf(`{"userName":%q,"externalId":%q,"displayName":%q,"title":%q}`, address, externalID,
+			name, "Title of "+name),
 	}
 }
 
@@ -36,7 +37,8 @@ func personFields(address, externalID, name string) command.UserFields {
 func (l *ledger) applyAsSCIMRequest(p command.Payload, operations string) {
 	l.Helper()
 	l.now += 1_000_000
-	if result := l.applyWithNote(p, directory.SyncNote{Method: directory.SyncPatch, Operations: operations}); result.Error != nil {
+	if result := l.applyWithNote(p,
+		directory.SyncNote{Method: directory.SyncPatch, Operations: operations}); result.Error != nil {
 		l.Fatalf("%s: %v", p.Kind(), result.Error)
 	}
 }
@@ -51,7 +53,9 @@ func (l *ledger) logFailures(rows ...directory.SyncRow) {
 
 func (l *ledger) logRefusal(address string, at directory.Time) {
 	l.Helper()
-	l.do("acme", &command.RecordRefusals{Rows: []directory.SignIn{{At: at, Method: directory.SignInProvider, Reason: "unknown", Email: address}}})
+	l.do("acme", &command.RecordRefusals{
+		Rows: []directory.SignIn{{At: at, Method: directory.SignInProvider, Reason: "unknown", Email: address}},
+	})
 }
 
 // findMarkers returns all matches of marker in a snapshot of the ledger.
@@ -69,7 +73,9 @@ func (l *ledger) findMarkers() []string {
 
 // leaveTraces creates the user ann and writes her personal data to every part of the ledger that can hold it.
 func (l *ledger) leaveTraces() {
-	l.do("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker One")})
+	l.do("acme", &command.CreateUser{
+		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker One"),
+	})
 	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
 	l.do("acme", &command.PutPhone{User: "ann", Number: "+4930999000"})
 	l.do("acme", &command.MoveUser{ID: "ann", UserFields: personFields("marker2@acme.example", "", "Marker Two")})
@@ -77,7 +83,8 @@ func (l *ledger) leaveTraces() {
 	l.do("acme", &command.PutSCIMID{ID: "ann", SCIMID: "marker-scim"})
 	third := personFields("Marker3@acme.example", "marker-id-3", "Marker Three")
 	third.Emails = append(third.Emails, "marker3b@acme.example")
-	l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: third}, `[{"op":"replace","path":"title","value":"marker"}]`)
+	l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: third},
+		`[{"op":"replace","path":"title","value":"marker"}]`)
 	l.applyAsSCIMRequest(&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: "Group", DisplayNameKey: "group", Attributes: `{"displayName":"Group"}`,
 	}}, "")
@@ -93,14 +100,22 @@ func (l *ledger) leaveTraces() {
 		directory.SyncRow{Resource: "User", ID: "ann", Detail: `"marker" is not a boolean`, Document: `{"active":"marker"}`},
 		directory.SyncRow{Resource: "User", ID: "marker-scim", Document: `{"nickName":"marker"}`},
 		directory.SyncRow{Resource: "User", ID: "marker4@acme.example", Detail: "there is no user marker4@acme.example."},
-		directory.SyncRow{Resource: "User", Name: "MARKER2@acme.example", Document: `{"title":"marker","userName":"MARKER2@acme.example"}`},
+		directory.SyncRow{
+			Resource: "User", Name: "MARKER2@acme.example", Document: `{"title":"marker","userName":"MARKER2@acme.example"}`,
+		},
 		directory.SyncRow{Resource: "User", SyncNote: directory.SyncNote{Operations: `filter=externalId eq "marker-id-3" and`}},
-		directory.SyncRow{Resource: "User", ID: userID(0), Name: "user.0@acme.example", Detail: `userName "marker4@acme.example" is taken`},
+		directory.SyncRow{
+			Resource: "User", ID: userID(0), Name: "user.0@acme.example", Detail: `userName "marker4@acme.example" is taken`,
+		},
 		directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: `{"members":[{"display":"Marker Four"}]}`},
-		directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", SyncNote: directory.SyncNote{LeftOut: []string{"members: marker1@acme.example"}}},
+		directory.SyncRow{
+			Resource: "Group", ID: "group", Name: "Group",
+			SyncNote: directory.SyncNote{LeftOut: []string{"members: marker1@acme.example"}},
+		},
 		directory.SyncRow{Document: `{"Operations":[{"path":"emails[value eq \"marker3b@acme.example\"]"}]}`},
 	)
-	l.mustReject("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: last}, directory.KindConflict)
+	l.mustReject("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: last},
+		directory.KindConflict)
 }
 
 func TestErasure_leavesNoValue(t *testing.T) {
@@ -120,7 +135,8 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
 				var batch []command.Command
 				for i := from; i < from+100; i++ {
-					batch = append(batch, l.command("acme", createUserCommand(i)), l.command("acme", &command.DeleteUser{ID: userID(i)}))
+					batch = append(batch, l.command("acme", createUserCommand(i)),
+						l.command("acme", &command.DeleteUser{ID: userID(i)}))
 				}
 				for i := range batch {
 					batch[i].Actor = "token:1" // Not audited, so that ann's audit rows are not evicted.
@@ -139,7 +155,8 @@ func TestErasure_leavesNoValue(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedgerAt(t, command.TenthLevel)
-			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true}) // builds the sync log index, which the next erasure must update
+			// builds the sync log index, which the next erasure must update
+			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 			l.leaveTraces()
 			hashes := l.auditHashes()
 			erase(l)
@@ -149,11 +166,14 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			if got := l.auditHashes(); len(got) < len(hashes) || !slices.Equal(got[:len(hashes)], hashes) {
 				t.Error("the hashes of the audit log have changed")
 			}
-			if !slices.ContainsFunc(l.syncLog(), func(row *directory.SyncRow) bool { return row.ID == userID(0) && row.Name == "user.0@acme.example" }) {
+			if !slices.ContainsFunc(l.syncLog(), func(row *directory.SyncRow) bool {
+				return row.ID == userID(0) && row.Name == "user.0@acme.example"
+			}) {
 				t.Error("a row about another user has lost that user's name")
 			}
 			if view := l.fsm.View(); !view.IsErased("acme", "ann") || view.IsErased("other", "ann") ||
-				!view.IsErasedIdentity("acme", "", "marker-scim") || !view.IsErasedIdentity("acme", "", "", "marker1@acme.example") ||
+				!view.IsErasedIdentity("acme", "", "marker-scim") ||
+				!view.IsErasedIdentity("acme", "", "", "marker1@acme.example") ||
 				view.IsErasedIdentity("other", "", "marker-scim", "marker1@acme.example") {
 				t.Error("the erasure must be recorded for this organization and no other")
 			}
@@ -202,11 +222,14 @@ func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
 	const address = "shared@acme.example"
 	for _, deleted := range []bool{false, true} {
 		l := newLedgerAt(t, command.TenthLevel)
-		l.applyAsSCIMRequest(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker")}, "")
+		l.applyAsSCIMRequest(&command.CreateUser{
+			ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker"),
+		}, "")
 		l.logFailures(directory.SyncRow{Resource: "User", Name: address, Document: `{"title":"marker"}`})
 		l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 		l.applyAsSCIMRequest(&command.CreateUser{
-			ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed"), Invitation: command.Invitation{Confirmed: true},
+			ID: "zed", Source: directory.SourceInvited, UserFields: personFields(address, "", "Zed"),
+			Invitation: command.Invitation{Confirmed: true},
 		}, "")
 		l.do("acme", &command.ReplaceUser{ID: "zed", UserFields: personFields(address, "", "Zed Two")})
 		if deleted {
@@ -262,10 +285,15 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	}{
 		"a failed deactivation": {withDetail(other, directory.NotDeactivated+reason), directory.NotDeactivated + reason},
 		"a failed deactivation that quotes the person": {
-			withDetail(other, directory.NotDeactivated+`userName "marker4@acme.example" is taken`), directory.NotDeactivated + directory.Erased,
+			withDetail(other, directory.NotDeactivated+`userName "marker4@acme.example" is taken`),
+			directory.NotDeactivated + directory.Erased,
 		},
-		"a new report": {directory.SyncRow{Resource: "User", Name: "new@acme.example", Document: manager, Detail: reason}, reason},
-		"a group":      {directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: manager, Detail: reason}, reason},
+		"a new report": {
+			directory.SyncRow{Resource: "User", Name: "new@acme.example", Document: manager, Detail: reason}, reason,
+		},
+		"a group": {
+			directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: manager, Detail: reason}, reason,
+		},
 	} {
 		for _, late := range []bool{false, true} {
 			l := newLedgerAt(t, command.TenthLevel)
@@ -281,7 +309,8 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 			rows := l.syncLog()
 			row := rows[slices.IndexFunc(rows, func(row *directory.SyncRow) bool { return row.Request == "wanted" })]
 			if row.Name != c.row.Name || row.Detail != c.want {
-				t.Errorf("%s, late %t: name %q and detail %q, want %q and %q", name, late, row.Name, row.Detail, c.row.Name, c.want)
+				t.Errorf("%s, late %t: name %q and detail %q, want %q and %q", name, late, row.Name, row.Detail,
+					c.row.Name, c.want)
 			}
 			if found := l.findMarkers(); len(found) > 0 {
 				t.Errorf("%s, late %t: the snapshot has %q", name, late, found)
@@ -294,9 +323,13 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	const name, reason = "John Smith", "title must be a string"
 	l := newLedgerAt(t, command.TenthLevel)
 	for _, id := range []directory.ResourceID{"first", "second"} {
-		l.applyAsSCIMRequest(&command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name)}, "")
+		l.applyAsSCIMRequest(&command.CreateUser{
+			ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name),
+		}, "")
 	}
-	l.logFailures(directory.SyncRow{Resource: "User", Name: "third@acme.example", Detail: reason, Document: `{"displayName":"` + name + `"}`})
+	l.logFailures(directory.SyncRow{
+		Resource: "User", Name: "third@acme.example", Detail: reason, Document: `{"displayName":"` + name + `"}`,
+	})
 	second := l.syncLog()[1]
 	l.do("acme", &command.DeleteUser{ID: "first", Erase: true})
 	rows := l.syncLog()
@@ -325,7 +358,8 @@ func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
 	if result := l.send(erase)[0]; result.Error == nil || result.Error.Kind != directory.KindForbidden {
 		t.Fatalf("erasing an owner: %v", result.Error)
 	}
-	if err := errors.Join(view.Check(), l.fsm.View().Check()); err != nil || !reflect.DeepEqual(l.syncLog(), traces) || l.fsm.View().IsErased("acme", "ann") {
+	if err := errors.Join(view.Check(), l.fsm.View().Check()); err != nil || !reflect.DeepEqual(l.syncLog(), traces) ||
+		l.fsm.View().IsErased("acme", "ann") {
 		t.Fatalf("a dry run or rolled-back erasure changed the state: %v", err)
 	}
 
@@ -346,13 +380,16 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	invite := func(id directory.ResourceID, address string) {
 		l.do("acme", &command.CreateUser{
-			ID: id, Source: directory.SourceInvited, UserFields: personFields(address, "", address), Invitation: command.Invitation{Expires: l.now + oneDay},
+			ID: id, Source: directory.SourceInvited, UserFields: personFields(address, "", address),
+			Invitation: command.Invitation{Expires: l.now + oneDay},
 		})
 		l.logRefusal(address, l.now)
 	}
 	invite("expires", "marker@acme.example")
 	invite("yields", "bob@acme.example")
-	l.applyAsSCIMRequest(&command.CreateUser{ID: "bob", Source: directory.SourceSCIM, UserFields: personFields("bob@acme.example", "", "Bob")}, "")
+	l.applyAsSCIMRequest(&command.CreateUser{
+		ID: "bob", Source: directory.SourceSCIM, UserFields: personFields("bob@acme.example", "", "Bob"),
+	}, "")
 	l.now += oneDay
 	l.do("", &command.AckMessages{})
 	if found := l.findMarkers(); len(found) > 0 {
@@ -368,7 +405,9 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 
 func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.NinthLevel)
-	l.do("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker")})
+	l.do("acme", &command.CreateUser{
+		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker"),
+	})
 	l.do("acme", &command.PutRecovery{Email: "marker1@acme.example", Handle: "handle", Hashes: []directory.Hash{{1}}})
 	for _, address := range []string{"Marker2@acme.example", "marker3@acme.example"} {
 		l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
@@ -384,11 +423,14 @@ func TestErasure_findsAddressesFromBeforeTheUpgrade(t *testing.T) {
 // An upgrade must preserve stored data, so it does not remove rows that an earlier erasure left behind.
 func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 	l := newLedgerAt(t, command.NinthLevel)
-	l.applyAsSCIMRequest(&command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker")}, "")
+	l.applyAsSCIMRequest(&command.CreateUser{
+		ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker"),
+	}, "")
 	l.applyWithNote(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 	before := slices.Collect(l.organization("acme").SyncLog())
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findMarkers()) == 0 || !reflect.DeepEqual(before, after) {
+	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findMarkers()) == 0 ||
+		!reflect.DeepEqual(before, after) {
 		t.Error("the upgrade has changed the sync log")
 	}
 	if !l.fsm.View().IsErased("acme", "ann") {
@@ -422,9 +464,13 @@ func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	for round := range 3 {
 		for i := range 40 {
-			l.logFailures(directory.SyncRow{Resource: "User", ID: userID(0), Document: fmt.Sprintf(`{"title":"%d %7000d"}`, round, i)})
+			l.logFailures(directory.SyncRow{
+				Resource: "User", ID: userID(0), Document: fmt.Sprintf(`{"title":"%d %7000d"}`, round, i),
+			})
 		}
-		l.applyAsSCIMRequest(&command.CreateUser{ID: userID(5 + round), Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "")}, "")
+		l.applyAsSCIMRequest(&command.CreateUser{
+			ID: userID(5 + round), Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", ""),
+		}, "")
 		l.applyAsSCIMRequest(&command.DeleteUser{ID: userID(5 + round), Erase: true}, "")
 		if found := l.findMarkers(); len(found) > 0 {
 			t.Errorf("round %d: the snapshot has %q", round, found)
@@ -443,7 +489,8 @@ func TestFormerNames_bounded(t *testing.T) {
 		l.send(c)
 	}
 	l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true})
-	if view := l.fsm.View(); view.IsErasedIdentity("acme", "", "", "former-0@acme.example") || !view.IsErasedIdentity("acme", "", "", "former-1@acme.example") {
+	if view := l.fsm.View(); view.IsErasedIdentity("acme", "", "", "former-0@acme.example") ||
+		!view.IsErasedIdentity("acme", "", "", "former-1@acme.example") {
 		t.Error("want the oldest name to be dropped and the next one to be kept")
 	}
 }
@@ -452,7 +499,8 @@ func TestRetry_omitsValuesFromRememberedError(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	c := l.command("acme", &command.CreateUser{ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true)})
 	first, retry := l.send(c)[0], l.send(c)[0]
-	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` || retry.Error.Detail != `userName "…" is taken by user user-0` ||
+	if first.Error.Detail != `userName "user.0@acme.example" is taken by user user-0` ||
+		retry.Error.Detail != `userName "…" is taken by user user-0` ||
 		retry.Seq != first.Seq || retry.Error.Kind != first.Error.Kind || retry.Error.Field != first.Error.Field {
 		t.Errorf("first %+v, retry %+v", first.Error, retry.Error)
 	}

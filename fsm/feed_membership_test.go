@@ -35,7 +35,9 @@ func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 		return &command.GroupFields{DisplayName: name, DisplayNameKey: name}
 	}
 	filter := func(names ...string) *command.PutAccess {
-		return &command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessAuto, Auto: directory.AccessRules{Filter: names}}}
+		return &command.PutAccess{
+			Settings: directory.AccessSettings{Mode: directory.AccessAuto, Auto: directory.AccessRules{Filter: names}},
+		}
 	}
 	team := directory.AutomaticTeam("acme", "staff")
 	for name, c := range map[string]struct {
@@ -43,24 +45,33 @@ func TestFeed_reportsEffectsOfJoiningAGroup(t *testing.T) {
 		update *command.UpdateGroup
 		want   []string
 	}{
-		"joins the group's team": {nil, add(nil, 2, 3), []string{"group.member.added Staff [3 4]", "team.member.added Staff member[3 4]"}},
+		"joins the group's team": {
+			nil, add(nil, 2, 3), []string{"group.member.added Staff [3 4]", "team.member.added Staff member[3 4]"},
+		},
 		"renamed into a team": {steps{filter("crew")}, add(groupFields("crew"), 2), []string{
 			"team.created crew []", "group.member.added crew [3]", "team.member.added crew member[1 2 3]",
 		}},
 		"renamed out of its team": {steps{filter("staff")}, add(groupFields("crew"), 2), []string{
 			"group.member.added crew [3]", "team.member.removed Staff [1 2]", "team.deleted Staff []",
 		}},
-		"one user is already a member": {nil, add(nil, 1, 2), []string{"group.member.added Staff [3]", "team.member.added Staff member[3]"}},
-		"one user is deactivated": {steps{&command.ReplaceUser{ID: userID(2), UserFields: command.UserFields{UserName: "x", UserNameKey: "x"}}}, add(nil, 2, 3), []string{
+		"one user is already a member": {
+			nil, add(nil, 1, 2), []string{"group.member.added Staff [3]", "team.member.added Staff member[3]"},
+		},
+		"one user is deactivated": {steps{
+			&command.ReplaceUser{ID: userID(2), UserFields: command.UserFields{UserName: "x", UserNameKey: "x"}},
+		}, add(nil, 2, 3), []string{
 			"group.member.added Staff [3 4]", "team.member.added Staff member[4]",
 		}},
 		"one user has another role in the team": {
-			steps{&command.ChangeGrants{Put: []command.Grant{{User: userID(2), Team: team, Role: directory.RoleAdministrator}}}}, add(nil, 2, 3), []string{
+			steps{
+				&command.ChangeGrants{Put: []command.Grant{{User: userID(2), Team: team, Role: directory.RoleAdministrator}}},
+			}, add(nil, 2, 3), []string{
 				"group.member.added Staff [3 4]", "team.member.added Staff member[4]",
 			}},
 		"group is mapped to a role": {steps{&command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessAuto, Auto: directory.AccessRules{
 			Roles: []directory.GroupRole{{Group: "staff", Role: directory.RoleAdministrator}},
-		}}}}, add(nil, 2), []string{"group.member.added Staff [3]", "role.changed  administrator[3]", "team.member.added Staff member[3]"}},
+		}}}}, add(nil, 2),
+			[]string{"group.member.added Staff [3]", "role.changed  administrator[3]", "team.member.added Staff member[3]"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t)

@@ -27,7 +27,8 @@ type mirror struct {
 
 func newMirror() *mirror {
 	return &mirror{
-		users: map[string]string{}, groups: map[string]string{}, members: map[string]string{}, teams: map[string]string{}, teamRoles: map[string]string{},
+		users: map[string]string{}, groups: map[string]string{}, members: map[string]string{},
+		teams: map[string]string{}, teamRoles: map[string]string{},
 		connections: map[string]string{},
 	}
 }
@@ -62,7 +63,8 @@ func (m *mirror) catchUp(t *testing.T, v *state.View) {
 func (m *mirror) apply(row *directory.EventRow, memberID string) {
 	organization, id := string(row.Organization)+" ", string(row.ID)
 	switch row.Kind {
-	case directory.UserCreated, directory.UserRestored, directory.UserUpdated, directory.UserActivated, directory.UserDeactivated:
+	case directory.UserCreated, directory.UserRestored, directory.UserUpdated, directory.UserActivated,
+		directory.UserDeactivated:
 		roles := m.users[organization+id]
 		if _, after, known := strings.Cut(roles, " | "); known {
 			roles = after
@@ -144,7 +146,8 @@ func mirrorFromView(v *state.View) *mirror {
 		}
 		for user := range o.AllUsers() {
 			access := o.Access(user, 0) // expired grants count until they are swept
-			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) + o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
+			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) +
+				o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
 				" | " + formatMirrorRoles(access.Role, access.Roles)
 			for _, team := range access.Teams {
 				m.teamRoles[organization+string(team.ID)+" "+string(user.ID)] = string(team.Role)
@@ -155,7 +158,10 @@ func mirrorFromView(v *state.View) *mirror {
 }
 
 func (m *mirror) diff(want *mirror) string {
-	for i, pair := range [][2]map[string]string{{m.users, want.users}, {m.groups, want.groups}, {m.members, want.members}, {m.teams, want.teams}, {m.teamRoles, want.teamRoles}, {m.connections, want.connections}} {
+	for i, pair := range [][2]map[string]string{
+		{m.users, want.users}, {m.groups, want.groups}, {m.members, want.members}, {m.teams, want.teams},
+		{m.teamRoles, want.teamRoles}, {m.connections, want.connections},
+	} {
 		kind := [...]string{"person", "group", "member", "team", "team member", "connection"}[i]
 		for _, key := range slices.Sorted(maps.Keys(pair[1])) {
 			if got, ok := pair[0][key]; !ok || got != pair[1][key] {
@@ -176,7 +182,9 @@ func (m *mirror) diff(want *mirror) string {
 func TestFeed_reproducesState(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			f, w, m := newFSM(t), newGenerator(seed), newMirror()
+			f := newFSM(t)
+			w := newGenerator(seed)
+			m := newMirror()
 			w.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
 			for i := range 400 {
 				data, commands := w.entry(f.View())
@@ -218,7 +226,9 @@ func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	l.do("acme", &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0)}})
 	m := newMirror()
 	for _, mode := range []directory.AccessMode{directory.AccessManual, directory.AccessAuto} {
-		l.do("acme", &command.PutAccess{ExpectVersion: l.organization("acme").Rules().Settings().Version, Settings: directory.AccessSettings{Mode: mode}})
+		l.do("acme", &command.PutAccess{
+			ExpectVersion: l.organization("acme").Rules().Settings().Version, Settings: directory.AccessSettings{Mode: mode},
+		})
 		m.catchUp(t, l.fsm.View())
 		if diff := m.diff(mirrorFromView(l.fsm.View())); diff != "" {
 			t.Errorf("in mode %v: %s", mode, diff)
@@ -242,7 +252,8 @@ func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	for _, p := range []command.Payload{
 		&command.RestoreLoss{Loss: lost, Users: people},
 		&command.DeleteGroup{ID: "staff"}, &command.EndRestored{Loss: lost, Users: people},
-		&command.RestoreLoss{Loss: lost, Users: people}, createStaffGroup("staff-2", 1), &command.EndRestored{Loss: lost, Users: people},
+		&command.RestoreLoss{Loss: lost, Users: people}, createStaffGroup("staff-2", 1),
+		&command.EndRestored{Loss: lost, Users: people},
 		&command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)},
 		&command.DeleteUser{ID: userID(2)}, &command.EraseUser{ID: userID(2)},
 	} {

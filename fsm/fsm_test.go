@@ -141,7 +141,8 @@ func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 		t.Errorf("the entry before the bad one failed: %v", applied.Err)
 	}
 	for i, response := range append(responses[1:], f.Apply(toRaftLogs(10, good)[0])) {
-		if err := response.(Applied).Err; err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "entry 8") {
+		if err := response.(Applied).Err; err == nil || !strings.Contains(err.Error(), want) ||
+			!strings.Contains(err.Error(), "entry 8") {
 			t.Errorf("entry %d: got error %v, want %q", i+1, err, want)
 		}
 	}

@@ -56,7 +56,10 @@ func updateGroup(tx *txn, o *state.Organization, p *command.UpdateGroup) (comman
 			return command.Result{}, refusal
 		}
 		next = *newGroupRecord(tx, p.ID, p.Fields)
-		next.Source, next.Number, next.Created, next.Former = old.Source, old.Number, old.Created, old.Former
+		next.Source = old.Source
+		next.Number = old.Number
+		next.Created = old.Created
+		next.Former = old.Former
 	}
 	change, refusal := resolveMemberChange(o, p.Add, p.Remove, p.Staged)
 	if refusal != nil {
@@ -92,7 +95,9 @@ func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) direct
 
 // changeMembers applies the membership part of a group update and reports whether anything changed. A member that is
 // both removed and added keeps its existing membership.
-func (tx *txn) changeMembers(o *state.Organization, group directory.Number, mode command.MembersMode, change memberChange) bool {
+func (tx *txn) changeMembers(
+	o *state.Organization, group directory.Number, mode command.MembersMode, change memberChange,
+) bool {
 	remove := change.remove
 	switch mode {
 	case command.MembersDelta:
@@ -174,9 +179,13 @@ func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, 
 	}
 	if group.Source == directory.SourceSCIM && tx.state.Level() >= command.FourthLevel {
 		former := directory.FormerGroup{Group: *group, Deleted: tx.now, InUse: o.HasRestoredMembers(group.Number)}
-		former.Group.Attributes, former.Group.Modified, former.Group.Version = "", 0, 0
-		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool { // keep groups whose names the mappings still display
-			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 && o.Rules().Settings().ReferencesGroup(old.Group.Origin())
+		former.Group.Attributes = ""
+		former.Group.Modified = 0
+		former.Group.Version = 0
+		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool {
+			// keep groups whose names the mappings still display
+			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 &&
+				o.Rules().Settings().ReferencesGroup(old.Group.Origin())
 		})
 	}
 }
@@ -205,7 +214,9 @@ type memberChange struct {
 
 // resolveMemberChange resolves the members that a command lists, and merges them with those of its staged change. It
 // rejects an unknown ID in add and names it in the error. Staged members that have since been deleted are skipped.
-func resolveMemberChange(o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID) (memberChange, *directory.Error) {
+func resolveMemberChange(
+	o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID,
+) (memberChange, *directory.Error) {
 	numbers, refusal := memberNumbers(o, add)
 	if refusal != nil {
 		return memberChange{}, refusal
@@ -216,7 +227,8 @@ func resolveMemberChange(o *state.Organization, add, remove []directory.Resource
 	}
 	var ok bool
 	if change.staged, ok = o.StagedChange(staged); !ok {
-		return memberChange{}, directory.Errorf(directory.KindStale, "members", "the staged change was not found or has expired; send it again")
+		return memberChange{}, directory.Errorf(directory.KindStale, "members",
+			"the staged change was not found or has expired; send it again")
 	}
 	for _, part := range change.staged.Parts {
 		change.remove = append(change.remove, part.Remove...)
@@ -238,7 +250,8 @@ func knownNumbers(o *state.Organization, ids []directory.ResourceID) []directory
 func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
 	numbers, unknown := o.Numbers(ids)
 	if len(unknown) > 0 {
-		return nil, directory.Errorf(directory.KindInvalid, "members", "user or group %q not found in this organization", unknown[0])
+		return nil, directory.Errorf(directory.KindInvalid, "members",
+			"user or group %q not found in this organization", unknown[0])
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers), nil
@@ -251,7 +264,8 @@ func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFie
 		if holder.ID == id || tx.state.Level() >= command.ThirdLevel && holder.HasDifferentExternalID(f.ExternalID) {
 			continue
 		}
-		return directory.Errorf(directory.KindConflict, "displayName", "displayName %q is taken by group %s", f.DisplayName, holder.ID)
+		return directory.Errorf(directory.KindConflict, "displayName", "displayName %q is taken by group %s",
+			f.DisplayName, holder.ID)
 	}
 	return nil
 }

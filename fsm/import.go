@@ -29,7 +29,8 @@ var importSteps = map[command.Kind]applyFunc{
 
 func runImport(tx *txn, p *command.Import) (command.Result, *directory.Error) {
 	if len(p.Steps) > command.MaxImportSteps {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an import command can have at most %d steps", command.MaxImportSteps)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"an import command can have at most %d steps", command.MaxImportSteps)
 	}
 	tx.importing = true
 	var total command.Result
@@ -41,7 +42,8 @@ func runImport(tx *txn, p *command.Import) (command.Result, *directory.Error) {
 		if refusal != nil {
 			break
 		}
-		total.Version, total.Changed = total.Version+1, total.Changed || result.Changed
+		total.Version = total.Version + 1
+		total.Changed = total.Changed || result.Changed
 	}
 	if total.Version > 1 || tx.auditRow == nil {
 		tx.audit("organization.imported", "", strconv.FormatUint(total.Version, 10)+" changes")
@@ -69,7 +71,8 @@ func (tx *txn) checkImportConflicts(o *state.Organization, p *command.CreateUser
 		return nil
 	}
 	if user, awaited := o.UserAwaitingSCIM(p.UserNameKey, p.Emails); awaited {
-		return directory.Errorf(directory.KindConflict, "userName", "user %s was already imported with this user name or email address", user.ID)
+		return directory.Errorf(directory.KindConflict, "userName",
+			"user %s was already imported with this user name or email address", user.ID)
 	}
 	return nil
 }
@@ -77,7 +80,9 @@ func (tx *txn) checkImportConflicts(o *state.Organization, p *command.CreateUser
 // recordImportedUser records that a new user was created by an import.
 func (tx *txn) recordImportedUser(o *state.Organization, user *directory.User) {
 	imported := &directory.Imported{
-		Organization: tx.organizationID, ID: directory.ResourceID(strings.Clone(string(user.ID))), AwaitsProvisioning: user.Source != directory.SourceSCIM,
+		Organization:       tx.organizationID,
+		ID:                 directory.ResourceID(strings.Clone(string(user.ID))),
+		AwaitsProvisioning: user.Source != directory.SourceSCIM,
 	}
 	if user.EmailUnverified {
 		imported.UnverifiedEmail = strings.Clone(user.Email())
@@ -103,7 +108,8 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user or group %q not found", p.ID)
 	}
 	_, isGroup := o.Group(p.ID)
-	if holder, taken := o.BySCIMID(isGroup, p.SCIMID); taken && holder != p.ID || o.IDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
+	if holder, taken := o.BySCIMID(isGroup, p.SCIMID); taken && holder != p.ID ||
+		o.IDInUse(directory.ResourceID(p.SCIMID)) && p.SCIMID != string(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id", "SCIM ID %q is already in use", p.SCIMID)
 	}
 	if _, importedHere := o.Imported(p.ID); !importedHere && tx.state.ImportedAnywhere(p.ID) {
@@ -130,7 +136,9 @@ func putLink(tx *txn, o *state.Organization, p *command.PutLink) (command.Result
 	if user, ok := o.User(p.User); !ok || user.Source == directory.SourceRoot {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.User)
 	}
-	linked, refusal := linkIdentity(tx, o, &directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified})
+	linked, refusal := linkIdentity(tx, o, &directory.Link{
+		Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified,
+	})
 	if !linked {
 		return command.Result{}, refusal
 	}

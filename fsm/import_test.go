@@ -20,7 +20,9 @@ func TestImport(t *testing.T) {
 		&command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team"},
 		createInvitedUserCommand(1),
 		&command.ChangeGrants{Put: []command.Grant{{User: userID(1), Team: "team", Role: directory.RoleMember}}},
-		&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "G", DisplayNameKey: "g"}},
+		&command.CreateGroup{
+			ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "G", DisplayNameKey: "g"},
+		},
 		createUserCommand(2),
 		&command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Add: []directory.ResourceID{userID(2)}},
 		createInvitedUserCommand(3),

@@ -58,7 +58,8 @@ func (tx *txn) recentDeprovisioning(o *state.Organization, address string) strin
 		if deleted.Deleted <= since {
 			break
 		}
-		if u := deleted.User; u.Source == directory.SourceSCIM && (u.UserNameKey == address || slices.Contains(u.Emails, address)) {
+		if u := deleted.User; u.Source == directory.SourceSCIM &&
+			(u.UserNameKey == address || slices.Contains(u.Emails, address)) {
 			return "deleted"
 		}
 	}
@@ -106,7 +107,11 @@ func (tx *txn) createInvitation(o *state.Organization, user *directory.User, exp
 		return
 	}
 	state.Invitations.Put(o, &directory.Invitation{
-		Organization: tx.organizationID, User: directory.ResourceID(strings.Clone(string(user.ID))), Sent: tx.now, Expires: expires, Actor: tx.actor,
+		Organization: tx.organizationID,
+		User:         directory.ResourceID(strings.Clone(string(user.ID))),
+		Sent:         tx.now,
+		Expires:      expires,
+		Actor:        tx.actor,
 	})
 }
 
@@ -116,7 +121,8 @@ func (tx *txn) invitationGrants(o *state.Organization, p *command.Invitation) ([
 	case p.Expires != 0 && p.Expires <= tx.now:
 		return nil, pastExpiryError()
 	case len(p.Grants) > directory.MaxGrantsBatch:
-		return nil, directory.Errorf(directory.KindTooLarge, "teams", "an invitation can include at most %d team memberships and roles", directory.MaxGrantsBatch)
+		return nil, directory.Errorf(directory.KindTooLarge, "teams",
+			"an invitation can include at most %d team memberships and roles", directory.MaxGrantsBatch)
 	}
 	grants := make([]*directory.Grant, len(p.Grants))
 	for i, g := range p.Grants {
@@ -136,7 +142,8 @@ func sendInvitation(tx *txn, o *state.Organization, p *command.SendInvitation) (
 	current, pending := o.Invitation(p.ID)
 	switch {
 	case !pending:
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "user %s has no pending invitation; they have already accepted it or were never invited", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "",
+			"user %s has no pending invitation; they have already accepted it or were never invited", p.ID)
 	case p.Expires != 0 && p.Expires <= tx.now:
 		return command.Result{}, pastExpiryError()
 	case p.ExpectSent != 0 && p.ExpectSent != current.Sent:

@@ -25,7 +25,8 @@ func newInvitationLedger(t *testing.T) *ledger {
 // createUserWithEmail returns a command that creates a user whose user name is the email address.
 func createUserWithEmail(id directory.ResourceID, source directory.Source, address string, more ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
-		Active: true, UserName: address, UserNameKey: address, DisplayName: string(id), Emails: append([]string{address}, more...), Attributes: "{}",
+		Active: true, UserName: address, UserNameKey: address, DisplayName: string(id),
+		Emails: append([]string{address}, more...), Attributes: "{}",
 	}}
 }
 
@@ -76,7 +77,9 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 			l.do("acme", session)
 		},
 		"set up": func(l *ledger) {
-			l.do("acme", &command.PutPasskey{Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}})
+			l.do("acme", &command.PutPasskey{
+				Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
+			})
 		},
 		"handed over": func(l *ledger) {
 			l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ada"}, To: directory.SourceSCIM})
@@ -117,7 +120,8 @@ func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	}
 	l.now += minute
 	late := directory.ResourceID("")
-	session, passkey := l.signInCommand(0, 0), &command.PutPasskey{Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}}
+	session := l.signInCommand(0, 0)
+	passkey := &command.PutPasskey{Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}}
 	for user := range l.organization("acme").Users(directory.SourceInvited, 0) {
 		late = max(late, user.ID)
 	}
@@ -164,12 +168,20 @@ func TestInvitations_rejectInvalidCommands(t *testing.T) {
 		change func(*command.CreateUser)
 		kind   directory.Kind
 	}{
-		"ended":          {func(p *command.CreateUser) { p.Expires = l.now }, directory.KindInvalid},
-		"unknown team":   {func(p *command.CreateUser) { p.Grants = append(p.Grants, command.Grant{Team: "no", Role: "member"}) }, directory.KindNotFound},
+		"ended": {func(p *command.CreateUser) { p.Expires = l.now }, directory.KindInvalid},
+		"unknown team": {
+			func(p *command.CreateUser) { p.Grants = append(p.Grants, command.Grant{Team: "no", Role: "member"}) },
+			directory.KindNotFound,
+		},
 		"role of a team": {func(p *command.CreateUser) { p.Grants[0].Role = "owner" }, directory.KindInvalid},
-		"unknown role":   {func(p *command.CreateUser) { p.Grants = append(p.Grants, command.Grant{Role: "billing"}) }, directory.KindInvalid},
-		"override":       {func(p *command.CreateUser) { p.Grants[0].Override = true }, directory.KindConflict},
-		"many":           {func(p *command.CreateUser) { p.Grants = make([]command.Grant, directory.MaxGrantsBatch+1) }, directory.KindTooLarge},
+		"unknown role": {
+			func(p *command.CreateUser) { p.Grants = append(p.Grants, command.Grant{Role: "billing"}) }, directory.KindInvalid,
+		},
+		"override": {func(p *command.CreateUser) { p.Grants[0].Override = true }, directory.KindConflict},
+		"many": {
+			func(p *command.CreateUser) { p.Grants = make([]command.Grant, directory.MaxGrantsBatch+1) },
+			directory.KindTooLarge,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := l.invitationCommand("ada", "ada@acme.example")
@@ -208,7 +220,9 @@ func TestSendInvitation(t *testing.T) {
 	l.do("acme", &command.SendInvitation{ID: "ada"})
 	l.wantAccess("ada", "member", "payments administrator")
 	l.wantAccess("bob")
-	l.do("acme", &command.PutPasskey{Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}})
+	l.do("acme", &command.PutPasskey{
+		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
+	})
 	l.mustReject("acme", &command.SendInvitation{ID: "ada"}, directory.KindConflict)
 }
 
@@ -220,10 +234,26 @@ func TestInvitations_areReplacedByProvisionedUser(t *testing.T) {
 		provisioned *command.CreateUser
 		want        []string
 	}{
-		"by name":    {createUserWithEmail("", 0, "ada@acme.example"), createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"), []string{"owner", "payments administrator"}},
-		"by address": {createUserWithEmail("", 0, "ada@acme.example"), createUserWithEmail("new", directory.SourceSCIM, "ada", "ada@acme.example"), []string{"owner", "payments administrator"}},
-		"a guest":    {createUserWithEmail("", 0, "ada@else.example"), createUserWithEmail("new", directory.SourceSCIM, "ada", "ada@else.example"), []string{"member", "payments administrator"}},
-		"another":    {createUserWithEmail("", 0, "ada@acme.example"), createUserWithEmail("new", directory.SourceSCIM, "adam", "adam@acme.example"), []string{"member"}},
+		"by name": {
+			createUserWithEmail("", 0, "ada@acme.example"),
+			createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example"),
+			[]string{"owner", "payments administrator"},
+		},
+		"by address": {
+			createUserWithEmail("", 0, "ada@acme.example"),
+			createUserWithEmail("new", directory.SourceSCIM, "ada", "ada@acme.example"),
+			[]string{"owner", "payments administrator"},
+		},
+		"a guest": {
+			createUserWithEmail("", 0, "ada@else.example"),
+			createUserWithEmail("new", directory.SourceSCIM, "ada", "ada@else.example"),
+			[]string{"member", "payments administrator"},
+		},
+		"another": {
+			createUserWithEmail("", 0, "ada@acme.example"),
+			createUserWithEmail("new", directory.SourceSCIM, "adam", "adam@acme.example"),
+			[]string{"member"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)
@@ -247,7 +277,9 @@ func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
 	second.Grants[1].Role = directory.RoleMember
 	l.do("acme", second)
 	l.do("acme", l.invitationCommand("bob", "bob@acme.example"))
-	l.do("acme", &command.PutPasskey{Email: "bob@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}})
+	l.do("acme", &command.PutPasskey{
+		Email: "bob@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
+	})
 	l.mustReject("acme", createUserWithEmail("new-bob", directory.SourceSCIM, "bob@acme.example"), directory.KindConflict)
 	// Both invitations were the same person's; the higher role wins.
 	l.do("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
@@ -275,9 +307,12 @@ func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)
 			l.do("acme", createUserWithEmail("ada", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
-			l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ada", Team: "support", Role: directory.RoleMember}}})
+			l.do("acme", &command.ChangeGrants{
+				Put: []command.Grant{{User: "ada", Team: "support", Role: directory.RoleMember}},
+			})
 			l.do("acme", l.invitationCommand("other", "lovelace@acme.example"))
-			l.mustReject("acme", l.invitationCommand("again", "ada@acme.example"), directory.KindConflict) // the user still exists
+			// the user still exists
+			l.mustReject("acme", l.invitationCommand("again", "ada@acme.example"), directory.KindConflict)
 			test.deprovision(l)
 			l.wantAccess("other")
 			reinvite := l.invitationCommand("again", "ada@acme.example")

@@ -11,7 +11,13 @@ import (
 
 func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error) {
 	key := &directory.Key{
-		ID: p.ID, Organization: tx.organizationID, Hash: p.Hash, Kind: p.For, KeyFields: p.KeyFields, Actor: tx.actor, Created: tx.now,
+		ID:           p.ID,
+		Organization: tx.organizationID,
+		Hash:         p.Hash,
+		Kind:         p.For,
+		KeyFields:    p.KeyFields,
+		Actor:        tx.actor,
+		Created:      tx.now,
 	}
 	if refusal := asRefusal(key.Validate(tx.now)); refusal != nil {
 		return command.Result{}, refusal
@@ -22,7 +28,8 @@ func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error)
 	// A request that was in flight when its API key was revoked must not be able to create another key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.TenthLevel {
 		if _, exists := tx.state.KeyOfActor(key.Organization, tx.actor); !exists {
-			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "", "the API key used for this request has been revoked")
+			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
+				"the API key used for this request has been revoked")
 		}
 	}
 	_, idTaken := tx.state.Key(key.Organization, key.ID)
@@ -40,7 +47,8 @@ func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error)
 		}
 	}
 	if count >= directory.MaxKeys {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "the limit of %d has been reached; revoke one first", directory.MaxKeys)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"the limit of %d has been reached; revoke one first", directory.MaxKeys)
 	}
 	for _, other := range expired {
 		state.Keys.Delete(tx.state, other)
@@ -107,6 +115,8 @@ func (tx *txn) recordKeyCreators() {
 // auditKeyCreator adds the original creator of the API key to the audit row, if the command was sent with an API key.
 func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
-		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{Field: "key_created_by", New: tx.state.CreatorsOf(key)[0]})
+		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{
+			Field: "key_created_by", New: tx.state.CreatorsOf(key)[0],
+		})
 	}
 }

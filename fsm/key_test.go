@@ -33,7 +33,9 @@ func TestKeys(t *testing.T) {
 		"no name":                      func(k *command.CreateKey) { k.Name = "" },
 		"no expiry":                    func(k *command.CreateKey) { k.Expires = 0 },
 		"expiry too far in the future": func(k *command.CreateKey) { k.Expires += directory.MaxKeyLifetime },
-		"organization list on an organization's key": func(k *command.CreateKey) { k.Organizations = []directory.OrganizationID{"acme"} },
+		"organization list on an organization's key": func(k *command.CreateKey) {
+			k.Organizations = []directory.OrganizationID{"acme"}
+		},
 		"an unknown kind": func(k *command.CreateKey) { k.For = 9 },
 	} {
 		invalid := l.newKeyCommand("b", 2, directory.KeyAPI)

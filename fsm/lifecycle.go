@@ -82,7 +82,8 @@ func convertUsers(tx *txn, o *state.Organization, p *command.ConvertUsers) (comm
 // validateConversion rejects unknown users, the root user, and a source that users cannot be converted to.
 func validateConversion(o *state.Organization, ids []directory.ResourceID, to directory.Source) *directory.Error {
 	if len(ids) > directory.MaxConvert {
-		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users can be converted in one request", directory.MaxConvert)
+		return directory.Errorf(directory.KindTooLarge, "ids", "at most %d users can be converted in one request",
+			directory.MaxConvert)
 	}
 	if to != directory.SourceSCIM && to != directory.SourceInvited {
 		return directory.Errorf(directory.KindInvalid, "to", "users cannot be converted to source %d", to)
@@ -109,7 +110,9 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 			continue
 		}
 		next := *user
-		next.Source, next.Modified, next.Version = to, tx.now, tx.seq
+		next.Source = to
+		next.Modified = tx.now
+		next.Version = tx.seq
 		if tx.state.Level() >= command.FourthLevel && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccess(o, user)
 			o.RemoveRestoredFromLoss(0, user.Number) // restored memberships were converted to grants too
@@ -140,7 +143,8 @@ func renameUsers(tx *txn, o *state.Organization, _ *command.RenameUsers) (comman
 	if len(renames) == 0 {
 		return command.Result{}, nil
 	}
-	old, next := make([]*directory.User, len(renames)), make([]*directory.User, len(renames))
+	old := make([]*directory.User, len(renames))
+	next := make([]*directory.User, len(renames))
 	for i, rename := range renames {
 		old[i], next[i] = rename.User, applyRename(tx, rename)
 	}

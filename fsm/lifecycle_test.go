@@ -25,7 +25,8 @@ func TestRestoreUser(t *testing.T) {
 	l.now++
 	deleted := l.do("acme", &command.DeleteUser{ID: userID(0)})
 	record, ok := l.organization("acme").DeletedUser(userID(0))
-	if !ok || record.Deleted != l.now || record.Expires != l.now+directory.DeletedRetention || record.Seq != deleted.Seq || record.Actor != "operator" {
+	if !ok || record.Deleted != l.now || record.Expires != l.now+directory.DeletedRetention ||
+		record.Seq != deleted.Seq || record.Actor != "operator" {
 		t.Fatalf("deleted user %+v", record)
 	}
 	if _, found := l.organization("acme").UserByName(before.UserNameKey); found || l.fsm.View().SessionCount() != 0 {
@@ -75,7 +76,9 @@ func TestEraseUser(t *testing.T) {
 func TestDeletedUsers_expire(t *testing.T) {
 	for policy, want := range map[directory.DeletePolicy]int{directory.PolicyDelete: 0, directory.PolicyDeactivate: 1} {
 		l := newLedger(t).withAcme(1)
-		l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", DeletePolicy: policy}})
+		l.do("acme", &command.UpdateOrganization{
+			OrganizationFields: command.OrganizationFields{Slug: "acme", DeletePolicy: policy},
+		})
 		l.do("acme", &command.DeleteUser{ID: userID(0)})
 		l.now += directory.DeletedRetention - 1
 		l.do("acme", &command.CloseSession{})
@@ -102,7 +105,8 @@ func TestConvertUsers_rules(t *testing.T) {
 	l.mustReject("acme", to(0, "invited"), directory.KindInvalid)
 	l.mustReject("acme", to(directory.SourceSCIM, "invited", "root"), directory.KindInvalid)
 	l.mustReject("acme", to(directory.SourceSCIM, "invited", "nobody"), directory.KindInvalid)
-	l.mustReject("acme", to(directory.SourceSCIM, make([]directory.ResourceID, directory.MaxConvert+1)...), directory.KindTooLarge)
+	l.mustReject("acme", to(directory.SourceSCIM, make([]directory.ResourceID, directory.MaxConvert+1)...),
+		directory.KindTooLarge)
 	if n := l.organization("acme").UserCount(directory.SourceInvited); n != 1 {
 		t.Errorf("%d invited users after the rejected commands, want 1", n)
 	}
@@ -126,7 +130,8 @@ func TestConvertUsers_rules(t *testing.T) {
 // createNamedUser returns a command that creates a user whose SCIM document contains the user name.
 func createNamedUser(id directory.ResourceID, name string, emails ...string) *command.CreateUser {
 	return &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: name, UserNameKey: strings.ToLower(name), ExternalID: "ext", DisplayName: "Name", Emails: emails,
+		Active: true, UserName: name, UserNameKey: strings.ToLower(name), ExternalID: "ext", DisplayName: "Name",
+		Emails:     emails,
 		Attributes: fmt.Sprintf(`{"externalId":"ext","userName":%q,"displayName":"Name"}`, name),
 	}}
 }
@@ -142,7 +147,9 @@ func TestRenameUsers(t *testing.T) {
 	result := l.do("acme", &command.RenameUsers{})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	o := l.organization("acme")
-	for id, want := range map[directory.ResourceID]string{"a": "ann@acme.example", "b": "bob@acme.example", "c": "cleo@acme.example"} {
+	for id, want := range map[directory.ResourceID]string{
+		"a": "ann@acme.example", "b": "bob@acme.example", "c": "cleo@acme.example",
+	} {
 		u, _ := o.User(id)
 		holder, _ := o.UserByName(want)
 		document := fmt.Sprintf(`{"externalId":"ext","userName":%q,"displayName":"Name"}`, want)
@@ -185,7 +192,8 @@ func TestRenameUsers_collisions(t *testing.T) {
 func BenchmarkRenameUsers(b *testing.B) {
 	const size = 100_000
 	l := newBenchLedger(b, size)
-	document := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x","title":"` + strings.Repeat("x", 800) + `"}`
+	document := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x","title":"` +
+		strings.Repeat("x", 800) + `"}`
 	for n := 0; b.Loop(); n++ {
 		b.StopTimer()
 		l.applyEntries(l.benchEntries(size, 64, func(i int) command.Payload {

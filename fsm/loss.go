@@ -14,7 +14,9 @@ import (
 
 // recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them.
 // target is a group number or one of the special values described at directory.LossFact.
-func (tx *txn) recordProviderLoss(o *state.Organization, cause directory.LossStep, target directory.Number, users ...*directory.User) {
+func (tx *txn) recordProviderLoss(
+	o *state.Organization, cause directory.LossStep, target directory.Number, users ...*directory.User,
+) {
 	if !tx.isFromProvider() || len(users) == 0 {
 		return
 	}
@@ -66,7 +68,8 @@ func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, targ
 	for _, user := range users {
 		fact := directory.LossFact{User: user.Number, Group: target, Step: step.Number}
 		o.AddLossFact(&loss, fact)
-		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) { // count only users who really lose access
+		if !loss.Notified && user.Active && !(fact.IsMembership() && o.Rules().Settings().Waiting) {
+			// count only users who really lose access
 			o.AddRecentLoss(user.Number, target == directory.LostAccount, tx.now)
 		}
 	}
@@ -90,5 +93,7 @@ func (tx *txn) alertOnMassLoss(o *state.Organization, loss *directory.Loss) {
 	}
 	o.UpdateLoss(loss.Seq, func(l *directory.Loss) { l.Notified = true })
 	o.ResetRecentLosses()
-	tx.enqueueMessage(directory.Message{Kind: directory.MessageLoss, Subject: fmt.Sprint(loss.Seq), Detail: fmt.Sprintf("%d of %d people", affected, total)})
+	tx.enqueueMessage(directory.Message{
+		Kind: directory.MessageLoss, Subject: fmt.Sprint(loss.Seq), Detail: fmt.Sprintf("%d of %d people", affected, total),
+	})
 }

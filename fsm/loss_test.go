@@ -135,7 +135,9 @@ func TestRestoreLoss(t *testing.T) {
 		t.Error("EndRestored removed a provisioned membership or kept a restored one")
 	}
 	l.mustReject("acme", &command.RestoreLoss{Loss: 1}, directory.KindNotFound)
-	l.mustReject("acme", &command.RestoreLoss{Loss: loss.Seq, Users: make([]directory.ResourceID, directory.MaxLossBatch+1)}, directory.KindTooLarge)
+	l.mustReject("acme", &command.RestoreLoss{
+		Loss: loss.Seq, Users: make([]directory.ResourceID, directory.MaxLossBatch+1),
+	}, directory.KindTooLarge)
 	l.now += directory.LossRetention
 	l.mustReject("acme", restore, directory.KindNotFound)
 }

@@ -76,7 +76,10 @@ func (c *lossCauseFinder) find(user *directory.User, lost directory.LossStep) di
 	case *command.DeleteTeam:
 		cause.Cause = directory.LossTeamDeleted
 	}
-	cause.Team, cause.TeamName, cause.TeamKey, cause.Role = lost.Team, lost.TeamName, lost.TeamKey, lost.Role
+	cause.Team = lost.Team
+	cause.TeamName = lost.TeamName
+	cause.TeamKey = lost.TeamKey
+	cause.Role = lost.Role
 	return cause
 }
 
@@ -103,8 +106,11 @@ func (c *lossCauseFinder) findInMappings(user *directory.User, lost *directory.L
 			continue
 		}
 		group, settings := reason.Membership.Group, c.o.Rules().Settings()
-		cause.Cause, cause.Group, cause.GroupName = directory.LossMapping, group.Number, group.DisplayName
-		if lost.Team == group.Team && settings.Mode == directory.AccessAuto && !c.o.Rules().MatchesFilter(group.DisplayNameKey) {
+		cause.Cause = directory.LossMapping
+		cause.Group = group.Number
+		cause.GroupName = group.DisplayName
+		if lost.Team == group.Team && settings.Mode == directory.AccessAuto &&
+			!c.o.Rules().MatchesFilter(group.DisplayNameKey) {
 			cause.Cause, cause.Filter = directory.LossFilter, settings.Auto.FilterSummary()
 		}
 		break

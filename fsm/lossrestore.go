@@ -26,9 +26,11 @@ func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (comman
 	memberships, grants := findRestorable(o, loss, p)
 	switch {
 	case o.RestoredCount()+len(memberships) > directory.MaxRestored:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d restored memberships", directory.MaxRestored)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"an organization can have at most %d restored memberships", directory.MaxRestored)
 	case len(grants) > 0 && o.GrantCount()+len(grants) > directory.MaxGrants:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "an organization can have at most %d manual team memberships and role assignments", directory.MaxGrants)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"an organization can have at most %d manual team memberships and role assignments", directory.MaxGrants)
 	}
 	changed := false
 	for _, membership := range memberships {
@@ -52,7 +54,9 @@ func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (comman
 
 // findRestorable returns the group memberships that a command restores, and the teams and roles that it restores as
 // grants.
-func findRestorable(o *state.Organization, loss *directory.Loss, p *command.RestoreLoss) (memberships, grants []directory.LossFact) {
+func findRestorable(
+	o *state.Organization, loss *directory.Loss, p *command.RestoreLoss,
+) (memberships, grants []directory.LossFact) {
 	for _, id := range p.Users {
 		user, ok := o.User(id)
 		if !ok || !user.Active {
@@ -91,7 +95,12 @@ func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact 
 		tx.ensureTeamStored(o, step.Team)
 		if _, stored := o.StoredTeam(step.Team); !stored {
 			o.PutTeam(&directory.Team{
-				ID: step.Team, TeamFields: directory.TeamFields{Name: step.TeamName}, NameKey: step.TeamKey, Created: tx.now, Modified: tx.now, Version: tx.seq,
+				ID:         step.Team,
+				TeamFields: directory.TeamFields{Name: step.TeamName},
+				NameKey:    step.TeamKey,
+				Created:    tx.now,
+				Modified:   tx.now,
+				Version:    tx.seq,
 			})
 		}
 	}
@@ -137,7 +146,9 @@ func (tx *txn) dropRedundantRestoredGrants() {
 		for _, number := range slices.Sorted(maps.Keys(o.Changes().People)) {
 			if user, ok := o.UserByNumber(number); ok {
 				access := o.Access(user, tx.now)
-				tx.state.DropRestoredGrants(o, 0, number, func(grant *directory.Grant) bool { return isCoveredByGroup(&access, grant) })
+				tx.state.DropRestoredGrants(o, 0, number, func(grant *directory.Grant) bool {
+					return isCoveredByGroup(&access, grant)
+				})
 			}
 		}
 	}
@@ -146,7 +157,8 @@ func (tx *txn) dropRedundantRestoredGrants() {
 // isCoveredByGroup reports whether a group gives the user at least the access that grant does.
 func isCoveredByGroup(access *directory.Access, grant *directory.Grant) bool {
 	covers := func(reason directory.Reason) bool {
-		return reason.Kind == directory.ReasonGroup && (reason.Role == grant.Role || grant.Role.Rank() > 0 && reason.Role.Rank() > grant.Role.Rank())
+		return reason.Kind == directory.ReasonGroup &&
+			(reason.Role == grant.Role || grant.Role.Rank() > 0 && reason.Role.Rank() > grant.Role.Rank())
 	}
 	if grant.Team == "" {
 		return slices.ContainsFunc(access.Reasons, covers)
@@ -158,7 +170,8 @@ func isCoveredByGroup(access *directory.Access, grant *directory.Grant) bool {
 
 func findLoss(o *state.Organization, seq uint64, users []directory.ResourceID) (*directory.Loss, *directory.Error) {
 	if len(users) > directory.MaxLossBatch {
-		return nil, directory.Errorf(directory.KindTooLarge, "users", "at most %d users can be specified in one request", directory.MaxLossBatch)
+		return nil, directory.Errorf(directory.KindTooLarge, "users",
+			"at most %d users can be specified in one request", directory.MaxLossBatch)
 	}
 	loss, ok := o.Loss(seq)
 	if !ok {

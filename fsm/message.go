@@ -22,7 +22,8 @@ func (tx *txn) enqueueMessage(m directory.Message) {
 
 func ackMessages(tx *txn, p *command.AckMessages) (command.Result, *directory.Error) {
 	if len(p.IDs) > command.MaxMessageIDs {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "ids", "at most %d messages can be acknowledged at once", command.MaxMessageIDs)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "ids",
+			"at most %d messages can be acknowledged at once", command.MaxMessageIDs)
 	}
 	changed := false
 	for _, id := range p.IDs {
@@ -39,7 +40,8 @@ func remindSecret(tx *txn, o *state.Organization, p *command.RemindSecret) (comm
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if p.Stage <= connection.Reminded || p.Stage > connection.RemindersDue(tx.now) { // already sent, or meant for the previous secret
+	if p.Stage <= connection.Reminded || p.Stage > connection.RemindersDue(tx.now) {
+		// already sent, or meant for the previous secret
 		return result, nil
 	}
 	next := *connection

@@ -100,7 +100,9 @@ func TestMessages_positions(t *testing.T) {
 	for message := range l.fsm.View().Messages() {
 		ids = append(ids, directory.MessageID{Seq: message.Seq, Ordinal: message.Ordinal})
 	}
-	if want := []directory.MessageID{{Seq: ended.Seq}, {Seq: ended.Seq, Ordinal: 1}, {Seq: ended.Seq, Ordinal: 2}}; !slices.Equal(ids, want) {
+	if want := []directory.MessageID{
+		{Seq: ended.Seq}, {Seq: ended.Seq, Ordinal: 1}, {Seq: ended.Seq, Ordinal: 2},
+	}; !slices.Equal(ids, want) {
 		t.Errorf("ids %v, want %v", ids, want)
 	}
 	l.checkAndRestore()

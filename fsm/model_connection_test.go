@@ -94,7 +94,10 @@ func modelCheckDomains(o *modelOrg, c *directory.Connection) {
 // writeConnection stores a connection and removes the links and sessions that the change invalidates.
 func (m *model) writeConnection(id directory.OrganizationID, o *modelOrg, c directory.Connection) directory.Connection {
 	old, existed := o.connections[c.ID]
-	c.Organization, c.Created, c.Modified, c.Version = id, m.at, m.at, m.seq
+	c.Organization = id
+	c.Created = m.at
+	c.Modified = m.at
+	c.Version = m.seq
 	if existed {
 		c.Created, c.Reminded = old.Created, old.Reminded
 		c.Algorithm, c.AlgorithmOffered = old.Algorithm, old.AlgorithmOffered
@@ -123,15 +126,19 @@ func (m *model) notifyOwner(id directory.OrganizationID, connection directory.Co
 
 // ownerVisibleFields formats the fields of a connection that an owner can see.
 func ownerVisibleFields(c directory.Connection) string {
-	return fmt.Sprint(c.Issuer, c.ClientID, string(c.ClientSecret), c.SecretExpires, c.Domains, c.Enabled, func() directory.ConnectionSettings {
-		settings := c.ConnectionSettings
-		settings.NamesIssuer = false
-		return settings
-	}())
+	return fmt.Sprint(c.Issuer, c.ClientID, string(c.ClientSecret), c.SecretExpires, c.Domains, c.Enabled,
+		func() directory.ConnectionSettings {
+			settings := c.ConnectionSettings
+			settings.NamesIssuer = false
+			return settings
+		}())
 }
 
 // pinAlgorithm pins the connection to a signing algorithm.
 func (m *model) pinAlgorithm(o *modelOrg, c directory.Connection, algorithm string) {
-	c.Algorithm, c.AlgorithmOffered, c.Modified, c.Version = algorithm, "", m.at, m.seq
+	c.Algorithm = algorithm
+	c.AlgorithmOffered = ""
+	c.Modified = m.at
+	c.Version = m.seq
 	o.connections[c.ID] = c
 }

@@ -49,7 +49,8 @@ func (m *model) applyAndLog(c command.Command) command.Result {
 			deleted.Actor = c.Actor
 			o.deleted[payload.ID] = deleted
 		}
-	case *command.RestoreUser, *command.CreateUser, *command.ReplaceUser, *command.CreateGroup, *command.UpdateGroup, *command.ConvertUsers:
+	case *command.RestoreUser, *command.CreateUser, *command.ReplaceUser, *command.CreateGroup, *command.UpdateGroup,
+		*command.ConvertUsers:
 		before = m.syncRowFor(c)
 	}
 	if c.Note == nil || o == nil {
@@ -167,7 +168,8 @@ func (m *model) stage(o *modelOrg, p *command.StageMembers) command.Result {
 			part.Remove = append(part.Remove, o.number(id))
 		}
 	}
-	change.Parts, change.Expires = []directory.StagedPart{part}, m.at+120_000_000
+	change.Parts = []directory.StagedPart{part}
+	change.Expires = m.at + 120_000_000
 	o.staged[p.Change] = change
 	return m.changedResult(m.at)
 }
@@ -211,7 +213,9 @@ func (o *modelOrg) isIDTaken(id directory.ResourceID) bool {
 // retainDeleted records a user who is about to be deleted, so that the user can be restored.
 func (m *model) retainDeleted(o *modelOrg, u directory.User) {
 	deleted := modelDeleted{user: u}
-	deleted.Organization, deleted.Seq, deleted.Deleted = o.record.ID, m.seq, m.at
+	deleted.Organization = o.record.ID
+	deleted.Seq = m.seq
+	deleted.Deleted = m.at
 	if o.record.DeletePolicy == directory.PolicyDelete {
 		deleted.Expires = m.at + 30*24*3600*1_000_000
 	}
@@ -252,7 +256,9 @@ func (m *model) convert(o *modelOrg, p *command.ConvertUsers) command.Result {
 	changed := false
 	for _, id := range p.IDs {
 		if u := o.users[id]; u.Source != p.To {
-			u.Source, u.Modified, u.Version = p.To, m.at, m.seq
+			u.Source = p.To
+			u.Modified = m.at
+			u.Version = m.seq
 			o.users[id] = u
 			m.touchGroupsOf(o, id)
 			changed = true

@@ -41,7 +41,8 @@ func (m *model) endSessions(match func(directory.Session) bool) (ended int) {
 		for _, id := range s.Applications {
 			if application, ok := m.applications[id]; ok && application.BackChannelURI != "" {
 				m.queueMessage(directory.Message{
-					Kind: directory.MessageLogout, Organization: s.Organization, Application: id, Subject: string(s.User), Detail: string(s.ID),
+					Kind: directory.MessageLogout, Organization: s.Organization, Application: id,
+					Subject: string(s.User), Detail: string(s.ID),
 				})
 			}
 		}
@@ -85,13 +86,15 @@ func (m *model) applyRegionCommand(payload command.Payload) command.Result {
 		return command.Result{Changed: len(m.messages) < before}
 	case *command.PutApplication:
 		next := directory.Application{
-			ID:                p.ID,
-			SecretHash:        p.SecretHash,
-			PreviousHash:      p.PreviousHash,
-			Created:           m.at,
-			Modified:          m.at,
-			Version:           m.seq,
-			ApplicationFields: directory.ApplicationFields{Name: p.Name, RedirectURIs: p.RedirectURIs, LogoutURIs: p.LogoutURIs, BackChannelURI: p.BackChannelURI},
+			ID:           p.ID,
+			SecretHash:   p.SecretHash,
+			PreviousHash: p.PreviousHash,
+			Created:      m.at,
+			Modified:     m.at,
+			Version:      m.seq,
+			ApplicationFields: directory.ApplicationFields{
+				Name: p.Name, RedirectURIs: p.RedirectURIs, LogoutURIs: p.LogoutURIs, BackChannelURI: p.BackChannelURI,
+			},
 		}
 		old, existed := m.applications[p.ID]
 		rejectIf(existed && p.ExpectVersion == 0, directory.KindConflict)
@@ -143,7 +146,8 @@ func (m *model) applyEndSessions(id directory.OrganizationID, p *command.EndSess
 	matches := func(want, got string) bool { return want == "" || want == got }
 	ended := m.endSessions(func(s directory.Session) bool {
 		return s.Organization == id && matches(string(p.ID), string(s.ID)) && matches(string(p.User), string(s.User)) &&
-			matches(string(p.Connection), string(s.Connection)) && matches(p.Subject, s.Subject) && matches(p.ProviderSID, s.ProviderSID)
+			matches(string(p.Connection), string(s.Connection)) && matches(p.Subject, s.Subject) &&
+			matches(p.ProviderSID, s.ProviderSID)
 	})
 	if once {
 		m.transactions[p.Once] = p.OnceExpiry
@@ -237,13 +241,16 @@ func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg
 		c, ok = o.credentials[p.Email]
 		rejectIf(!ok, directory.KindNotFound)
 		m.endLocalSessions(id, o, c)
-		c.Passkeys, c.Recovery, c.Links = nil, nil, nil
+		c.Passkeys = nil
+		c.Recovery = nil
+		c.Links = nil
 	case *command.PutRecovery:
 		rejectIf(len(slices.Compact(sortedHashes(p.Hashes))) < len(p.Hashes), directory.KindInvalid)
 		for _, org := range m.orgs {
 			for _, other := range org.credentials {
 				for _, hash := range p.Hashes {
-					rejectIf(slices.Contains(other.Recovery, hash) && (org != o || other.Email != p.Email), directory.KindConflict)
+					rejectIf(slices.Contains(other.Recovery, hash) && (org != o || other.Email != p.Email),
+						directory.KindConflict)
 				}
 			}
 		}
@@ -313,7 +320,9 @@ func modelPasskeyIndex(c directory.Credentials, id string) int {
 }
 
 func sortedHashes(hashes []directory.Hash) []directory.Hash {
-	return slices.SortedFunc(slices.Values(hashes), func(a, b directory.Hash) int { return strings.Compare(string(a[:]), string(b[:])) })
+	return slices.SortedFunc(slices.Values(hashes), func(a, b directory.Hash) int {
+		return strings.Compare(string(a[:]), string(b[:]))
+	})
 }
 
 func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.OpenLocalSession) command.Result {
@@ -326,11 +335,13 @@ func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.O
 	if !root && !glass {
 		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != p.Email, directory.KindForbidden)
 		for _, c := range o.connections {
-			rejectIf(o.record.SignIn.RequireSSO && c.Enabled && slices.Contains(o.record.Domains, directory.EmailDomain(p.Email)), directory.KindForbidden)
+			rejectIf(o.record.SignIn.RequireSSO && c.Enabled &&
+				slices.Contains(o.record.Domains, directory.EmailDomain(p.Email)), directory.KindForbidden)
 		}
 	}
 	c := o.credentials[p.Email]
-	code, key := slices.Index(c.Recovery, p.Recovery), modelPasskeyIndex(c, p.Passkey)
+	code := slices.Index(c.Recovery, p.Recovery)
+	key := modelPasskeyIndex(c, p.Passkey)
 	rejectIf(p.Recovery != directory.Hash{} && code < 0 || p.Passkey != "" && key < 0, directory.KindForbidden)
 	if root || glass {
 		owner, exists := o.root()
@@ -371,7 +382,11 @@ func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.O
 }
 
 func (m *model) setSessionDetails(s *directory.Session, d command.SessionDetails) {
-	s.Idle, s.Methods, s.Agent, s.Address, s.Seq = d.Idle, d.Methods, d.Agent, d.Address, m.seq
+	s.Idle = d.Idle
+	s.Methods = d.Methods
+	s.Agent = d.Agent
+	s.Address = d.Address
+	s.Seq = m.seq
 }
 
 // root returns the oldest root user.
@@ -391,12 +406,16 @@ func (m *model) ensureRootUser(o *modelOrg, root directory.User, id directory.Re
 	}
 	if root.Number == 0 {
 		root = directory.User{
-			ID: id, Number: o.next, Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root", DisplayName: "Root user",
-			Attributes: directory.Pack("{}"), Created: m.at,
+			ID: id, Number: o.next, Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root",
+			DisplayName: "Root user",
+			Attributes:  directory.Pack("{}"), Created: m.at,
 		}
 		o.next++
 	}
-	root.UserName, root.Emails, root.Modified, root.Version = "root", nil, m.at, m.seq
+	root.UserName = "root"
+	root.Emails = nil
+	root.Modified = m.at
+	root.Version = m.seq
 	if address := o.record.RootEmail; address != "" {
 		root.UserName, root.Emails = address, []string{address}
 	}

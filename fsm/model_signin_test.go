@@ -22,14 +22,16 @@ func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, lin
 		directory.SessionBreakGlass: directory.SignInBreakGlass,
 	}
 	o.signIns = append(o.signIns, directory.SignIn{
-		Seq: m.seq, At: m.at, Method: ways[s.Kind], Connection: s.Connection, User: s.User, Session: s.ID, Email: email, Linked: linked,
-		Agent: s.Agent, Address: s.Address,
+		Seq: m.seq, At: m.at, Method: ways[s.Kind], Connection: s.Connection, User: s.User, Session: s.ID, Email: email,
+		Linked: linked,
+		Agent:  s.Agent, Address: s.Address,
 	})
 }
 
 func (m *model) recordRefusals(o *modelOrg, p *command.RecordRefusals) command.Result {
 	for _, row := range p.Rows {
-		rejectIf(row.Reason == "" || row.Method < directory.SignInProvider || row.Method > directory.SignInBreakGlass, directory.KindInvalid)
+		rejectIf(row.Reason == "" || row.Method < directory.SignInProvider || row.Method > directory.SignInBreakGlass,
+			directory.KindInvalid)
 	}
 	result := command.Result{}
 	for i, row := range p.Rows {
@@ -58,7 +60,9 @@ func (o *modelOrg) isUnknownUser(id directory.ResourceID) bool {
 
 // dropUnknownSignIns deletes the sign-in log rows of users who no longer exist and cannot be restored.
 func (o *modelOrg) dropUnknownSignIns() {
-	o.signIns = slices.DeleteFunc(o.signIns, func(row directory.SignIn) bool { return row.User != "" && o.isUnknownUser(row.User) })
+	o.signIns = slices.DeleteFunc(o.signIns, func(row directory.SignIn) bool {
+		return row.User != "" && o.isUnknownUser(row.User)
+	})
 }
 
 func (o *modelOrg) compareSignIns(d *state.Organization) error {
@@ -77,7 +81,9 @@ func (o *modelOrg) compareSignIns(d *state.Organization) error {
 	filter := func(refused bool) []directory.SignIn {
 		return slices.DeleteFunc(slices.Clone(want), func(row directory.SignIn) bool { return (row.Reason != "") != refused })
 	}
-	for _, pair := range []struct{ got, want []directory.SignIn }{{all, want}, {succeeded, filter(false)}, {refused, filter(true)}} {
+	for _, pair := range []struct{ got, want []directory.SignIn }{
+		{all, want}, {succeeded, filter(false)}, {refused, filter(true)},
+	} {
 		if len(pair.got)+len(pair.want) > 0 && !reflect.DeepEqual(pair.got, pair.want) {
 			return fmt.Errorf("sign-ins %+v, the model has %+v", pair.got, pair.want)
 		}
@@ -89,9 +95,11 @@ func (w *generator) recordRefusals(org directory.OrganizationID) *command.Record
 	p := new(command.RecordRefusals)
 	for range w.IntN(4) {
 		row := directory.SignIn{
-			At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000, Method: directory.SignInMethod(1 + w.IntN(3)), Reason: w.name("reason", 3),
-			Reference: w.name("REF", 9), More: w.IntN(3), Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)),
-			Agent: "Firefox", Address: w.name("192.0.2.", 9),
+			At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000, Method: directory.SignInMethod(1 + w.IntN(3)),
+			Reason:    w.name("reason", 3),
+			Reference: w.name("REF", 9), More: w.IntN(3),
+			Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)),
+			Agent:      "Firefox", Address: w.name("192.0.2.", 9),
 		}
 		switch w.IntN(12) {
 		case 0, 1, 2, 3:

@@ -77,7 +77,9 @@ func newModel() *model {
 
 func TestModel(t *testing.T) {
 	for seed := range uint64(10) {
-		f, w, m := newFSM(t), newGenerator(100+seed), newModel()
+		f := newFSM(t)
+		w := newGenerator(100 + seed)
+		m := newModel()
 		w.without = notModeled
 		for i := range 300 {
 			data, commands := w.entry(f.View())
@@ -86,7 +88,8 @@ func TestModel(t *testing.T) {
 			m.begin(entry.At)
 			for j, c := range commands {
 				if got, want := comparableResult(results[j]), comparableResult(m.apply(c)); got != want {
-					t.Fatalf("seed %d entry %d %s: result %+v, the model has %+v\n%+v", seed, i, c.Payload.Kind(), got, want, c.Payload)
+					t.Fatalf("seed %d entry %d %s: result %+v, the model has %+v\n%+v", seed, i, c.Payload.Kind(), got,
+						want, c.Payload)
 				}
 			}
 			if err := m.compare(f.View()); err != nil {
@@ -185,7 +188,9 @@ func (m *model) dispatch(id directory.OrganizationID, payload command.Payload) c
 		return m.putOrganization(id, &p.OrganizationFields, o)
 	case *command.DeleteOrganization:
 		delete(m.orgs, id)
-		m.messages = slices.DeleteFunc(slices.Clone(m.messages), func(e directory.Message) bool { return e.Organization == id && e.Kind != directory.MessageLogout })
+		m.messages = slices.DeleteFunc(slices.Clone(m.messages), func(e directory.Message) bool {
+			return e.Organization == id && e.Kind != directory.MessageLogout
+		})
 		m.endSessions(func(s directory.Session) bool { return s.Organization == id })
 		return m.changedResult(o.record.Created)
 	case *command.PutConnection, *command.DeleteConnection:
@@ -220,21 +225,29 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 	rejectIf(!unchanged && !modelBreakGlassValid(f.BreakGlass, f.Domains), directory.KindInvalid)
 	rejectIf(o != nil && f.SCIM != o.record.SCIM && !o.record.SCIM.CanTransitionTo(f.SCIM), directory.KindConflict)
 	next := directory.Organization{
-		ID: id, OrganizationFields: directory.OrganizationFields{Slug: f.Slug, Name: f.Name, Domains: f.Domains, RootEmail: f.RootEmail, Profile: f.Profile, SCIM: f.SCIM, SCIMPaused: f.SCIMPaused, Principal: f.Principal, DeletePolicy: f.DeletePolicy, SingleToken: f.SingleToken, Plan: f.Plan, SignIn: f.SignIn, BreakGlass: f.BreakGlass, Phone: f.Phone},
+		ID: id, OrganizationFields: directory.OrganizationFields{
+			Slug: f.Slug, Name: f.Name, Domains: f.Domains, RootEmail: f.RootEmail, Profile: f.Profile, SCIM: f.SCIM,
+			SCIMPaused: f.SCIMPaused, Principal: f.Principal, DeletePolicy: f.DeletePolicy, SingleToken: f.SingleToken,
+			Plan: f.Plan, SignIn: f.SignIn, BreakGlass: f.BreakGlass, Phone: f.Phone,
+		},
 	}
 	if o == nil {
 		o = &modelOrg{
-			next: 1, users: make(map[directory.ResourceID]directory.User), groups: make(map[directory.ResourceID]directory.Group),
+			next: 1, users: make(map[directory.ResourceID]directory.User),
+			groups:      make(map[directory.ResourceID]directory.Group),
 			members:     make(map[modelMember]bool),
-			connections: make(map[directory.ConnectionID]directory.Connection), links: make(map[modelIdentity]directory.ResourceID),
-			linkedAt: make(map[modelIdentity]directory.Time), credentials: make(map[string]directory.Credentials),
+			connections: make(map[directory.ConnectionID]directory.Connection),
+			links:       make(map[modelIdentity]directory.ResourceID),
+			linkedAt:    make(map[modelIdentity]directory.Time), credentials: make(map[string]directory.Credentials),
 			modelLifecycle: newModelLifecycle(),
 		}
 		m.orgs[id] = o
 		o.record.Created = m.at
 	}
 	old := o.record
-	next.Created, next.Modified, next.Version = old.Created, old.Modified, old.Version
+	next.Created = old.Created
+	next.Modified = old.Modified
+	next.Version = old.Version
 	if reflect.DeepEqual(next, old) {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}
 	}
@@ -258,8 +271,9 @@ func (m *model) applyConnectionCommand(id directory.OrganizationID, o *modelOrg,
 	rejectIf(p.ExpectVersion != 0 && !existed, directory.KindNotFound)
 	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
 	next := directory.Connection{
-		ID: p.ID, Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret, ConnectionSettings: p.ConnectionSettings,
-		Enabled: p.Enabled, SecretExpires: p.SecretExpires, PreviousSecret: p.PreviousSecret, Domains: p.Domains,
+		ID: p.ID, Issuer: p.Issuer, ClientID: p.ClientID, ClientSecret: p.ClientSecret,
+		ConnectionSettings: p.ConnectionSettings,
+		Enabled:            p.Enabled, SecretExpires: p.SecretExpires, PreviousSecret: p.PreviousSecret, Domains: p.Domains,
 	}
 	m.checkRegistrationUnused(&next)
 	modelCheckDomains(o, &next)
@@ -312,7 +326,10 @@ func (m *model) putUser(id directory.OrganizationID, o *modelOrg, old directory.
 		rejectIf(other.ID != old.ID && other.UserNameKey == f.UserNameKey, directory.KindConflict)
 	}
 	next := old
-	next.Active, next.UserName, next.UserNameKey, next.ExternalID = f.Active, f.UserName, f.UserNameKey, f.ExternalID
+	next.Active = f.Active
+	next.UserName = f.UserName
+	next.UserNameKey = f.UserNameKey
+	next.ExternalID = f.ExternalID
 	next.DisplayName, next.Emails, next.Attributes = f.DisplayName, f.Emails, directory.Pack(f.Attributes)
 	if old.Version != 0 && reflect.DeepEqual(next, old) {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}
@@ -376,7 +393,8 @@ func (m *model) applyGroupCommand(o *modelOrg, payload command.Payload) command.
 
 func (m *model) checkGroupNameUnused(o *modelOrg, id directory.ResourceID, f *command.GroupFields) {
 	for _, other := range o.groups {
-		distinct := m.level >= command.ThirdLevel && other.ExternalID != "" && f.ExternalID != "" && other.ExternalID != f.ExternalID
+		distinct := m.level >= command.ThirdLevel && other.ExternalID != "" && f.ExternalID != "" &&
+			other.ExternalID != f.ExternalID
 		rejectIf(other.ID != id && other.DisplayNameKey == f.DisplayNameKey && !distinct, directory.KindConflict)
 	}
 }
@@ -389,8 +407,10 @@ func (m *model) updateGroup(o *modelOrg, p *command.UpdateGroup) command.Result 
 	next := old
 	if p.Fields != nil {
 		m.checkGroupNameUnused(o, p.ID, p.Fields)
-		next.DisplayName, next.DisplayNameKey = p.Fields.DisplayName, p.Fields.DisplayNameKey
-		next.ExternalID, next.Attributes = p.Fields.ExternalID, p.Fields.Attributes
+		next.DisplayName = p.Fields.DisplayName
+		next.DisplayNameKey = p.Fields.DisplayNameKey
+		next.ExternalID = p.Fields.ExternalID
+		next.Attributes = p.Fields.Attributes
 	}
 	for _, id := range p.Add {
 		rejectIf(!o.has(id), directory.KindInvalid)
@@ -454,7 +474,10 @@ func (m *model) openSession(id directory.OrganizationID, o *modelOrg, p *command
 	}
 	if m.level >= 2 {
 		m.setSessionDetails(&s, p.SessionDetails)
-		s.Subject, s.ProviderSID, s.Context, s.Authed = p.Subject, p.ProviderSID, p.Context, p.Authed
+		s.Subject = p.Subject
+		s.ProviderSID = p.ProviderSID
+		s.Context = p.Context
+		s.Authed = p.Authed
 	}
 	m.sessions[p.Hash] = s
 	m.recordSignIn(o, s, "", !linked)

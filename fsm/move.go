@@ -24,13 +24,15 @@ var moveSteps = map[[2]directory.MoveState]string{
 // of background jobs that serve all organizations.
 var allowedDuringMove = []command.Kind{
 	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
-	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified, command.KindRemindSecret,
+	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified,
+	command.KindRemindSecret,
 	command.KindCountAttempt, command.KindReseal,
 }
 
 // checkNotMoving rejects writes to an organization that is frozen for a move or has moved to another cluster.
 func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
-	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil && !slices.Contains(allowedDuringMove, kind) {
+	if refusal := tx.state.Move(tx.organizationID).CheckWritable(); refusal != nil &&
+		!slices.Contains(allowedDuringMove, kind) {
 		return refusal
 	}
 	return nil
@@ -43,7 +45,8 @@ func stepMove(tx *txn, o *state.Organization, p *command.StepMove) (command.Resu
 	}
 	event, ok := moveSteps[[2]directory.MoveState{old.State, p.To}]
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "cannot change the state of the move from %s to %s", old.State, p.To)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "",
+			"cannot change the state of the move from %s to %s", old.State, p.To)
 	}
 	next := &directory.Move{Organization: tx.organizationID, State: p.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
 	switch p.To {

@@ -38,7 +38,8 @@ func updateOrganization(tx *txn, o *state.Organization, p *command.UpdateOrganiz
 		return command.Result{}, refusal
 	}
 	if p.SCIM != old.SCIM && !old.SCIM.CanTransitionTo(p.SCIM) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "scim", "cannot change the SCIM state from %s to %s", old.SCIM, p.SCIM)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "scim",
+			"cannot change the SCIM state from %s to %s", old.SCIM, p.SCIM)
 	}
 	next := newOrganizationRecord(tx, &p.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
@@ -90,7 +91,8 @@ func checkOrganizationUnique(tx *txn, f *command.OrganizationFields) *directory.
 		return directory.Errorf(directory.KindConflict, "slug", "the short name %q is already in use", f.Slug)
 	}
 	if holder, taken := tx.state.OrganizationByReferenceID(f.ReferenceID); taken && holder.Record().ID != tx.organizationID {
-		return directory.Errorf(directory.KindConflict, "reference_id", "another organization already has the reference ID %q", f.ReferenceID)
+		return directory.Errorf(directory.KindConflict, "reference_id",
+			"another organization already has the reference ID %q", f.ReferenceID)
 	}
 	for _, domain := range f.Domains {
 		if holder, taken := tx.state.OrganizationByDomain(domain); taken && holder.Record().ID != tx.organizationID {
@@ -117,20 +119,24 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 // republishAffectedUsers adds feed events for the users whom applications now see differently, because other attributes
 // are withheld or because an email address became verified or unverified.
 func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
-	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) && slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
-		return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
-			return directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) && directory.AttributesOverlap(r.Attributes, name)
+	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
+		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
+			return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
+				return directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) &&
+					directory.AttributesOverlap(r.Attributes, name)
+			})
 		})
-	})
 	// An application's copy of the data may outlive the API key or webhook that filled it and continue with another
 	// one, so checking the current recipients is not enough.
 	withheldChanged := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
-	if tx.state.Level() < command.EighthLevel || !affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
+	if tx.state.Level() < command.EighthLevel ||
+		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return
 	}
 	o, _ := tx.state.Write(next.ID)
 	for user := range o.AllUsers() {
-		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) || withheldChanged && isDisclosedDifferently(user, old, next) {
+		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) ||
+			withheldChanged && isDisclosedDifferently(user, old, next) {
 			o.RepublishUser(user)
 		}
 	}
@@ -207,7 +213,11 @@ func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []s
 
 func newOrganizationRecord(tx *txn, f *command.OrganizationFields, created directory.Time) *directory.Organization {
 	return &directory.Organization{
-		ID: tx.organizationID, OrganizationFields: directory.OrganizationFields(*f), Created: created, Modified: tx.now, Version: tx.seq,
+		ID:                 tx.organizationID,
+		OrganizationFields: directory.OrganizationFields(*f),
+		Created:            created,
+		Modified:           tx.now,
+		Version:            tx.seq,
 	}
 }
 

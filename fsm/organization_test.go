@@ -14,21 +14,27 @@ func TestUpdateOrganization_suspended(t *testing.T) {
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
 	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
 	l.do("acme", &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: command.UserFields{
-		Active: true, UserName: "guest@elsewhere.example", UserNameKey: "guest@elsewhere.example", Emails: []string{"guest@elsewhere.example"}, Attributes: "{}",
+		Active: true, UserName: "guest@elsewhere.example", UserNameKey: "guest@elsewhere.example",
+		Emails: []string{"guest@elsewhere.example"}, Attributes: "{}",
 	}})
 	local := func(n int, email string, user directory.ResourceID) *command.OpenLocalSession {
 		return &command.OpenLocalSession{
-			ID: directory.SessionID(email), Hash: testHash(n), Email: email, User: user, Challenge: testHash(n), ChallengeExpiry: l.now + 600_000_000, Lifetime: 3600_000_000,
+			ID: directory.SessionID(email), Hash: testHash(n), Email: email, User: user, Challenge: testHash(n),
+			ChallengeExpiry: l.now + 600_000_000, Lifetime: 3600_000_000,
 		}
 	}
 	l.do("acme", l.signInCommand(0, 0))
 	l.do("acme", l.signInCommand(1, 1))
-	l.do("acme", &command.JoinSession{Session: testHash(0), Application: "told", Code: testHash(100), CodeExpiry: l.now + 60_000_000})
+	l.do("acme", &command.JoinSession{
+		Session: testHash(0), Application: "told", Code: testHash(100), CodeExpiry: l.now + 60_000_000,
+	})
 	fields := command.OrganizationFields{
-		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example", Suspended: true,
+		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		RootEmail: "root@acme.example", Suspended: true,
 	}
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
-	if sessions, logouts := l.sessions(), l.messages(directory.MessageLogout); sessions != "" || logouts != "acme told user-0 session-0" {
+	if sessions, logouts := l.sessions(), l.messages(directory.MessageLogout); sessions != "" ||
+		logouts != "acme told user-0 session-0" {
 		t.Errorf("remaining sessions: %q; logouts sent to applications: %q", sessions, logouts)
 	}
 	l.checkAndRestore()

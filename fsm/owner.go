@@ -31,7 +31,8 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 		tx.state.RollBack(checkpoint)
 		tx.cause, tx.lost = directory.LossStep{}, nil
 		if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
-			refusal = directory.Errorf(directory.KindForbidden, refusal.Field, "this request would create or change an owner, which requires an API key with the owners:write permission")
+			refusal = directory.Errorf(directory.KindForbidden, refusal.Field,
+				"this request would create or change an owner, which requires an API key with the owners:write permission")
 		}
 		return command.Result{}, refusal
 	}
@@ -41,16 +42,19 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 // owner.
 func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *directory.Error {
 	if !sameOwnerRules(before.Rules().Settings(), after.Rules().Settings()) || ownerGroupDeleted(before, after) {
-		return directory.Errorf(directory.KindForbidden, "", "only an owner can change the default role or the groups that grant the owner role")
+		return directory.Errorf(directory.KindForbidden, "",
+			"only an owner can change the default role or the groups that grant the owner role")
 	}
-	if user := tx.signInUser; user != nil && (user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
+	if user := tx.signInUser; user != nil &&
+		(user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
 		return ownerRefusal(user.ID)
 	}
 	// At the limit, deleting a user evicts the oldest deleted user. The caller did not choose that user, and rejecting
 	// the eviction would block all deletions.
 	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
 	for _, id := range touchedUsers(before, after) {
-		was, is := before.OwnerStatus(id, tx.now), after.OwnerStatus(id, tx.now)
+		was := before.OwnerStatus(id, tx.now)
+		is := after.OwnerStatus(id, tx.now)
 		switch {
 		case !was.Owner && !is.Owner:
 		case atLimit && was.Deleted && is.User == nil:
@@ -107,7 +111,8 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 		return false
 	}
 	for number, group := range after.Changes().Groups { // any order: the result is the same
-		if _, exists := after.GroupByNumber(number); !exists && group != nil && slices.Contains(before.Rules().TargetsOf(group).Roles, directory.RoleOwner) {
+		if _, exists := after.GroupByNumber(number); !exists && group != nil &&
+			slices.Contains(before.Rules().TargetsOf(group).Roles, directory.RoleOwner) {
 			return true
 		}
 	}
@@ -118,9 +123,12 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 // compares the mappings of both modes and the effective mappings.
 func sameOwnerRules(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
-		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) && slices.Equal(ownerGroups(a), ownerGroups(b))
+		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) &&
+			slices.Equal(ownerGroups(a), ownerGroups(b))
 	}
-	return a == b || a.OwnerByGroup == b.OwnerByGroup && same(&a.Auto, &b.Auto) && same(&a.Manual, &b.Manual) && same(effectiveRules(a), effectiveRules(b))
+	return a == b ||
+		a.OwnerByGroup == b.OwnerByGroup && same(&a.Auto, &b.Auto) && same(&a.Manual, &b.Manual) &&
+			same(effectiveRules(a), effectiveRules(b))
 }
 
 func ownerGroups(rules *directory.AccessRules) (groups []directory.ResourceID) {

@@ -25,7 +25,10 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 			user("ann"), &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}},
 			rejected, user("bob"),
 		} {
-			c := command.Command{RequestID: command.RequestID{byte(i + 1)}, Deadline: testEpoch + 1, Organization: "acme", Actor: "user:al", ProtectOwners: i >= 4, Payload: p}
+			c := command.Command{
+				RequestID: command.RequestID{byte(i + 1)}, Deadline: testEpoch + 1, Organization: "acme",
+				Actor: "user:al", ProtectOwners: i >= 4, Payload: p,
+			}
 			entry.Commands = append(entry.Commands, c.Encode())
 		}
 		entry.Commands = append(entry.Commands, entry.Commands[2]) // A retry still returns the original result.
@@ -51,7 +54,8 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 		}
 		return facts
 	}
-	rolledBack, neverWritten := run(&command.DeleteUser{ID: "ann", Erase: true}), run(&command.DeleteUser{ID: "nobody"})
+	rolledBack := run(&command.DeleteUser{ID: "ann", Erase: true})
+	neverWritten := run(&command.DeleteUser{ID: "nobody"})
 	if got, want := describe(rolledBack), describe(neverWritten); got != want || got[1] != 2 {
 		t.Errorf("after a rollback the ledger has %v, want %v", got, want)
 	}
@@ -60,7 +64,9 @@ func TestProtectOwners_rollsBackOnlyItsOwnCommand(t *testing.T) {
 // A rollback discards everything that the command wrote, and keeps what earlier entries of the batch wrote.
 func TestRollBack_leavesNoTrace(t *testing.T) {
 	for seed := range uint64(3) {
-		plain, disturbed, w := newFSM(t), newFSM(t), newGenerator(seed)
+		plain := newFSM(t)
+		disturbed := newFSM(t)
+		w := newGenerator(seed)
 		w.level = command.MaxLevel
 		for i := range 300 {
 			data, commands := w.entry(plain.View())
@@ -123,12 +129,16 @@ func TestSameOwnerRules(t *testing.T) {
 		change func(*directory.AccessSettings)
 		same   bool
 	}{
-		"a filter":                         {func(s *directory.AccessSettings) { s.Auto.Filter = []string{"eng-*"} }, true},
-		"the default role, set explicitly": {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleMember }, true},
+		"a filter": {func(s *directory.AccessSettings) { s.Auto.Filter = []string{"eng-*"} }, true},
+		"the default role, set explicitly": {
+			func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleMember }, true,
+		},
 		"a group of administrators": {func(s *directory.AccessSettings) {
 			s.Auto.Roles = []directory.GroupRole{{Group: "it", Role: directory.RoleAdministrator}}
 		}, true},
-		"another default":                     {func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleAdministrator }, false},
+		"another default": {
+			func(s *directory.AccessSettings) { s.Auto.DefaultRole = directory.RoleAdministrator }, false,
+		},
 		"a group of owners":                   {func(s *directory.AccessSettings) { s.Auto.Roles = owners }, false},
 		"no owners by group":                  {func(s *directory.AccessSettings) { s.OwnerByGroup = false }, false},
 		"the mode that grants the owner role": {func(s *directory.AccessSettings) { s.Mode = directory.AccessManual }, false},

@@ -62,7 +62,9 @@ func TestPutPhone_policy(t *testing.T) {
 func TestConfirmPhone_challengeIsSingleUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	confirm := func(user int, number string, challenge int, expires directory.Time) *command.ConfirmPhone {
-		return &command.ConfirmPhone{User: userID(user), Number: number, Challenge: directory.Hash{byte(challenge)}, ChallengeExpiry: expires}
+		return &command.ConfirmPhone{
+			User: userID(user), Number: number, Challenge: directory.Hash{byte(challenge)}, ChallengeExpiry: expires,
+		}
 	}
 	l.mustReject("acme", confirm(0, "", 1, l.now+1), directory.KindInvalid)
 	l.mustReject("acme", confirm(0, ownPhone, 1, l.now-1), directory.KindUnauthenticated)

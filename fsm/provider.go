@@ -19,7 +19,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 	}
 	cached := next.CachedCopy(p.Document)
 	if cached.Hash() != p.Seen {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the cached identity provider document was updated by another request")
+		return command.Result{}, directory.Errorf(directory.KindStale, "",
+			"the cached identity provider document was updated by another request")
 	}
 	at := min(p.Fetched, tx.now) // the service's clock may be ahead of the ledger's
 	textChanged := p.Text != "" && p.Text != cached.Text
@@ -36,7 +37,9 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		cached.Text = p.Text
 		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
 	}
-	cached.Fetched, cached.TTL, next.Version = at, p.Life, tx.seq
+	cached.Fetched = at
+	cached.TTL = p.Life
+	next.Version = tx.seq
 	state.Providers.Put(tx.state, &next)
 	return tx.changedResult(0), nil
 }
@@ -49,11 +52,14 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	case new(directory.Provider).CachedCopy(p.Document) == nil:
 		return directory.Errorf(directory.KindInvalid, "document", "unknown kind of identity provider document")
 	case len(p.Text) > directory.MaxProviderDocument:
-		return directory.Errorf(directory.KindTooLarge, "", "an identity provider document must be at most %d bytes", directory.MaxProviderDocument)
+		return directory.Errorf(directory.KindTooLarge, "", "an identity provider document must be at most %d bytes",
+			directory.MaxProviderDocument)
 	case p.Life < 0 || p.Life > directory.MaxProviderTTL:
-		return directory.Errorf(directory.KindInvalid, "life", "an identity provider document can be cached for at most one day")
+		return directory.Errorf(directory.KindInvalid, "life",
+			"an identity provider document can be cached for at most one day")
 	case len(p.Moves) > directory.MaxProviderMoves:
-		return directory.Errorf(directory.KindTooLarge, "moves", "at most %d endpoint changes can be recorded at once", directory.MaxProviderMoves)
+		return directory.Errorf(directory.KindTooLarge, "moves", "at most %d endpoint changes can be recorded at once",
+			directory.MaxProviderMoves)
 	}
 	for i := range p.Moves {
 		if !p.Moves[i].Valid() {
@@ -71,7 +77,8 @@ func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	}
 	tx.state.DropUnusedProviders()
 	if state.Providers.Count(tx.state) >= directory.MaxProviders {
-		return directory.Errorf(directory.KindTooLarge, "", "at most %d identity providers can be cached", directory.MaxProviders)
+		return directory.Errorf(directory.KindTooLarge, "", "at most %d identity providers can be cached",
+			directory.MaxProviders)
 	}
 	return nil
 }

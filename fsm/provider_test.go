@@ -95,17 +95,29 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 		change func(*command.PutProvider)
 		want   directory.Kind
 	}{
-		"no issuer":                        {func(p *command.PutProvider) { p.Issuer = "" }, directory.KindInvalid},
-		"long issuer":                      {func(p *command.PutProvider) { p.Issuer = string(make([]byte, directory.MaxIssuer+1)) }, directory.KindInvalid},
-		"another document":                 {func(p *command.PutProvider) { p.Document = 3 }, directory.KindInvalid},
-		"large":                            {func(p *command.PutProvider) { p.Text = string(make([]byte, directory.MaxProviderDocument+1)) }, directory.KindTooLarge},
-		"lifetime too long":                {func(p *command.PutProvider) { p.Life = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
-		"negative lifetime":                {func(p *command.PutProvider) { p.Life = -1 }, directory.KindInvalid},
-		"many moves":                       {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge},
-		"empty move":                       {func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 1) }, directory.KindTooLarge},
-		"no expected hash":                 {func(p *command.PutProvider) { p.Seen = directory.Hash{} }, directory.KindStale},
-		"wrong expected hash":              {func(p *command.PutProvider) { p.Seen[0]++ }, directory.KindStale},
-		"confirmation with the wrong hash": {func(p *command.PutProvider) { p.Seen[0]++; p.Text = "" }, directory.KindStale},
+		"no issuer": {func(p *command.PutProvider) { p.Issuer = "" }, directory.KindInvalid},
+		"long issuer": {
+			func(p *command.PutProvider) { p.Issuer = string(make([]byte, directory.MaxIssuer+1)) }, directory.KindInvalid,
+		},
+		"another document": {func(p *command.PutProvider) { p.Document = 3 }, directory.KindInvalid},
+		"large": {
+			func(p *command.PutProvider) { p.Text = string(make([]byte, directory.MaxProviderDocument+1)) },
+			directory.KindTooLarge,
+		},
+		"lifetime too long": {func(p *command.PutProvider) { p.Life = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
+		"negative lifetime": {func(p *command.PutProvider) { p.Life = -1 }, directory.KindInvalid},
+		"many moves": {
+			func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge,
+		},
+		"empty move": {
+			func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 1) }, directory.KindTooLarge,
+		},
+		"no expected hash":    {func(p *command.PutProvider) { p.Seen = directory.Hash{} }, directory.KindStale},
+		"wrong expected hash": {func(p *command.PutProvider) { p.Seen[0]++ }, directory.KindStale},
+		"confirmation with the wrong hash": {func(p *command.PutProvider) {
+			p.Seen[0]++
+			p.Text = ""
+		}, directory.KindStale},
 	} {
 		t.Run(name, func(t *testing.T) {
 			put := l.putProviderCommand(directory.ProviderKeys, "k2", testEpoch)

@@ -10,9 +10,11 @@ func stepProvisioning(tx *txn, o *state.Organization, p *command.StepProvisionin
 	old := o.Record()
 	switch {
 	case old.SCIM != p.From || !p.From.CanTransitionTo(p.To):
-		return command.Result{}, directory.Errorf(directory.KindConflict, "scim", "cannot change the SCIM state from %s to %s", old.SCIM, p.To)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "scim",
+			"cannot change the SCIM state from %s to %s", old.SCIM, p.To)
 	case len(p.Note) > directory.MaxNote:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes", directory.MaxNote)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes",
+			directory.MaxNote)
 	}
 	tx.setProvisioningState(old, p.To, p.Note)
 	if p.To != directory.SCIMOff || p.Note != "" { // no email is needed when an owner withdraws the request
@@ -25,7 +27,9 @@ func stepProvisioning(tx *txn, o *state.Organization, p *command.StepProvisionin
 // setProvisioningState changes the SCIM state of an organization.
 func (tx *txn) setProvisioningState(old *directory.Organization, to directory.ProvisioningState, note string) {
 	next := *old
-	next.SCIM, next.SCIMSince, next.SCIMNote = to, tx.now, note
+	next.SCIM = to
+	next.SCIMSince = tx.now
+	next.SCIMNote = note
 	next.Modified, next.Version = tx.now, tx.seq
 	tx.state.PutOrganization(&next)
 }

@@ -21,10 +21,14 @@ func TestStepProvisioning(t *testing.T) {
 	}
 	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMApproved, ""), directory.KindConflict)
 	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	l.mustReject("acme", step(directory.SCIMOff, directory.SCIMRequested, ""), directory.KindConflict)                        // already requested
-	l.mustReject("acme", step(directory.SCIMApproved, directory.SCIMActive, ""), directory.KindConflict)                      // not reviewed yet
-	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMRequested, ""), directory.KindConflict)                  // same state
-	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMOff, strings.Repeat("x", 2001)), directory.KindTooLarge) // note too long
+	// already requested
+	l.mustReject("acme", step(directory.SCIMOff, directory.SCIMRequested, ""), directory.KindConflict)
+	// not reviewed yet
+	l.mustReject("acme", step(directory.SCIMApproved, directory.SCIMActive, ""), directory.KindConflict)
+	// same state
+	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMRequested, ""), directory.KindConflict)
+	// note too long
+	l.mustReject("acme", step(directory.SCIMRequested, directory.SCIMOff, strings.Repeat("x", 2001)), directory.KindTooLarge)
 	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "first the contract"))
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMOff || org.SCIMNote != "first the contract" || org.SCIMSince != l.now {
 		t.Errorf("returned: %+v", org)
@@ -32,24 +36,30 @@ func TestStepProvisioning(t *testing.T) {
 	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
 	l.do("acme", step(directory.SCIMRequested, directory.SCIMOff, "")) // withdrawn by an owner
 	l.do("acme", step(directory.SCIMOff, directory.SCIMRequested, ""))
-	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }) // operators can also set the state directly
+	// operators can also set the state directly
+	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved })
 	l.do("acme", step(directory.SCIMApproved, directory.SCIMActive, ""))
 	l.updateAcme(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
 	if org := l.acmeRecord(); org.SCIM != directory.SCIMActive || org.SCIMSince != l.now || org.SCIMNote != "" {
 		t.Errorf("active: %+v", org)
 	}
 	messages := strings.Split(l.messages(directory.MessageDirectorySync), "; ")
-	wantList(t, "messages", messages, "acme   requested", "acme   returned", "acme   requested", "acme   requested", "acme   approved", "acme   active")
+	wantList(t, "messages", messages, "acme   requested", "acme   returned", "acme   requested", "acme   requested",
+		"acme   approved", "acme   active")
 	l.checkAndRestore()
 }
 
 // If a connection request also asks for directory sync, only its first activation approves the sync.
 func TestStepConnectionRequest_directorySync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
-	l.do("acme", &command.PutConnectionRequest{ID: "r", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
-		Issuer: "https://new.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
-		DirectorySync: true,
-	}})
+	l.do("acme", &command.PutConnectionRequest{
+		ID: "r", Connection: "new",
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://new.example", ClientID: "c",
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
+			DirectorySync:      true,
+		},
+	})
 	step := func(to directory.ConnectionRequestState, want directory.ProvisioningState) {
 		t.Helper()
 		l.do("acme", &command.StepConnectionRequest{ID: "r", To: to})

@@ -154,7 +154,8 @@ func (w *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
 	if !ok {
 		return p
 	}
-	current, groups := o.Rules().Settings(), slices.Collect(o.AllGroups())
+	current := o.Rules().Settings()
+	groups := slices.Collect(o.AllGroups())
 	p.ExpectVersion, p.Settings = current.Version, *current
 	s := &p.Settings
 	s.Waiting, s.OwnerByGroup = w.IntN(8) == 0, true
@@ -170,7 +171,9 @@ func (w *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
 	if len(groups) > 0 {
 		origin := groups[w.IntN(len(groups))].Origin()
 		s.Auto.Roles = append(slices.Clip(s.Auto.Roles), directory.GroupRole{Group: origin, Role: w.role()})
-		s.Manual.Teams = append(slices.Clip(s.Manual.Teams), directory.GroupTeam{Group: origin, Team: w.team(org), Role: directory.RoleMember})
+		s.Manual.Teams = append(slices.Clip(s.Manual.Teams), directory.GroupTeam{
+			Group: origin, Team: w.team(org), Role: directory.RoleMember,
+		})
 	}
 	if w.IntN(10) == 0 {
 		p.Convert = w.resources(org)

@@ -109,9 +109,13 @@ func (w *generator) breakGlass(domains ...string) (list []string) {
 }
 
 func (w *generator) connectionSettings() directory.ConnectionSettings {
-	s := directory.ConnectionSettings{AuthMethod: directory.AuthBasic, MaxAge: int64(w.IntN(2)) * 60, JustInTime: w.IntN(2) == 0}
+	s := directory.ConnectionSettings{
+		AuthMethod: directory.AuthBasic, MaxAge: int64(w.IntN(2)) * 60, JustInTime: w.IntN(2) == 0,
+	}
 	if w.IntN(3) == 0 {
-		s.AuthMethod, s.Scopes, s.Prompt = directory.AuthPrivateKey, []string{"groups"}, "login"
+		s.AuthMethod = directory.AuthPrivateKey
+		s.Scopes = []string{"groups"}
+		s.Prompt = "login"
 	}
 	return s
 }
@@ -127,7 +131,9 @@ func (w *generator) secret() seal.Sealed {
 func (w *generator) secretExpires() directory.Time { return testEpoch * directory.Time(w.IntN(3)) / 2 }
 
 func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
-	p := &command.PutConnectionRequest{ID: w.request(), Connection: directory.ConnectionID(w.name(string(org)+"-connection", 3))}
+	p := &command.PutConnectionRequest{
+		ID: w.request(), Connection: directory.ConnectionID(w.name(string(org)+"-connection", 3)),
+	}
 	p.Issuer, p.ClientID, p.ClientSecret = w.name("https://idp", 2), w.name("client", 9), w.secret()
 	p.SecretExpires, p.ConnectionSettings = w.secretExpires(), w.connectionSettings()
 	p.Domains = w.domains()
@@ -153,7 +159,9 @@ func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.
 
 // stepConnectionRequest returns a command whose state transition is usually valid.
 func (w *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
-	p := &command.StepConnectionRequest{ID: w.request(), To: directory.ConnectionRequestState(w.IntN(7)), Note: w.name("note ", 3)}
+	p := &command.StepConnectionRequest{
+		ID: w.request(), To: directory.ConnectionRequestState(w.IntN(7)), Note: w.name("note ", 3),
+	}
 	o, ok := w.view.Organization(org)
 	if !ok {
 		return p

@@ -59,9 +59,13 @@ func (w *generator) note() *directory.SyncNote {
 	if w.IntN(3) > 0 {
 		return nil
 	}
-	note := &directory.SyncNote{Method: directory.SyncMethod(w.IntN(10)), Request: w.name("request", 99), Client: w.name("idp/", 3)}
+	note := &directory.SyncNote{
+		Method: directory.SyncMethod(w.IntN(10)), Request: w.name("request", 99), Client: w.name("idp/", 3),
+	}
 	if w.IntN(2) == 0 {
-		note.Operations, note.Changes, note.Quirks = w.name("add members ", 9), []string{"members"}, []string{"path", "value"}
+		note.Operations = w.name("add members ", 9)
+		note.Changes = []string{"members"}
+		note.Quirks = []string{"path", "value"}
 	}
 	return note
 }
@@ -71,7 +75,8 @@ func (w *generator) syncRows() []directory.SyncRow {
 	for range w.IntN(4) {
 		row := directory.SyncRow{
 			At: w.now - directory.Time(w.IntN(5_000_000)), Resource: "User", ID: w.resource(), Name: w.name("User", 9),
-			Status: 200 + 100*w.IntN(4), Detail: w.name("detail ", 9), ScimType: "invalidValue", Document: w.name(`{"n":`, 9) + "}",
+			Status: 200 + 100*w.IntN(4), Detail: w.name("detail ", 9), ScimType: "invalidValue",
+			Document: w.name(`{"n":`, 9) + "}",
 		}
 		if w.IntN(4) == 0 {
 			row.At, row.Actor = row.At+20_000_000, w.name("token:", 4)

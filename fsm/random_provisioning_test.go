@@ -13,7 +13,8 @@ func (w *generator) provisioningCommand(org directory.OrganizationID) command.Pa
 		return w.putSettings()
 	case n < 5:
 		return &command.CreateSCIMClient{
-			ID: w.scimClient(org), Name: w.name("Client ", 3), SecretHash: w.hash(9), RedirectURIs: []string{"https://idp0/callback"},
+			ID: w.scimClient(org), Name: w.name("Client ", 3), SecretHash: w.hash(9),
+			RedirectURIs: []string{"https://idp0/callback"},
 		}
 	case n < 6:
 		return &command.DeleteSCIMClient{ID: w.scimClient(org)}
@@ -67,7 +68,8 @@ func (w *generator) createToken(org directory.OrganizationID) *command.CreateTok
 	p := new(command.CreateToken)
 	client := w.scimClient(org)
 	for _, kind := range [][]directory.TokenKind{
-		{directory.TokenBearer}, {directory.TokenBearer}, {directory.TokenAccess}, {directory.TokenAccess, directory.TokenRefresh},
+		{directory.TokenBearer}, {directory.TokenBearer}, {directory.TokenAccess},
+		{directory.TokenAccess, directory.TokenRefresh},
 		{directory.TokenAccess, directory.TokenRefresh}, {directory.TokenRefresh, directory.TokenAccess}, {3}, nil,
 	}[w.IntN(8)] {
 		token := command.NewToken{ID: w.token(), Hash: w.hash(16), Name: "t", Kind: kind, Client: client}

@@ -30,7 +30,8 @@ func (w *generator) sessionCommand(org directory.OrganizationID) command.Payload
 		return p
 	case n < 21:
 		return &command.PutSetupLink{
-			Email: w.address(org), Handle: w.name("handle", 12), Hash: w.hash(60), Expires: w.now + directory.Time(w.IntN(60_000_000)) - 1_000_000,
+			Email: w.address(org), Handle: w.name("handle", 12), Hash: w.hash(60),
+			Expires: w.now + directory.Time(w.IntN(60_000_000)) - 1_000_000,
 		}
 	case n < 22:
 		return w.deletePasskey(org)
@@ -50,7 +51,9 @@ func (w *generator) sessionCommand(org directory.OrganizationID) command.Payload
 	case n < 36:
 		return w.algorithmCommand(org)
 	case n < 37:
-		return &command.RemindSecret{Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)), Stage: uint8(w.IntN(5))}
+		return &command.RemindSecret{
+			Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)), Stage: uint8(w.IntN(5)),
+		}
 	case n < 38:
 		return w.putApplication()
 	case n < 39 && w.IntN(3) == 0:
@@ -67,7 +70,12 @@ func (w *generator) application() directory.ApplicationID {
 }
 
 func (w *generator) putApplication() *command.PutApplication {
-	p := &command.PutApplication{ID: w.application(), ApplicationFields: directory.ApplicationFields{Name: w.name("App ", 3), RedirectURIs: []string{"https://app.example/callback"}}}
+	p := &command.PutApplication{
+		ID: w.application(),
+		ApplicationFields: directory.ApplicationFields{
+			Name: w.name("App ", 3), RedirectURIs: []string{"https://app.example/callback"},
+		},
+	}
 	if w.IntN(3) > 0 {
 		p.BackChannelURI = "https://app.example/logout"
 	}
@@ -163,14 +171,18 @@ func (w *generator) endSessions(org directory.OrganizationID, user directory.Res
 func (w *generator) touchSessions(org directory.OrganizationID) *command.TouchSessions {
 	p := new(command.TouchSessions)
 	for range w.IntN(4) {
-		p.Uses = append(p.Uses, command.SessionUse{Hash: w.anySession(org), At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000})
+		p.Uses = append(p.Uses, command.SessionUse{
+			Hash: w.anySession(org), At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000,
+		})
 	}
 	return p
 }
 
 // sessionDetails returns random details for a new session.
 func (w *generator) sessionDetails() command.SessionDetails {
-	details := command.SessionDetails{Methods: []string{"pwd", w.name("amr", 3)}, Agent: "Firefox", Address: w.name("192.0.2.", 9)}
+	details := command.SessionDetails{
+		Methods: []string{"pwd", w.name("amr", 3)}, Agent: "Firefox", Address: w.name("192.0.2.", 9),
+	}
 	if w.IntN(2) == 0 {
 		details.Idle = directory.Time(w.IntN(20_000_000))
 	}
@@ -219,7 +231,9 @@ func (w *generator) deleteLink(org directory.OrganizationID, user directory.Reso
 	p := &command.DeleteLink{Connection: "org0-connection0", Issuer: "https://idp0", Subject: w.subject(user)}
 	if o, ok := w.view.Organization(org); ok {
 		for link := range o.LinksOf(user) {
-			p.Connection, p.Issuer, p.Subject = link.Connection, link.Issuer, link.Subject
+			p.Connection = link.Connection
+			p.Issuer = link.Issuer
+			p.Subject = link.Subject
 		}
 	}
 	return p

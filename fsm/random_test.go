@@ -141,7 +141,9 @@ func (w *generator) expectedVersion(current uint64) uint64 {
 
 // versions returns the current versions of a user, a group, a connection and the organization. The version is 0 if the
 // record does not exist.
-func (w *generator) versions(org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID) (u, g, c, o uint64) {
+func (w *generator) versions(
+	org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID,
+) (u, g, c, o uint64) {
 	d, ok := w.view.Organization(org)
 	if !ok {
 		return
@@ -233,7 +235,9 @@ func (w *generator) payload(org directory.OrganizationID) command.Payload {
 	case n < 5:
 		return &command.CreateOrganization{OrganizationFields: w.organizationFields()}
 	case n < 7:
-		return &command.UpdateOrganization{ExpectVersion: w.expectedVersion(orgVersion), OrganizationFields: w.organizationFields()}
+		return &command.UpdateOrganization{
+			ExpectVersion: w.expectedVersion(orgVersion), OrganizationFields: w.organizationFields(),
+		}
 	case n < 8 && w.IntN(8) == 0:
 		return &command.DeleteOrganization{}
 	case n < 12:
@@ -252,7 +256,8 @@ func (w *generator) payload(org directory.OrganizationID) command.Payload {
 		return &command.DeleteUser{ID: user, ExpectVersion: w.expectedVersion(userVersion), Erase: w.IntN(2) == 0}
 	case n < 58:
 		return &command.CreateGroup{
-			ID: w.group(), Source: directory.SourceSCIM, GroupFields: w.groupFields(), Members: w.resources(org), Staged: w.stagedChangeID(org),
+			ID: w.group(), Source: directory.SourceSCIM, GroupFields: w.groupFields(), Members: w.resources(org),
+			Staged: w.stagedChangeID(org),
 		}
 	case n < 73:
 		return w.updateGroup(org, group, groupVersion)
@@ -263,8 +268,9 @@ func (w *generator) payload(org directory.OrganizationID) command.Payload {
 			ID: w.sessionID(), Hash: w.hash(120), User: user, Connection: connection,
 			ConnectionVersion: connectionVersion, Transaction: w.hash(250), Lifetime: int64(w.IntN(60_000_000)),
 			TransactionExpiry: w.now + directory.Time(w.IntN(20_000_000)) - 1_000_000,
-			Issuer:            "https://idp0", Subject: w.subject(user), SessionDetails: w.sessionDetails(), ProviderSID: w.name("sid", 9),
-			Algorithm: w.algorithm(),
+			Issuer:            "https://idp0", Subject: w.subject(user), SessionDetails: w.sessionDetails(),
+			ProviderSID: w.name("sid", 9),
+			Algorithm:   w.algorithm(),
 		}
 	default:
 		return &command.CloseSession{Hash: w.session(org, user)}
@@ -273,7 +279,9 @@ func (w *generator) payload(org directory.OrganizationID) command.Payload {
 
 // putConnection returns a command that usually keeps the connection's issuer and client ID, so that it exercises
 // updates that must not end sessions.
-func (w *generator) putConnection(org directory.OrganizationID, id directory.ConnectionID, expect uint64) *command.PutConnection {
+func (w *generator) putConnection(
+	org directory.OrganizationID, id directory.ConnectionID, expect uint64,
+) *command.PutConnection {
 	p := &command.PutConnection{
 		ID: id, ExpectVersion: expect, Issuer: w.name("https://idp", 2), ClientID: w.name("client", 4),
 		ClientSecret: seal.Sealed(w.name("sealed", 9)), ConnectionSettings: w.connectionSettings(), Enabled: w.IntN(5) > 0,
@@ -343,7 +351,9 @@ func (w *generator) userFields() command.UserFields {
 
 func (w *generator) groupFields() command.GroupFields {
 	name := w.name("Group", 8)
-	f := command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: w.name(`{"n":`, 2) + w.extensionAttributes() + "}"}
+	f := command.GroupFields{
+		DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: w.name(`{"n":`, 2) + w.extensionAttributes() + "}",
+	}
 	if w.IntN(2) == 0 {
 		f.ExternalID = w.name("ext", 3)
 	}

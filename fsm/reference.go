@@ -14,7 +14,9 @@ func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (co
 	if refusal := validateReferences(o, p); refusal != nil {
 		return command.Result{}, refusal
 	}
-	changed := slices.DeleteFunc(slices.Clone(p.References), func(r directory.Reference) bool { return o.ReferenceID(r.Kind, r.ID) == r.Value })
+	changed := slices.DeleteFunc(slices.Clone(p.References), func(r directory.Reference) bool {
+		return o.ReferenceID(r.Kind, r.ID) == r.Value
+	})
 	if len(changed) == 0 {
 		return command.Result{}, nil
 	}
@@ -23,7 +25,9 @@ func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (co
 		if first.Kind == directory.ReferenceTeam {
 			event = "team.reference_id_changed"
 		}
-		tx.audit(event, first.ID, "", directory.AuditChange{Field: "reference_id", Old: o.ReferenceID(first.Kind, first.ID), New: first.Value})
+		tx.audit(event, first.ID, "", directory.AuditChange{
+			Field: "reference_id", Old: o.ReferenceID(first.Kind, first.ID), New: first.Value,
+		})
 	} else {
 		tx.audit("organization.reference_ids_changed", o.Record().Slug, strconv.Itoa(len(changed)))
 	}
@@ -38,11 +42,13 @@ func putReferences(tx *txn, o *state.Organization, p *command.PutReferences) (co
 // of a deleted resource can be reused, and two resources can swap their reference IDs.
 func validateReferences(o *state.Organization, p *command.PutReferences) *directory.Error {
 	if len(p.References) > directory.MaxReferencesBatch {
-		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference IDs can be set in one request", directory.MaxReferencesBatch)
+		return directory.Errorf(directory.KindTooLarge, "", "at most %d reference IDs can be set in one request",
+			directory.MaxReferencesBatch)
 	}
 	seen := make(map[directory.Reference]bool, 2*len(p.References)) // keyed both by ID and by value
 	for _, r := range p.References {
-		id, value := directory.Reference{Kind: r.Kind, ID: r.ID}, directory.Reference{Kind: r.Kind, Value: r.Value}
+		id := directory.Reference{Kind: r.Kind, ID: r.ID}
+		value := directory.Reference{Kind: r.Kind, Value: r.Value}
 		switch current := o.ReferenceID(r.Kind, r.ID); {
 		case !o.HasUserOrTeam(r.Kind, r.ID):
 			return directory.Errorf(directory.KindNotFound, "", "%s %q not found", r.Kind, r.ID)
@@ -51,7 +57,8 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 		case seen[value] && r.Value != "":
 			return directory.Errorf(directory.KindInvalid, "reference_id", "reference ID %q is listed twice", r.Value)
 		case p.OnlyFirst && current != "" && current != r.Value:
-			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s already has a different reference ID", r.Kind, r.ID)
+			return directory.Errorf(directory.KindConflict, "reference_id",
+				"%s %s already has a different reference ID", r.Kind, r.ID)
 		}
 		if refusal := asRefusal(directory.ValidateReferenceID(r.Value)); refusal != nil {
 			return refusal
@@ -59,8 +66,10 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 		seen[id], seen[value] = true, true
 	}
 	for _, r := range p.References {
-		if holder, ok := o.ByReferenceID(r.Kind, r.Value); ok && o.HasUserOrTeam(r.Kind, holder) && !seen[directory.Reference{Kind: r.Kind, ID: holder}] {
-			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s already has the reference ID %q", r.Kind, holder, r.Value)
+		if holder, ok := o.ByReferenceID(r.Kind, r.Value); ok && o.HasUserOrTeam(r.Kind, holder) &&
+			!seen[directory.Reference{Kind: r.Kind, ID: holder}] {
+			return directory.Errorf(directory.KindConflict, "reference_id", "%s %s already has the reference ID %q",
+				r.Kind, holder, r.Value)
 		}
 	}
 	return nil
@@ -68,7 +77,8 @@ func validateReferences(o *state.Organization, p *command.PutReferences) *direct
 
 // inheritReferenceID gives the reference ID of old to the user who replaces old, unless that user already has one.
 func inheritReferenceID(o *state.Organization, old, next *directory.User) {
-	if value := o.ReferenceID(directory.ReferenceUser, string(old.ID)); value != "" && o.ReferenceID(directory.ReferenceUser, string(next.ID)) == "" {
+	if value := o.ReferenceID(directory.ReferenceUser, string(old.ID)); value != "" &&
+		o.ReferenceID(directory.ReferenceUser, string(next.ID)) == "" {
 		o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: strings.Clone(string(next.ID)), Value: value})
 	}
 }

@@ -16,7 +16,9 @@ func assignReferences(values ...string) *command.PutReferences {
 	p := new(command.PutReferences)
 	for i, value := range values {
 		if value != "-" {
-			p.References = append(p.References, directory.Reference{Kind: directory.ReferenceUser, ID: string(userID(i)), Value: value})
+			p.References = append(p.References, directory.Reference{
+				Kind: directory.ReferenceUser, ID: string(userID(i)), Value: value,
+			})
 		}
 	}
 	return p
@@ -45,8 +47,11 @@ func (l *ledger) userEvents(p command.Payload) (events []string) {
 
 func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 	l := newReferenceLedger(t)
-	twice, first, many := assignReferences("x"), assignReferences("x"), new(command.PutReferences)
-	twice.References, first.OnlyFirst = append(twice.References, assignReferences("y").References...), true
+	twice := assignReferences("x")
+	first := assignReferences("x")
+	many := new(command.PutReferences)
+	twice.References = append(twice.References, assignReferences("y").References...)
+	first.OnlyFirst = true
 	many.References = make([]directory.Reference, directory.MaxReferencesBatch+1)
 	for p, kind := range map[*command.PutReferences]directory.Kind{
 		assignReferences("x", "-", "b"): directory.KindConflict, first: directory.KindConflict,

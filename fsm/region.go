@@ -10,7 +10,8 @@ import (
 
 func noteNodes(tx *txn, p *command.NoteNodes) (command.Result, *directory.Error) {
 	if len(p.Names) > command.MaxNodes {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "names", "at most %d nodes can be recorded at once", command.MaxNodes)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "names",
+			"at most %d nodes can be recorded at once", command.MaxNodes)
 	}
 	var result command.Result
 	for _, name := range p.Names {
@@ -26,7 +27,8 @@ func noteNodes(tx *txn, p *command.NoteNodes) (command.Result, *directory.Error)
 
 func removeNode(tx *txn, p *command.RemoveNode) (command.Result, *directory.Error) {
 	if !isValidNodeName(p.Name) {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "name", "the node name must be 1 to %d characters", directory.MaxNodeName)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "name",
+			"the node name must be 1 to %d characters", directory.MaxNodeName)
 	}
 	next := directory.KnownNode{Name: strings.Clone(p.Name), Joined: tx.now}
 	if current, known := tx.state.KnownNode(p.Name); known {
@@ -45,7 +47,8 @@ func removeNode(tx *txn, p *command.RemoveNode) (command.Result, *directory.Erro
 // returns.
 func allowNode(tx *txn, p *command.AllowNode) (command.Result, *directory.Error) {
 	if !tx.state.IsNodeRemoved(p.Name) {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "node %q is not in the list of removed nodes", p.Name)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
+			"node %q is not in the list of removed nodes", p.Name)
 	}
 	tx.state.DeleteKnownNode(p.Name)
 	tx.auditManual("member.allowed", p.Name, "")

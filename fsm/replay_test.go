@@ -28,9 +28,11 @@ type replay struct {
 // Together, the replays apply every kind of command.
 var replays = []replay{
 	{"replay", true, []string{
-		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user",
+		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection",
+		"create_user",
 		"replace_user", "create_group", "update_group", "open_session", "close_session", "delete_group", "delete_user",
-		"restore_user", "stage_members", "create_group_2", "stage_members_2", "update_group_2", "append_sync_log", "mark_notified",
+		"restore_user", "stage_members", "create_group_2", "stage_members_2", "update_group_2", "append_sync_log",
+		"mark_notified",
 		"convert_users", "rename_users", "delete_user_2", "erase_user", "create_user_2", "delete_user_3",
 		"delete_connection", "put_settings", "touch_tokens", "put_schema", "delete_schema",
 		"revoke_token", "delete_client", "delete_organization",
@@ -44,8 +46,10 @@ var replays = []replay{
 	}},
 	{"replay_2_sessions", true, []string{
 		"raise_level_2", "create_organization", "update_organization", "create_user", "put_connection_2", "put_application",
-		"open_session_2", "join_session", "touch_sessions", "put_setup_link", "put_passkey", "put_recovery", "open_local_session", "delete_passkey",
-		"delete_credentials", "count_attempt", "count_attempt_2", "remind_secret", "record_refusals", "end_sessions", "end_sessions_2", "delete_link",
+		"open_session_2", "join_session", "touch_sessions", "put_setup_link", "put_passkey", "put_recovery",
+		"open_local_session", "delete_passkey",
+		"delete_credentials", "count_attempt", "count_attempt_2", "remind_secret", "record_refusals", "end_sessions",
+		"end_sessions_2", "delete_link",
 		"offer_algorithm", "pin_algorithm", "finish_errands",
 	}},
 	{"replay_3", true, []string{
@@ -53,62 +57,100 @@ var replays = []replay{
 		"put_settings_2", "open_session_3", "append_sync_log_2", "record_refusals_2",
 	}},
 	{"replay_4", true, []string{
-		"raise_level_4", "create_organization", "update_organization", "put_role", "put_team", "put_team_2", "create_user", "change_grants",
-		"create_group", "update_group", "put_access", "delete_team", "put_role_2", "delete_role", "delete_group", "restore_loss", "end_restored",
+		"raise_level_4", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
+		"create_user", "change_grants",
+		"create_group", "update_group", "put_access", "delete_team", "put_role_2", "delete_role", "delete_group",
+		"restore_loss", "end_restored",
 		"convert_users",
 		"put_phone", "confirm_phone",
 	}},
 	{"replay_4_root", true, []string{
-		"raise_level_4", "create_organization", "update_organization", "put_setup_link", "put_passkey", "put_recovery", "open_local_session",
+		"raise_level_4", "create_organization", "update_organization", "put_setup_link", "put_passkey", "put_recovery",
+		"open_local_session",
 		"move_root", "move_root_2",
 	}},
 	{"replay_4_scim", true, []string{"raise_level_4", "create_organization", "step_scim", "step_scim_2", "put_request_4"}},
 	{"replay_4_raised", true, []string{ // a user is converted from SCIM before the ledger reaches level 4
-		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user",
+		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection",
+		"create_user",
 		"replace_user", "create_group", "convert_users", "raise_level_4", "put_team", "put_team_2", "put_role", "change_grants",
 	}},
 	{"replay_4_invitations", true, []string{ // a provisioned user replaces the invited user
 		"raise_level_4", "create_organization", "put_role", "put_team", "create_user_4", "send_invitation", "create_user",
 	}},
-	{"replay_5", true, []string{"raise_level_5", "create_organization", "create_key", "create_key_2", "open_key", "delete_key", "update_organization_3", "note_backup", "put_webhook", "create_user", "ack_webhook", "delete_webhook"}},
+	{
+		"replay_5", true,
+		[]string{
+			"raise_level_5", "create_organization", "create_key", "create_key_2", "open_key", "delete_key",
+			"update_organization_3", "note_backup", "put_webhook", "create_user", "ack_webhook", "delete_webhook",
+		},
+	},
 	{"replay_5_people", true, []string{
-		"raise_level_5", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "move_user",
+		"raise_level_5", "create_organization", "update_organization", "create_client", "create_token",
+		"put_connection", "create_user", "move_user",
 	}},
 	{"replay_5_feed", true, []string{ // the digests cover the feed's events
-		"raise_level_5", "create_organization", "update_organization", "put_connection", "put_role", "put_team", "put_team_2", "create_user",
-		"create_group", "update_group", "change_grants", "put_access", "delete_group", "delete_user", "erase_user", "delete_connection", "delete_organization",
+		"raise_level_5", "create_organization", "update_organization", "put_connection", "put_role", "put_team",
+		"put_team_2", "create_user",
+		"create_group", "update_group", "change_grants", "put_access", "delete_group", "delete_user", "erase_user",
+		"delete_connection", "delete_organization",
 	}},
 	{"replay_6_losses", true, []string{ // new mappings revoke a team, the group is deleted, and part of the loss is restored
-		"raise_level_6", "create_organization", "update_organization", "put_role", "put_team", "put_team_2", "create_user", "change_grants", "create_group", "update_group",
+		"raise_level_6", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
+		"create_user", "change_grants", "create_group", "update_group",
 		"put_access", "delete_group", "restore_loss_2",
 	}},
 	{"replay_6", true, []string{"raise_level_6"}},
 	{"replay_6_others", true, []string{"raise_level_6", "create_organization", "put_webhook", "ack_webhook_2"}},
 	{"replay_6_connections", true, []string{ // the organization keeps the settings that the request omits
-		"raise_level_6", "create_organization_2", "put_application_2", "put_signing_key", "put_signing_key_2", "put_provider", "put_connection_3",
+		"raise_level_6", "create_organization_2", "put_application_2", "put_signing_key", "put_signing_key_2",
+		"put_provider", "put_connection_3",
 		"put_domain", "look_domain", "put_connection_5", "put_request_5", "step_request", "step_request_2", "step_request_3",
 	}},
 	{"replay_6_region", true, []string{"raise_level_6", "note_nodes", "remove_node", "allow_node", "end_quiet"}},
-	{"replay_7", true, []string{"raise_level_7", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "replace_user", "delete_user", "erase_user"}},
+	{
+		"replay_7", true,
+		[]string{
+			"raise_level_7", "create_organization", "update_organization", "create_client", "create_token",
+			"put_connection", "create_user", "replace_user", "delete_user", "erase_user",
+		},
+	},
 	{"replay_7_move", true, []string{ // the organization moves out and back in
-		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3", "step_move_4", "drop_parts", "stage_part", "arrive",
+		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3",
+		"step_move_4", "drop_parts", "stage_part", "arrive",
 		"create_user", "put_connection", "reseal", "delete_organization",
 	}},
-	{"replay_8", true, []string{"raise_level_8", "create_organization", "update_organization", "create_user", "put_references"}},
+	{
+		"replay_8", true,
+		[]string{"raise_level_8", "create_organization", "update_organization", "create_user", "put_references"},
+	},
 	{"replay_8_brand", true, []string{"raise_level_8", "create_organization", "put_brand"}},
-	{"replay_8_import", true, []string{"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link"}},
+	{
+		"replay_8_import", true,
+		[]string{
+			"raise_level_8", "create_organization", "put_connection", "import", "put_scim_id", "put_scim_path", "put_link",
+		},
+	},
 	{"replay_8_tokens", true, []string{ // one refresh token is used in order and another out of order
-		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2", "put_application_4", "open_session_2",
+		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2",
+		"put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},
 	{"replay_9", true, []string{"raise_level_9", "keep_node"}},
 	{"replay_10_erasure", true, []string{
-		"raise_level_10", "create_organization", "update_organization", "create_client", "create_token", "put_connection", "create_user", "move_user",
+		"raise_level_10", "create_organization", "update_organization", "create_client", "create_token",
+		"put_connection", "create_user", "move_user",
 		"append_sync_log", "delete_user_2", "erase_user",
 	}},
 	{"replay_10_unverified", true, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
-	{"replay_10_deletion", true, []string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"}},
-	{"replay_10_permissions", true, []string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"}},
+	{
+		"replay_10_deletion", true,
+		[]string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"},
+	},
+	{
+		"replay_10_permissions", true,
+		[]string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"},
+	},
 }
 
 func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }
@@ -134,7 +176,8 @@ func TestReplay_golden(t *testing.T) {
 }
 
 func (r replay) check(t *testing.T, applied map[command.Kind]int) {
-	entries, want := readGoldenLines(t, r.log()), readGoldenLines(t, r.digests())
+	entries := readGoldenLines(t, r.log())
+	want := readGoldenLines(t, r.digests())
 	if len(entries) != len(want) || len(entries) < len(r.scenario) {
 		t.Fatalf("%d entries and %d digests", len(entries), len(want))
 	}
@@ -171,7 +214,10 @@ func (r replay) write(t *testing.T) {
 		fmt.Fprintf(&digests, "%x\n", f.View().Digest())
 	}
 	for i, data := range r.commands(t) {
-		entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch + directory.Time(i), Commands: [][]byte{data}}
+		entry := command.Entry{
+			Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch + directory.Time(i),
+			Commands: [][]byte{data},
+		}
 		add(entry.Encode())
 	}
 	w.now += 1_000_000
@@ -206,7 +252,9 @@ func TestReplay_scenariosAreAccepted(t *testing.T) {
 	for _, r := range replays {
 		f := newFSM(t)
 		for i, data := range r.commands(t) {
-			entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch, Commands: [][]byte{data}}
+			entry := command.Entry{
+				Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch, Commands: [][]byte{data},
+			}
 			if got := apply(t, f, uint64(i+1), entry.Encode())[0]; got.Error != nil || got.Seq != uint64(i+1) {
 				t.Errorf("%s: command %d, %s: %+v", r.name, i+1, r.scenario[i], got)
 			}

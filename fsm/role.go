@@ -21,7 +21,8 @@ func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
 	}
 	old, exists := tx.state.Role(p.ID)
 	base := cmp.Or(old, next)
-	if refusal := roleRule.check(string(p.ID), p.ExpectVersion, exists, base.Version, state.Roles.Count(tx.state)); refusal != nil {
+	if refusal := roleRule.check(string(p.ID), p.ExpectVersion, exists, base.Version,
+		state.Roles.Count(tx.state)); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next.Created = base.Created
@@ -37,7 +38,8 @@ func deleteRole(tx *txn, p *command.DeleteRole) (command.Result, *directory.Erro
 	}
 	for o := range tx.state.Organizations() {
 		if slices.Contains(usedRoles(o), p.ID) {
-			return command.Result{}, directory.Errorf(directory.KindConflict, "", "role %q is in use in organization %s", p.ID, o.Record().Slug)
+			return command.Result{}, directory.Errorf(directory.KindConflict, "",
+				"role %q is in use in organization %s", p.ID, o.Record().Slug)
 		}
 	}
 	state.Roles.Delete(tx.state, role)

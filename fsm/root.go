@@ -15,27 +15,38 @@ func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Resu
 	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "code"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	old, moves := o.Record(), o.Record().RevertibleRootEmailChanges(tx.now)
+	old := o.Record()
+	moves := o.Record().RevertibleRootEmailChanges(tx.now)
 	creds, ok := o.Credentials(old.RootEmail)
 	switch {
 	case p.From == "" || p.From != old.RootEmail:
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the root user's email address was changed by another request")
-	case !directory.IsASCII(p.To) || directory.Fold(p.To) != p.To || len(p.To) > maxAddress || directory.EmailDomain(p.To) == "":
+		return command.Result{}, directory.Errorf(directory.KindStale, "",
+			"the root user's email address was changed by another request")
+	case !directory.IsASCII(p.To) || directory.Fold(p.To) != p.To || len(p.To) > maxAddress ||
+		directory.EmailDomain(p.To) == "":
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
-		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials", "the root user has no passkeys or recovery codes")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
+			"the root user has no passkeys or recovery codes")
 	case !o.IsAvailableForRoot(p.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(p.To):
-		return command.Result{}, directory.Errorf(directory.KindConflict, "email", "this email address is already in use in the organization")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "email",
+			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email", "the email address has already been changed %d times in the past week; try again later", len(moves))
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email",
+			"the email address has already been changed %d times in the past week; try again later", len(moves))
 	}
 	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
 	nextCreds := *creds
-	nextCreds.Email, nextCreds.Links, nextCreds.Modified, nextCreds.Version = p.To, nil, tx.now, tx.seq
+	nextCreds.Email = p.To
+	nextCreds.Links = nil
+	nextCreds.Modified = tx.now
+	nextCreds.Version = tx.seq
 	clearCredentials(tx, o, old.RootEmail)
-	next := setRootAddress(tx, old, p.To, append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
+	next := setRootAddress(tx, old, p.To,
+		append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &nextCreds)
-	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass { // the old address is now a break-glass account without credentials
+	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass {
+		// the old address is now a break-glass account without credentials
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: old.RootEmail})
 	}
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: p.To})
@@ -48,7 +59,8 @@ func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Resu
 // identity provider can deactivate them.
 func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
-	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) || old != nil && old.HasAddress(root) {
+	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
+		old != nil && old.HasAddress(root) {
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "email", directory.RootAddressReserved)
@@ -58,24 +70,33 @@ func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *direct
 // made that change may have added passkeys beforehand, and access to the mailbox alone must not unlock the account. So
 // all credentials are deleted, and someone who can vouch for the account holder has to send a new enrollment link.
 func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
-	old, moves := o.Record(), o.Record().RevertibleRootEmailChanges(tx.now)
+	old := o.Record()
+	moves := o.Record().RevertibleRootEmailChanges(tx.now)
 	i := slices.IndexFunc(moves, func(m directory.RootEmailChange) bool { return m.Seq == seq })
 	if i < 0 {
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "this change cannot be reverted because it is more than a week old or no longer applies")
+		return command.Result{}, directory.Errorf(directory.KindStale, "",
+			"this change cannot be reverted because it is more than a week old or no longer applies")
 	}
 	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // even if the address ends up the same
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
 	setRootAddress(tx, old, moves[i].From, moves[:i])
 	tx.audit("root.taken_back", moves[i].From, "")
-	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailReverted, Subject: moves[i].From, Detail: old.RootEmail})
+	tx.enqueueMessage(directory.Message{
+		Kind: directory.MessageRootEmailReverted, Subject: moves[i].From, Detail: old.RootEmail,
+	})
 	return tx.changedResult(old.Created), nil
 }
 
 // setRootAddress changes the root user's email address and ends the user's sessions. This keeps a stolen session from
 // carrying over to the new address, and applications learn the address at the next sign-in.
-func setRootAddress(tx *txn, old *directory.Organization, address string, moves []directory.RootEmailChange) *directory.Organization {
+func setRootAddress(
+	tx *txn, old *directory.Organization, address string, moves []directory.RootEmailChange,
+) *directory.Organization {
 	next := *old
-	next.RootEmail, next.RootMoves, next.Modified, next.Version = address, moves, tx.now, tx.seq
+	next.RootEmail = address
+	next.RootMoves = moves
+	next.Modified = tx.now
+	next.Version = tx.seq
 	tx.state.PutOrganization(&next)
 	signOutRemovedAddresses(tx, old, &next)
 	if o, refusal := tx.organization(); refusal == nil {

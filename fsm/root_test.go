@@ -30,7 +30,8 @@ func (l *ledger) setRootEmail(address string) {
 	l.Helper()
 	org := l.organization("acme").Record()
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: address, BreakGlass: org.BreakGlass,
+		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: address,
+		BreakGlass: org.BreakGlass,
 	}})
 }
 
@@ -75,7 +76,8 @@ func TestMoveRoot(t *testing.T) {
 	l.do("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
-	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict) // would lock out the user who now has the address
+	// would lock out the user who now has the address
+	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict)
 	l.checkAndRestore()
 }
 
@@ -84,7 +86,8 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l.invite("guest", "guest@contractor.org")
 	org := l.organization("acme").Record()
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: founder, BreakGlass: []string{"spare@acme.example"},
+		Slug: org.Slug, Name: org.Name, Domains: org.Domains, Profile: org.Profile, RootEmail: founder,
+		BreakGlass: []string{"spare@acme.example"},
 	}})
 	for name, c := range map[string]struct {
 		from, to string
@@ -107,7 +110,8 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l.do("acme", l.moveRootCommand(founder, shared, 1))
 	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 1), directory.KindReplayed)
 	l.do("acme", &command.DeleteCredentials{Email: shared})
-	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 2), directory.KindConflict) // without credentials, the root user could not sign in
+	// without credentials, the root user could not sign in
+	l.mustReject("acme", l.moveRootCommand(shared, "next@acme.example", 2), directory.KindConflict)
 	l.checkAndRestore()
 }
 
@@ -124,7 +128,8 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l.do("acme", &command.MoveRoot{Back: first})
 	o := l.organization("acme")
 	if o.Record().RootEmail != founder || o.CredentialsCount() != 0 || l.fsm.View().SessionCount() != 0 {
-		t.Errorf("the root user is %s, with %d credentials and %d sessions", o.Record().RootEmail, o.CredentialsCount(), l.fsm.View().SessionCount())
+		t.Errorf("the root user is %s, with %d credentials and %d sessions", o.Record().RootEmail, o.CredentialsCount(),
+			l.fsm.View().SessionCount())
 	}
 	if messages := l.messages(directory.MessageRootEmailReverted); !strings.Contains(messages, founder+" eve@other.example") {
 		t.Errorf("messages %q", messages)
@@ -141,7 +146,8 @@ func TestMoveRoot_revertToCurrentAddressEndsSessions(t *testing.T) {
 	l.do("acme", l.moveRootCommand("eve@evil.example", founder, 2))
 	l.signInRoot(founder, 3)
 	l.do("acme", &command.MoveRoot{Back: first})
-	if o := l.organization("acme"); o.Record().RootEmail != founder || o.CredentialsCount() != 0 || l.fsm.View().SessionCount() != 0 {
+	if o := l.organization("acme"); o.Record().RootEmail != founder || o.CredentialsCount() != 0 ||
+		l.fsm.View().SessionCount() != 0 {
 		t.Errorf("%d credentials and %d sessions are left", o.CredentialsCount(), l.fsm.View().SessionCount())
 	}
 	l.checkAndRestore()

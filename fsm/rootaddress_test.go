@@ -23,7 +23,9 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 	l.do("acme", &command.CreateUser{ID: "former", Source: directory.SourceSCIM, UserFields: fieldsWithEmails(founder)})
 	l.do("acme", &command.DeleteUser{ID: "former"})
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
-	l.do("acme", &command.CreateUser{ID: "bo", Source: directory.SourceSCIM, UserFields: fieldsWithEmails("bo", "bo@acme.example", founder)})
+	l.do("acme", &command.CreateUser{
+		ID: "bo", Source: directory.SourceSCIM, UserFields: fieldsWithEmails("bo", "bo@acme.example", founder),
+	})
 
 	for _, f := range []command.UserFields{fieldsWithEmails(founder), fieldsWithEmails("ada", founder)} {
 		for _, source := range []directory.Source{directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT} {
@@ -34,7 +36,8 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 		l.mustReject("acme", l.replaceUserCommand("bo", f), directory.KindConflict)
 	}
 	move := l.replaceUserCommand("bo", fieldsWithEmails(founder, "other@acme.example"))
-	l.mustReject("acme", &command.MoveUser{ID: "bo", ExpectVersion: move.ExpectVersion, UserFields: move.UserFields}, directory.KindConflict)
+	l.mustReject("acme", &command.MoveUser{ID: "bo", ExpectVersion: move.ExpectVersion, UserFields: move.UserFields},
+		directory.KindConflict)
 	l.mustReject("acme", &command.RestoreUser{ID: "former"}, directory.KindConflict)
 	l.mustReject("acme", l.moveRootCommand(founder, "bo@acme.example", 1), directory.KindConflict)
 

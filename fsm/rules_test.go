@@ -18,7 +18,8 @@ func TestSessions_endWhenAccessIsRevoked(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t).withAcme(1)
-			open, closing := l.command("acme", l.signInCommand(0, 0)), l.command("acme", end)
+			open := l.command("acme", l.signInCommand(0, 0))
+			closing := l.command("acme", end)
 			if results := l.send(open, closing); results[0].Error != nil || results[1].Error != nil {
 				t.Fatalf("results %+v", results)
 			}
@@ -96,8 +97,10 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 		change func(*command.OpenSession)
 		want   directory.Kind
 	}{
-		"used transaction":        {func(p *command.OpenSession) { p.Transaction = testHash(0) }, directory.KindReplayed},
-		"expired transaction":     {func(p *command.OpenSession) { p.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated},
+		"used transaction": {func(p *command.OpenSession) { p.Transaction = testHash(0) }, directory.KindReplayed},
+		"expired transaction": {
+			func(p *command.OpenSession) { p.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated,
+		},
 		"duplicate session hash":  {func(p *command.OpenSession) { p.Hash = testHash(0) }, directory.KindConflict},
 		"other connection":        {func(p *command.OpenSession) { p.Connection = "elsewhere" }, directory.KindForbidden},
 		"changed connection":      {func(p *command.OpenSession) { p.ConnectionVersion-- }, directory.KindForbidden},
@@ -149,7 +152,9 @@ func TestPutConnection_rules(t *testing.T) {
 
 func TestUsers_rules(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"}})
+	l.do("acme", &command.CreateGroup{
+		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
+	})
 	o := l.organization("acme")
 	user, _ := o.User(userID(0))
 
@@ -158,10 +163,15 @@ func TestUsers_rules(t *testing.T) {
 		t.Errorf("a no-op replace returned %+v for version %d", same, user.Version)
 	}
 	l.mustReject("acme", createUserCommand(0), directory.KindConflict)
-	l.mustReject("acme", &command.CreateUser{ID: "group", Source: directory.SourceSCIM, UserFields: testUserFields(7, true)}, directory.KindConflict)
-	l.mustReject("acme", &command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: testUserFields(1, true)}, directory.KindConflict)
+	l.mustReject("acme", &command.CreateUser{
+		ID: "group", Source: directory.SourceSCIM, UserFields: testUserFields(7, true),
+	}, directory.KindConflict)
+	l.mustReject("acme", &command.CreateUser{
+		ID: "new", Source: directory.SourceSCIM, UserFields: testUserFields(1, true),
+	}, directory.KindConflict)
 	l.mustReject("acme", &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(1, true)}, directory.KindConflict)
-	l.mustReject("acme", &command.ReplaceUser{ID: userID(0), ExpectVersion: 1, UserFields: testUserFields(0, true)}, directory.KindStale)
+	l.mustReject("acme", &command.ReplaceUser{ID: userID(0), ExpectVersion: 1, UserFields: testUserFields(0, true)},
+		directory.KindStale)
 	l.mustReject("acme", &command.ReplaceUser{ID: "nobody", UserFields: testUserFields(8, true)}, directory.KindNotFound)
 	l.mustReject("acme", &command.DeleteUser{ID: userID(0), ExpectVersion: 1}, directory.KindStale)
 	l.mustReject("acme", &command.DeleteUser{ID: "group"}, directory.KindNotFound)
@@ -219,7 +229,8 @@ func TestGroups_rules(t *testing.T) {
 	l.mustReject("acme", delta(ids("nobody"), nil), directory.KindInvalid)
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Mode: 9}, directory.KindInvalid)
 	l.mustReject("acme", &command.UpdateGroup{ID: "inner", ExpectVersion: 1}, directory.KindStale)
-	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Fields: &command.GroupFields{DisplayNameKey: "outer"}}, directory.KindConflict)
+	l.mustReject("acme", &command.UpdateGroup{ID: "inner", Fields: &command.GroupFields{DisplayNameKey: "outer"}},
+		directory.KindConflict)
 	l.do("acme", delta(ids("outer"), nil)) // cycles between groups are allowed
 
 	deleted := l.do("acme", &command.DeleteGroup{ID: "inner"})
@@ -249,7 +260,8 @@ func TestOrganizations_rules(t *testing.T) {
 	l.mustReject("new", &command.CreateOrganization{OrganizationFields: fields("acme")}, directory.KindConflict)
 	l.mustReject("new", &command.CreateOrganization{OrganizationFields: fields("new", "acme.example")}, directory.KindConflict)
 	l.mustReject("new", &command.UpdateOrganization{OrganizationFields: fields("new")}, directory.KindNotFound)
-	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")}, directory.KindStale)
+	l.mustReject("acme", &command.UpdateOrganization{ExpectVersion: 99, OrganizationFields: fields("acme")},
+		directory.KindStale)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")})
 	if r := l.do("acme", &command.UpdateOrganization{OrganizationFields: fields("renamed", "renamed.example")}); r.Changed {
 		t.Error("a no-op update reported a change")

@@ -23,7 +23,8 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 		return command.Result{}, refusal
 	}
 	if old.Resource != p.Resource {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "resource", "the schema extends the %s resource, which cannot be changed", old.Resource)
+		return command.Result{}, directory.Errorf(directory.KindConflict, "resource",
+			"the schema extends the %s resource, which cannot be changed", old.Resource)
 	}
 	if exists && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
@@ -65,7 +66,8 @@ func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *director
 	}
 	for other := range o.Schemas() {
 		if strings.EqualFold(other.URN, p.URN) {
-			return directory.Errorf(directory.KindConflict, "id", "schema %s already exists, and its URN differs only in case", other.URN)
+			return directory.Errorf(directory.KindConflict, "id",
+				"schema %s already exists, and its URN differs only in case", other.URN)
 		}
 	}
 	return nil

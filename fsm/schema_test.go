@@ -29,12 +29,14 @@ func TestSchemas_rules(t *testing.T) {
 		p    command.PutSchema
 		want directory.Kind
 	}{
-		"no URN":          {command.PutSchema{URN: "acme", Resource: "User"}, directory.KindInvalid},
-		"quote":           {command.PutSchema{URN: `urn:acme:"x`, Resource: "User"}, directory.KindInvalid},
-		"other resource":  {command.PutSchema{URN: "urn:acme:x", Resource: "Device"}, directory.KindInvalid},
-		"moved":           {command.PutSchema{URN: employee, Resource: "Group"}, directory.KindConflict},
-		"letter case":     {command.PutSchema{URN: strings.ToUpper(employee), Resource: "User"}, directory.KindConflict},
-		"large document":  {command.PutSchema{URN: employee, Resource: "User", Document: strings.Repeat("x", 32<<10+1)}, directory.KindTooLarge},
+		"no URN":         {command.PutSchema{URN: "acme", Resource: "User"}, directory.KindInvalid},
+		"quote":          {command.PutSchema{URN: `urn:acme:"x`, Resource: "User"}, directory.KindInvalid},
+		"other resource": {command.PutSchema{URN: "urn:acme:x", Resource: "Device"}, directory.KindInvalid},
+		"moved":          {command.PutSchema{URN: employee, Resource: "Group"}, directory.KindConflict},
+		"letter case":    {command.PutSchema{URN: strings.ToUpper(employee), Resource: "User"}, directory.KindConflict},
+		"large document": {
+			command.PutSchema{URN: employee, Resource: "User", Document: strings.Repeat("x", 32<<10+1)}, directory.KindTooLarge,
+		},
 		"no organization": {command.PutSchema{URN: employee, Resource: "User"}, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,7 +56,8 @@ func TestSchemas_rules(t *testing.T) {
 	second := l.do("acme", putEmployee(`{"a":1}`))
 	o := l.organization("acme")
 	schema, _ := o.Schema(employee)
-	if schema.Version != second.Seq || schema.Created != first.Created || schema.Modified != l.now || o.SchemasVersion() != second.Seq {
+	if schema.Version != second.Seq || schema.Created != first.Created || schema.Modified != l.now ||
+		o.SchemasVersion() != second.Seq {
 		t.Errorf("schema %+v, schemas version %d", schema, o.SchemasVersion())
 	}
 	for n := range directory.MaxSchemas - 1 {
@@ -84,7 +87,9 @@ func TestDeleteSchema_inUse(t *testing.T) {
 	quoted := testUserFields(1, true)
 	quoted.Attributes = `{"userName":"b","title":"\"` + employee + `\":{"}`
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: quoted})
-	group := command.GroupFields{DisplayNameKey: "g", Attributes: `{"displayName":"g","urn:acme:scim:Team":{"a":1},"` + employee + `":{}}`}
+	group := command.GroupFields{
+		DisplayNameKey: "g", Attributes: `{"displayName":"g","urn:acme:scim:Team":{"a":1},"` + employee + `":{}}`,
+	}
 	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: group})
 
 	l.mustReject("acme", &command.DeleteSchema{URN: employee}, directory.KindConflict)

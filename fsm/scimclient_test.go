@@ -16,12 +16,14 @@ func TestSCIMClients_rules(t *testing.T) {
 		p    command.Payload
 		want directory.Kind
 	}{
-		"taken":                  {"acme", &command.CreateSCIMClient{ID: "client"}, directory.KindConflict},
-		"taken elsewhere":        {"other", &command.CreateSCIMClient{ID: "client"}, directory.KindConflict},
-		"no organization":        {"nowhere", &command.CreateSCIMClient{ID: "new"}, directory.KindNotFound},
-		"too many redirect URIs": {"acme", &command.CreateSCIMClient{ID: "new", RedirectURIs: make([]string, 11)}, directory.KindTooLarge},
-		"another's":              {"other", &command.DeleteSCIMClient{ID: "client"}, directory.KindNotFound},
-		"unknown":                {"acme", &command.DeleteSCIMClient{ID: "new"}, directory.KindNotFound},
+		"taken":           {"acme", &command.CreateSCIMClient{ID: "client"}, directory.KindConflict},
+		"taken elsewhere": {"other", &command.CreateSCIMClient{ID: "client"}, directory.KindConflict},
+		"no organization": {"nowhere", &command.CreateSCIMClient{ID: "new"}, directory.KindNotFound},
+		"too many redirect URIs": {
+			"acme", &command.CreateSCIMClient{ID: "new", RedirectURIs: make([]string, 11)}, directory.KindTooLarge,
+		},
+		"another's": {"other", &command.DeleteSCIMClient{ID: "client"}, directory.KindNotFound},
+		"unknown":   {"acme", &command.DeleteSCIMClient{ID: "new"}, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.TB = t
@@ -30,7 +32,8 @@ func TestSCIMClients_rules(t *testing.T) {
 	}
 	l.TB = t
 	client, ok := l.fsm.View().SCIMClient("client")
-	if !ok || client.Organization != "acme" || client.Name != "Okta" || client.SecretHash != testHash(9) || client.Version == 0 {
+	if !ok || client.Organization != "acme" || client.Name != "Okta" || client.SecretHash != testHash(9) ||
+		client.Version == 0 {
 		t.Errorf("client %+v", client)
 	}
 	l.do("acme", &command.CreateSCIMClient{ID: "stays"})

@@ -28,7 +28,10 @@ func TestUsersMentioning(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := l.organization("acme")
-	for _, query := range []string{"", "user.", "USER.1", "lovelace", "ada@", "JÖRG", "strasse", "SECOND", "third", "grace h", "nobody", "user.4@", "user.5@", "\n"} {
+	for _, query := range []string{
+		"", "user.", "USER.1", "lovelace", "ada@", "JÖRG", "strasse", "SECOND", "third", "grace h", "nobody", "user.4@",
+		"user.5@", "\n",
+	} {
 		part := directory.Fold(query)
 		for _, after := range []directory.Number{0, 1, 15, 16, 17, 31, 40, 1 << 31} {
 			var want, got []directory.ResourceID
@@ -51,7 +54,9 @@ func TestUsersMentioning(t *testing.T) {
 func BenchmarkUsersMentioning(b *testing.B) {
 	l := newBenchLedger(b, 200_000)
 	o := l.organization("organization-00000000-0000-0000-0000")
-	for name, part := range map[string]string{"nobody": "lovelace", "last": "lastname.199999@", "one letter": "z", "everybody": "first"} {
+	for name, part := range map[string]string{
+		"nobody": "lovelace", "last": "lastname.199999@", "one letter": "z", "everybody": "first",
+	} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				found := 0

@@ -17,7 +17,8 @@ func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (comman
 	}
 	connection, ok := o.Connection(p.Connection)
 	if !ok || !connection.Enabled || connection.Version != p.ConnectionVersion {
-		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection", "the connection changed during the sign-in")
+		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection",
+			"the connection changed during the sign-in")
 	}
 	user, ok := o.User(p.User)
 	if !ok || !user.Active || user.Source == directory.SourceRoot || o.InvitationExpired(user, tx.now) {
@@ -26,7 +27,9 @@ func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (comman
 	if o.IsLockedOut(user, tx.now) {
 		return command.Result{}, suspendedError()
 	}
-	linked, refusal := linkIdentity(tx, o, &directory.Link{Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User})
+	linked, refusal := linkIdentity(tx, o, &directory.Link{
+		Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User,
+	})
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -35,7 +38,10 @@ func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (comman
 	session := directory.Session{ID: p.ID, Hash: p.Hash, Connection: p.Connection, Expires: tx.now + directory.Time(p.Lifetime)}
 	if tx.state.Level() >= command.SecondLevel {
 		setSessionDetails(&session, &p.SessionDetails)
-		session.Subject, session.ProviderSID, session.Context, session.Authed = p.Subject, p.ProviderSID, p.Context, p.Authed
+		session.Subject = p.Subject
+		session.ProviderSID = p.ProviderSID
+		session.Context = p.Context
+		session.Authed = p.Authed
 	}
 	tx.logSignIn(o, tx.createSession(o, user, session), "", p.Measures, linked)
 	return tx.changedResult(tx.now), nil
@@ -77,7 +83,8 @@ func linkIdentity(tx *txn, o *state.Organization, p *directory.Link) (bool, *dir
 	}
 	for other := range o.LinksOf(p.User) {
 		if other.Connection == p.Connection {
-			return false, directory.Errorf(directory.KindConflict, "user", "the user is already linked to another identity at this identity provider")
+			return false, directory.Errorf(directory.KindConflict, "user",
+				"the user is already linked to another identity at this identity provider")
 		}
 	}
 	state.Links.Put(o, &directory.Link{
@@ -98,7 +105,10 @@ func (tx *txn) createSession(o *state.Organization, user *directory.User, sessio
 	for i := 0; len(sessions)-i >= directory.MaxSessionsPerUser; i++ {
 		tx.state.DeleteSession(sessions[i])
 	}
-	session.Organization, session.User, session.UserNumber, session.Created = tx.organizationID, user.ID, user.Number, tx.now
+	session.Organization = tx.organizationID
+	session.User = user.ID
+	session.UserNumber = user.Number
+	session.Created = tx.now
 	if tx.state.Level() >= command.SecondLevel {
 		session = session.Truncate()
 		session.Seq = tx.seq
@@ -160,7 +170,8 @@ func validateSessionSelector(p *command.EndSessions) *directory.Error {
 	hasFilter := p.ID != "" || p.User != "" || p.Connection != ""
 	switch {
 	case p.Connection == "" && (p.Subject != "" || p.ProviderSID != ""):
-		return directory.Errorf(directory.KindInvalid, "connection", "a connection is required to select sessions by subject or identity provider session")
+		return directory.Errorf(directory.KindInvalid, "connection",
+			"a connection is required to select sessions by subject or identity provider session")
 	case p.All == hasFilter:
 		return directory.Errorf(directory.KindInvalid, "", "specify either a session, user or connection, or all sessions")
 	}
@@ -206,7 +217,8 @@ func findMatchingSessions(tx *txn, o *state.Organization, p *command.EndSessions
 
 func touchSessions(tx *txn, p *command.TouchSessions) (command.Result, *directory.Error) {
 	if len(p.Uses) > command.MaxSessionUses {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once", command.MaxSessionUses)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
+			command.MaxSessionUses)
 	}
 	changed := false
 	for i := range p.Uses {
@@ -268,7 +280,8 @@ func rotateRefresh(tx *txn, o *state.Organization, p *command.RotateRefresh) (co
 	}
 	chain, ok := session.Chain(p.Application, p.Chain)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain", "the refresh token is no longer valid")
+		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain",
+			"the refresh token is no longer valid")
 	}
 	if used, ok := chain.InGracePeriod(p.Turn, tx.now); ok {
 		return command.Result{Modified: used}, nil

@@ -38,10 +38,14 @@ func openLocalSession(tx *txn, o *state.Organization, p *command.OpenLocalSessio
 		tx.state.PutCredentials(o, used)
 	}
 	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
-	session := directory.Session{ID: p.ID, Hash: p.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(p.Lifetime)}
+	session := directory.Session{
+		ID: p.ID, Hash: p.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(p.Lifetime),
+	}
 	setSessionDetails(&session, &p.SessionDetails)
 	if kind == directory.AccountBreakGlass {
-		session.Kind, session.Email, session.Idle = directory.SessionBreakGlass, p.Email, 0
+		session.Kind = directory.SessionBreakGlass
+		session.Email = p.Email
+		session.Idle = 0
 		session.Expires = min(session.Expires, tx.now+directory.BreakGlassLifetime)
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageBreakGlass, Subject: p.Email})
 	}
@@ -63,7 +67,9 @@ func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 
 // authorizeLocalSignIn returns the kind of account that signs in with the email address. It rejects unknown addresses,
 // and invited users who must sign in through the identity provider.
-func authorizeLocalSignIn(tx *txn, o *state.Organization, p *command.OpenLocalSession) (directory.AccountKind, *directory.Error) {
+func authorizeLocalSignIn(
+	tx *txn, o *state.Organization, p *command.OpenLocalSession,
+) (directory.AccountKind, *directory.Error) {
 	kind, user := o.AccountKind(p.Email)
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
@@ -72,7 +78,8 @@ func authorizeLocalSignIn(tx *txn, o *state.Organization, p *command.OpenLocalSe
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address is not allowed to sign in here")
 	}
 	if o.RequiresSSO(p.Email) {
-		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address must sign in through the identity provider")
+		return 0, directory.Errorf(directory.KindForbidden, "email",
+			"this email address must sign in through the identity provider")
 	}
 	if o.IsLockedOut(user, tx.now) {
 		return 0, suspendedError()
@@ -124,14 +131,22 @@ func ensureRootUser(tx *txn, o *state.Organization, id directory.ResourceID) (*d
 		return nil, directory.Errorf(directory.KindConflict, "user", "ID %q is already in use", id)
 	}
 	next := directory.User{
-		ID: id, Source: directory.SourceRoot, Active: true, DisplayName: "Root user", Attributes: directory.Pack("{}"), Created: tx.now,
+		ID:          id,
+		Source:      directory.SourceRoot,
+		Active:      true,
+		DisplayName: "Root user",
+		Attributes:  directory.Pack("{}"),
+		Created:     tx.now,
 	}
 	if exists {
 		next = *old
 	} else {
 		next.Number, next.UserNameKey = o.NextNumber(), uniqueRootKey(o, id)
 	}
-	next.UserName, next.Emails, next.Modified, next.Version = "root", nil, tx.now, tx.seq
+	next.UserName = "root"
+	next.Emails = nil
+	next.Modified = tx.now
+	next.Version = tx.seq
 	if address != "" {
 		next.UserName, next.Emails = address, []string{address}
 	}

@@ -11,8 +11,10 @@ import (
 // localSignIn returns a command that signs in an address locally. The session and the challenge are derived from n.
 func (l *ledger) localSignIn(n int, address string) *command.OpenLocalSession {
 	return &command.OpenLocalSession{
-		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1", Challenge: testHash(20_000 + n),
-		ChallengeExpiry: l.now + 300_000_000, Lifetime: 7200_000_000, SessionDetails: command.SessionDetails{Idle: 600_000_000, Agent: "Safari"},
+		ID: directory.SessionID(fmt.Sprint("session-", n)), Hash: testHash(n), Email: address, User: "root-1",
+		Challenge:       testHash(20_000 + n),
+		ChallengeExpiry: l.now + 300_000_000, Lifetime: 7200_000_000,
+		SessionDetails: command.SessionDetails{Idle: 600_000_000, Agent: "Safari"},
 	}
 }
 
@@ -26,7 +28,8 @@ func (l *ledger) invite(id directory.ResourceID, address string) {
 // updateAcme resets the organization to its default fields, as modified by change.
 func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	fields := command.OrganizationFields{
-		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
+		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		RootEmail: "root@acme.example",
 	}
 	change(&fields)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
@@ -42,13 +45,15 @@ func TestOpenLocalSession_root(t *testing.T) {
 	l.mustReject("acme", taken, directory.KindConflict)
 	l.do("acme", l.localSignIn(0, "root@acme.example"))
 	root, _ := l.organization("acme").RootUser()
-	if root.ID != "root-1" || root.UserName != "root@acme.example" || root.UserNameKey != rootKey || !root.Active || root.DisplayName != "Root user" {
+	if root.ID != "root-1" || root.UserName != "root@acme.example" || root.UserNameKey != rootKey || !root.Active ||
+		root.DisplayName != "Root user" {
 		t.Errorf("the root user is %+v", root)
 	}
 	second := l.localSignIn(1, "root@acme.example")
 	second.User = "root-2"
 	l.do("acme", second)
-	if current, _ := l.organization("acme").RootUser(); current.ID != root.ID || l.organization("acme").UserCount(directory.SourceRoot) != 1 {
+	if current, _ := l.organization("acme").RootUser(); current.ID != root.ID ||
+		l.organization("acme").UserCount(directory.SourceRoot) != 1 {
 		t.Error("a second root user was created")
 	}
 	session, _ := l.fsm.View().Session(testHash(1))
@@ -59,7 +64,8 @@ func TestOpenLocalSession_root(t *testing.T) {
 	l.updateAcme(func(f *command.OrganizationFields) { f.RootEmail = "boss@acme.example" })
 	l.mustReject("acme", l.localSignIn(2, "root@acme.example"), directory.KindForbidden)
 	l.do("acme", l.localSignIn(2, "boss@acme.example"))
-	if moved, _ := l.organization("acme").RootUser(); moved.Email() != "boss@acme.example" || moved.ID != root.ID || moved.Version == root.Version {
+	if moved, _ := l.organization("acme").RootUser(); moved.Email() != "boss@acme.example" || moved.ID != root.ID ||
+		moved.Version == root.Version {
 		t.Errorf("the root user is %+v", moved)
 	}
 	l.checkAndRestore()
@@ -84,7 +90,8 @@ func TestRootUser_cannotBeDeletedConvertedOrRenamed(t *testing.T) {
 	l.do("acme", l.localSignIn(0, "root@acme.example"))
 	root, _ := l.organization("acme").RootUser()
 	l.mustReject("acme", &command.DeleteUser{ID: root.ID}, directory.KindForbidden)
-	l.mustReject("acme", &command.ConvertUsers{IDs: []directory.ResourceID{root.ID}, To: directory.SourceSCIM}, directory.KindInvalid)
+	l.mustReject("acme", &command.ConvertUsers{IDs: []directory.ResourceID{root.ID}, To: directory.SourceSCIM},
+		directory.KindInvalid)
 	l.do("acme", &command.RenameUsers{})
 	if after, _ := l.organization("acme").RootUser(); after != root {
 		t.Errorf("the root user is %+v", after)
@@ -104,13 +111,19 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		change func(*command.OpenLocalSession)
 		want   directory.Kind
 	}{
-		"used challenge":        {func(p *command.OpenLocalSession) { p.Challenge = testHash(20_000) }, directory.KindReplayed},
-		"expired challenge":     {func(p *command.OpenLocalSession) { p.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated},
-		"duplicate hash":        {func(p *command.OpenLocalSession) { p.Hash = testHash(0) }, directory.KindConflict},
-		"outsider":              {func(p *command.OpenLocalSession) { p.Email = "eve@acme.example" }, directory.KindForbidden},
-		"empty address":         {func(p *command.OpenLocalSession) { p.Email = "" }, directory.KindForbidden},
-		"provisioned":           {func(p *command.OpenLocalSession) { p.Email, p.User = "user.0@acme.example", userID(0) }, directory.KindForbidden},
-		"wrong user ID":         {func(p *command.OpenLocalSession) { p.Email, p.User = "ann@acme.example", userID(0) }, directory.KindForbidden},
+		"used challenge": {func(p *command.OpenLocalSession) { p.Challenge = testHash(20_000) }, directory.KindReplayed},
+		"expired challenge": {
+			func(p *command.OpenLocalSession) { p.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated,
+		},
+		"duplicate hash": {func(p *command.OpenLocalSession) { p.Hash = testHash(0) }, directory.KindConflict},
+		"outsider":       {func(p *command.OpenLocalSession) { p.Email = "eve@acme.example" }, directory.KindForbidden},
+		"empty address":  {func(p *command.OpenLocalSession) { p.Email = "" }, directory.KindForbidden},
+		"provisioned": {
+			func(p *command.OpenLocalSession) { p.Email, p.User = "user.0@acme.example", userID(0) }, directory.KindForbidden,
+		},
+		"wrong user ID": {
+			func(p *command.OpenLocalSession) { p.Email, p.User = "ann@acme.example", userID(0) }, directory.KindForbidden,
+		},
 		"unknown recovery code": {func(p *command.OpenLocalSession) { p.Recovery = testHash(501) }, directory.KindForbidden},
 		"another's code":        {func(p *command.OpenLocalSession) { p.Recovery = testHash(500) }, directory.KindForbidden},
 		"unknown passkey":       {func(p *command.OpenLocalSession) { p.Passkey = "key" }, directory.KindForbidden},
@@ -179,14 +192,18 @@ func TestOpenLocalSession_credentials(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	codes := []directory.Hash{testHash(500), testHash(501)}
 	l.do("acme", &command.PutRecovery{Email: "root@acme.example", Handle: "h", Hashes: codes})
-	l.do("acme", &command.PutPasskey{Email: "root@acme.example", Handle: "other", Passkey: directory.Passkey{ID: "key", PublicKey: "cose", SignCount: 3}})
+	l.do("acme", &command.PutPasskey{
+		Email: "root@acme.example", Handle: "other", Passkey: directory.Passkey{ID: "key", PublicKey: "cose", SignCount: 3},
+	})
 	p := l.localSignIn(0, "root@acme.example")
 	p.Recovery = testHash(500)
 	l.do("acme", p)
 	next := l.localSignIn(1, "root@acme.example")
 	next.Recovery = testHash(500)
 	l.mustReject("acme", next, directory.KindForbidden)
-	next.Recovery, next.Passkey, next.SignCount = directory.Hash{}, "key", 9
+	next.Recovery = directory.Hash{}
+	next.Passkey = "key"
+	next.SignCount = 9
 	l.now++
 	l.do("acme", next)
 	c, _ := l.organization("acme").Credentials("root@acme.example")

@@ -17,16 +17,25 @@ func newSessionLedger(t testing.TB, users int) *ledger {
 	l.do("", &command.RaiseLevel{Level: 2})
 	l.withAcme(users)
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, RootEmail: "root@acme.example",
+		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
+		RootEmail: "root@acme.example",
 	}})
 	redirects := []string{"https://app.example/callback"}
-	l.do("", &command.PutApplication{ID: "told", ApplicationFields: directory.ApplicationFields{Name: "Told", RedirectURIs: redirects, BackChannelURI: "https://app.example/logout"}})
-	l.do("", &command.PutApplication{ID: "quiet", ApplicationFields: directory.ApplicationFields{Name: "Quiet", RedirectURIs: redirects}})
+	l.do("", &command.PutApplication{
+		ID: "told", ApplicationFields: directory.ApplicationFields{
+			Name: "Told", RedirectURIs: redirects, BackChannelURI: "https://app.example/logout",
+		},
+	})
+	l.do("", &command.PutApplication{
+		ID: "quiet", ApplicationFields: directory.ApplicationFields{Name: "Quiet", RedirectURIs: redirects},
+	})
 	return l
 }
 
 func (l *ledger) joinSessionCommand(session int, application directory.ApplicationID, code int) *command.JoinSession {
-	return &command.JoinSession{Session: testHash(session), Application: application, Code: testHash(10_000 + code), CodeExpiry: l.now + 60_000_000}
+	return &command.JoinSession{
+		Session: testHash(session), Application: application, Code: testHash(10_000 + code), CodeExpiry: l.now + 60_000_000,
+	}
 }
 
 // messages formats the pending outbox messages of the given kind.
@@ -34,7 +43,8 @@ func (l *ledger) messages(kind directory.MessageKind) string {
 	var list []string
 	for message := range l.fsm.View().Messages() {
 		if message.Kind == kind {
-			list = append(list, fmt.Sprint(message.Organization, " ", message.Application, " ", message.Subject, " ", message.Detail))
+			list = append(list,
+				fmt.Sprint(message.Organization, " ", message.Application, " ", message.Subject, " ", message.Detail))
 		}
 	}
 	return strings.Join(list, "; ")
@@ -62,8 +72,12 @@ func (l *ledger) checkAndRestore() {
 // detailedSignIn is like signInCommand, but also sets the identity provider's session ID and other optional details.
 func (l *ledger) detailedSignIn(i, n int) *command.OpenSession {
 	p := l.signInCommand(i, n)
-	p.ProviderSID, p.Context, p.Authed = fmt.Sprint("sid-", n), "urn:mfa", l.now-1
-	p.SessionDetails = command.SessionDetails{Idle: 600_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox", Address: "192.0.2.7"}
+	p.ProviderSID = fmt.Sprint("sid-", n)
+	p.Context = "urn:mfa"
+	p.Authed = l.now - 1
+	p.SessionDetails = command.SessionDetails{
+		Idle: 600_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox", Address: "192.0.2.7",
+	}
 	return p
 }
 
@@ -79,7 +93,8 @@ func TestOpenSession_keepsDetails(t *testing.T) {
 		got.Authed != l.now-1 || got.Idle != 600_000_000 || got.Kind != directory.SessionSSO {
 		t.Errorf("session %+v", got)
 	}
-	if len(got.Methods) != directory.MaxSessionMethods || len(got.Agent) > directory.MaxSessionText || len(got.Address) > directory.MaxSessionText {
+	if len(got.Methods) != directory.MaxSessionMethods || len(got.Agent) > directory.MaxSessionText ||
+		len(got.Address) > directory.MaxSessionText {
 		t.Errorf("session details were not truncated to their limits: %+v", got)
 	}
 	if byID, ok := l.fsm.View().SessionByID("session-0"); !ok || byID != got {
@@ -105,19 +120,36 @@ func TestEndSessions(t *testing.T) {
 		end  command.EndSessions
 		left string
 	}{
-		"by id":                        {command.EndSessions{ID: "session-1"}, "session-0 session-2 session-3"},
-		"by user":                      {command.EndSessions{User: userID(0)}, "session-2 session-3"},
-		"by connection":                {command.EndSessions{Connection: "connection"}, "session-3"},
-		"by subject":                   {command.EndSessions{Connection: "connection", Subject: string(userID(0))}, "session-2 session-3"},
-		"by provider session":          {command.EndSessions{Connection: "connection", ProviderSID: "sid-2"}, "session-0 session-1 session-3"},
-		"by both":                      {command.EndSessions{Connection: "connection", ProviderSID: "sid-1", Subject: string(userID(0))}, "session-0 session-2 session-3"},
-		"by both, which differ":        {command.EndSessions{Connection: "connection", ProviderSID: "sid-2", Subject: string(userID(0))}, "session-0 session-1 session-2 session-3"},
-		"by id and user":               {command.EndSessions{ID: "session-0", User: userID(0)}, "session-1 session-2 session-3"},
-		"by id, of another user":       {command.EndSessions{ID: "session-0", User: userID(1)}, "session-0 session-1 session-2 session-3"},
-		"by user and provider session": {command.EndSessions{User: userID(0), Connection: "connection", ProviderSID: "sid-1"}, "session-0 session-2 session-3"},
-		"all":                          {command.EndSessions{All: true}, ""},
-		"unknown user":                 {command.EndSessions{User: "nobody"}, "session-0 session-1 session-2 session-3"},
-		"unknown connection":           {command.EndSessions{Connection: "other"}, "session-0 session-1 session-2 session-3"},
+		"by id":         {command.EndSessions{ID: "session-1"}, "session-0 session-2 session-3"},
+		"by user":       {command.EndSessions{User: userID(0)}, "session-2 session-3"},
+		"by connection": {command.EndSessions{Connection: "connection"}, "session-3"},
+		"by subject": {
+			command.EndSessions{Connection: "connection", Subject: string(userID(0))}, "session-2 session-3",
+		},
+		"by provider session": {
+			command.EndSessions{Connection: "connection", ProviderSID: "sid-2"}, "session-0 session-1 session-3",
+		},
+		"by both": {
+			command.EndSessions{Connection: "connection", ProviderSID: "sid-1", Subject: string(userID(0))},
+			"session-0 session-2 session-3",
+		},
+		"by both, which differ": {
+			command.EndSessions{Connection: "connection", ProviderSID: "sid-2", Subject: string(userID(0))},
+			"session-0 session-1 session-2 session-3",
+		},
+		"by id and user": {
+			command.EndSessions{ID: "session-0", User: userID(0)}, "session-1 session-2 session-3",
+		},
+		"by id, of another user": {
+			command.EndSessions{ID: "session-0", User: userID(1)}, "session-0 session-1 session-2 session-3",
+		},
+		"by user and provider session": {
+			command.EndSessions{User: userID(0), Connection: "connection", ProviderSID: "sid-1"},
+			"session-0 session-2 session-3",
+		},
+		"all":                {command.EndSessions{All: true}, ""},
+		"unknown user":       {command.EndSessions{User: "nobody"}, "session-0 session-1 session-2 session-3"},
+		"unknown connection": {command.EndSessions{Connection: "other"}, "session-0 session-1 session-2 session-3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 2)
@@ -166,7 +198,9 @@ func TestEndSessions_rules(t *testing.T) {
 	once.ProviderSID = ""
 	once.Subject, once.Connection = "x", ""
 	l.mustReject("acme", &once, directory.KindReplayed) // the replay is detected before other errors
-	once.Once, once.Connection, once.Subject = testHash(78), "connection", "nobody"
+	once.Once = testHash(78)
+	once.Connection = "connection"
+	once.Subject = "nobody"
 	if r := l.do("acme", &once); !r.Changed {
 		t.Error("a logout token must be consumed even if it ends no session")
 	}
@@ -248,7 +282,11 @@ func TestJoinSession(t *testing.T) {
 	}
 	for i := range directory.MaxSessionApplications {
 		id := directory.ApplicationID(fmt.Sprint("app-", i))
-		l.do("", &command.PutApplication{ID: id, ApplicationFields: directory.ApplicationFields{Name: "x", RedirectURIs: []string{"https://app.example/callback"}}})
+		l.do("", &command.PutApplication{
+			ID: id, ApplicationFields: directory.ApplicationFields{
+				Name: "x", RedirectURIs: []string{"https://app.example/callback"},
+			},
+		})
 		l.do("acme", l.joinSessionCommand(0, id, 10+i))
 	}
 	session, _ = l.fsm.View().Session(testHash(0))
@@ -268,8 +306,10 @@ func TestSessions_endNotifiesApplications(t *testing.T) {
 		"organization deleted": &command.DeleteOrganization{},
 		"signed out":           &command.CloseSession{Hash: testHash(0)},
 		"ended":                &command.EndSessions{User: userID(0)},
-		"unlinked":             &command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0))},
-		"swept":                nil,
+		"unlinked": &command.DeleteLink{
+			Connection: "connection", Issuer: "https://idp.example", Subject: string(userID(0)),
+		},
+		"swept": nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 1)
@@ -281,7 +321,8 @@ func TestSessions_endNotifiesApplications(t *testing.T) {
 				end = &command.CloseSession{}
 			}
 			l.do("acme", end)
-			if got, want := l.messages(directory.MessageLogout), "acme told user-0 session-0"; got != want || l.fsm.View().SessionCount() != 0 {
+			if got, want := l.messages(directory.MessageLogout), "acme told user-0 session-0"; got != want ||
+				l.fsm.View().SessionCount() != 0 {
 				t.Errorf("messages %q, want %q; %d sessions", got, want, l.fsm.View().SessionCount())
 			}
 			l.checkAndRestore()

@@ -33,10 +33,12 @@ func validateSettingsFields(f *command.SettingsFields) *directory.Error {
 		return directory.Errorf(directory.KindInvalid, "default_plan", "the default plan must be one of the plans")
 	}
 	if len(f.ProviderPorts) > directory.MaxProviderPorts {
-		return directory.Errorf(directory.KindTooLarge, "provider_ports", "provider_ports can have at most %d entries", directory.MaxProviderPorts)
+		return directory.Errorf(directory.KindTooLarge, "provider_ports", "provider_ports can have at most %d entries",
+			directory.MaxProviderPorts)
 	}
 	if f.EventDays > directory.MaxEventDays || f.EventMegabytes > directory.MaxEventMegabytes {
-		return directory.Errorf(directory.KindTooLarge, "event_days", "event retention must not exceed %d days or %d MiB", directory.MaxEventDays, directory.MaxEventMegabytes)
+		return directory.Errorf(directory.KindTooLarge, "event_days",
+			"event retention must not exceed %d days or %d MiB", directory.MaxEventDays, directory.MaxEventMegabytes)
 	}
 	if !f.NewSCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "new_scim", "unknown SCIM state %d", f.NewSCIM)

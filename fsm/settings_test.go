@@ -13,7 +13,8 @@ func TestPutSettings(t *testing.T) {
 		t.Fatalf("settings of a new ledger: %+v", s)
 	}
 	fields := command.SettingsFields{
-		Plans: []directory.Plan{{Name: "basic", SignIn: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMActive, RequestRate: 7,
+		Plans: []directory.Plan{{Name: "basic", SignIn: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMActive,
+		RequestRate: 7,
 	}
 	if r := l.do("", &command.PutSettings{}); r.Changed || r.Version != 0 {
 		t.Errorf("storing unchanged settings: %+v", r)
@@ -21,17 +22,21 @@ func TestPutSettings(t *testing.T) {
 	l.mustReject("", &command.PutSettings{ExpectVersion: 1, SettingsFields: fields}, directory.KindStale)
 	first := l.do("", &command.PutSettings{SettingsFields: fields})
 	before := l.fsm.View()
-	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.Rate() != 7 || !s.Allows("").SignIn || s.Allows("").SCIM {
+	if s := before.Settings(); s.Version != first.Seq || s.Modified != l.now || s.Rate() != 7 || !s.Allows("").SignIn ||
+		s.Allows("").SCIM {
 		t.Errorf("settings %+v", s)
 	}
-	if r := l.do("", &command.PutSettings{ExpectVersion: first.Version, SettingsFields: fields}); r.Changed || r.Version != first.Version {
+	if r := l.do("", &command.PutSettings{ExpectVersion: first.Version, SettingsFields: fields}); r.Changed ||
+		r.Version != first.Version {
 		t.Errorf("storing the same settings again: %+v", r)
 	}
 	for name, c := range map[string]struct {
 		change func(*command.SettingsFields)
 		want   directory.Kind
 	}{
-		"too many plans":       {func(f *command.SettingsFields) { f.Plans = make([]directory.Plan, 51) }, directory.KindTooLarge},
+		"too many plans": {
+			func(f *command.SettingsFields) { f.Plans = make([]directory.Plan, 51) }, directory.KindTooLarge,
+		},
 		"unknown default plan": {func(f *command.SettingsFields) { f.DefaultPlan = "other" }, directory.KindInvalid},
 		"unknown state":        {func(f *command.SettingsFields) { f.NewSCIM = 4 }, directory.KindInvalid},
 	} {
@@ -44,7 +49,8 @@ func TestPutSettings(t *testing.T) {
 	}
 	l.TB = t
 	l.do("", &command.PutSettings{ExpectVersion: first.Version})
-	if s := l.fsm.View().Settings(); len(s.Plans) != 0 || s.Rate() != directory.DefaultRequestRate || before.Settings().Rate() != 7 {
+	if s := l.fsm.View().Settings(); len(s.Plans) != 0 || s.Rate() != directory.DefaultRequestRate ||
+		before.Settings().Rate() != 7 {
 		t.Errorf("settings %+v, in the earlier view %+v", s, before.Settings())
 	}
 	l.fsm = cloneViaSnapshot(t, l.fsm)

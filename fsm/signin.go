@@ -13,18 +13,29 @@ func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, emai
 		return
 	}
 	o.AppendSignIn(directory.SignIn{
-		Seq: tx.seq, At: tx.now, Method: directory.SignInMethodOf(session.Kind), Connection: session.Connection, User: session.User,
-		Session: session.ID, Email: email, Linked: linked, Agent: session.Agent, Address: session.Address, Measures: measures,
+		Seq:        tx.seq,
+		At:         tx.now,
+		Method:     directory.SignInMethodOf(session.Kind),
+		Connection: session.Connection,
+		User:       session.User,
+		Session:    session.ID,
+		Email:      email,
+		Linked:     linked,
+		Agent:      session.Agent,
+		Address:    session.Address,
+		Measures:   measures,
 	}.Truncate(), tx.now, tx.state.Level())
 }
 
 func recordRefusals(tx *txn, o *state.Organization, p *command.RecordRefusals) (command.Result, *directory.Error) {
 	if len(p.Rows) > directory.MaxRefusalBatch {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d refused sign-ins can be recorded at once", directory.MaxRefusalBatch)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows",
+			"at most %d refused sign-ins can be recorded at once", directory.MaxRefusalBatch)
 	}
 	for i := range p.Rows {
 		if !p.Rows[i].IsRefusal() || !p.Rows[i].Method.Valid() {
-			return command.Result{}, directory.Errorf(directory.KindInvalid, "rows", "a refused sign-in must have a reason and a sign-in method")
+			return command.Result{}, directory.Errorf(directory.KindInvalid, "rows",
+				"a refused sign-in must have a reason and a sign-in method")
 		}
 	}
 	written := false

@@ -39,7 +39,9 @@ func TestSignIns_oneForEachSession(t *testing.T) {
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
 	invited := l.localSignIn(2, "user.0@acme.example")
 	invited.User = userID(0)
-	for _, p := range []*command.OpenLocalSession{invited, l.localSignIn(3, "root@acme.example"), l.localSignIn(4, "glass@acme.example")} {
+	for _, p := range []*command.OpenLocalSession{
+		invited, l.localSignIn(3, "root@acme.example"), l.localSignIn(4, "glass@acme.example"),
+	} {
 		l.do("acme", p)
 	}
 	want := []string{
@@ -65,8 +67,14 @@ func TestRecordRefusals(t *testing.T) {
 	l.do("acme", &command.DeleteUser{ID: userID(2), Erase: true})
 	long := strings.Repeat("x", 1000)
 	rows := []directory.SignIn{
-		{At: l.now - 5, Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", Connection: "connection", Agent: "Firefox", Address: "192.0.2.7"},
-		{At: l.now + 5, Method: directory.SignInProvider, Reason: "inactive", User: userID(0), More: 7, Linked: true, Session: "forged", Seq: 1, Ordinal: 99},
+		{
+			At: l.now - 5, Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01",
+			Connection: "connection", Agent: "Firefox", Address: "192.0.2.7",
+		},
+		{
+			At: l.now + 5, Method: directory.SignInProvider, Reason: "inactive", User: userID(0), More: 7, Linked: true,
+			Session: "forged", Seq: 1, Ordinal: 99,
+		},
 		{At: 0, Method: directory.SignInProvider, Reason: "inactive", User: userID(1)},
 		{Method: directory.SignInProvider, Reason: "inactive", User: userID(2)},
 		{Method: directory.SignInLocal, Reason: "code_wrong", Email: "root@acme.example"},
@@ -97,9 +105,12 @@ func TestRecordRefusals(t *testing.T) {
 	if l.do("acme", &command.RecordRefusals{}).Changed || l.do("acme", &command.RecordRefusals{Rows: rows[3:4]}).Changed {
 		t.Error("a command that wrote no rows reported a change")
 	}
-	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider}}}, directory.KindInvalid)
-	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{rows[0], {Method: 5, Reason: "x"}}}, directory.KindInvalid)
-	l.mustReject("acme", &command.RecordRefusals{Rows: make([]directory.SignIn, directory.MaxRefusalBatch+1)}, directory.KindTooLarge)
+	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider}}},
+		directory.KindInvalid)
+	l.mustReject("acme", &command.RecordRefusals{Rows: []directory.SignIn{rows[0], {Method: 5, Reason: "x"}}},
+		directory.KindInvalid)
+	l.mustReject("acme", &command.RecordRefusals{Rows: make([]directory.SignIn, directory.MaxRefusalBatch+1)},
+		directory.KindTooLarge)
 	l.mustReject("nowhere", &command.RecordRefusals{Rows: rows}, directory.KindNotFound)
 	if _, refused := l.organization("acme").SignInCounts(); refused != 6 {
 		t.Errorf("%d rows after the rejected commands", refused)
@@ -111,15 +122,22 @@ func TestRecordRefusals(t *testing.T) {
 // stays in it.
 func TestSignIns_erased(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
-		"at once":   func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
-		"later":     func(l *ledger) { l.do("acme", &command.EraseUser{ID: userID(0)}) },
-		"by expiry": func(l *ledger) { l.now += directory.DeletedRetention; l.do("acme", createUserCommand(9)) },
+		"at once": func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
+		"later":   func(l *ledger) { l.do("acme", &command.EraseUser{ID: userID(0)}) },
+		"by expiry": func(l *ledger) {
+			l.now += directory.DeletedRetention
+			l.do("acme", createUserCommand(9))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSessionLedger(t, 2)
 			for i := range 2 {
 				l.do("acme", l.signInCommand(i, i))
-				l.do("acme", &command.RecordRefusals{Rows: []directory.SignIn{{At: l.now, Method: directory.SignInProvider, Reason: "inactive", User: userID(i)}}})
+				l.do("acme", &command.RecordRefusals{
+					Rows: []directory.SignIn{
+						{At: l.now, Method: directory.SignInProvider, Reason: "inactive", User: userID(i)},
+					},
+				})
 			}
 			if name != "at once" {
 				l.do("acme", &command.DeleteUser{ID: userID(0)})
@@ -128,7 +146,9 @@ func TestSignIns_erased(t *testing.T) {
 				}
 			}
 			erase(l)
-			if got, want := l.signIns(), []string{"provider user-1 inactive", "provider user-1 session-1 linked"}; !slices.Equal(got, want) {
+			if got, want := l.signIns(), []string{
+				"provider user-1 inactive", "provider user-1 session-1 linked",
+			}; !slices.Equal(got, want) {
 				t.Errorf("%q, want %q", got, want)
 			}
 			l.checkAndRestore()

@@ -26,11 +26,14 @@ func stageMembers(tx *txn, o *state.Organization, p *command.StageMembers) (comm
 	next.Parts = append(next.Parts, part)
 	switch {
 	case changes >= directory.MaxStagedChanges:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "at most %d large membership changes can be pending at a time", directory.MaxStagedChanges)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members",
+			"at most %d large membership changes can be pending at a time", directory.MaxStagedChanges)
 	case numbers+len(part.Add)+len(part.Remove) > directory.MaxStagedNumbers:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "pending large membership changes can contain at most %d members in total", directory.MaxStagedNumbers)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members",
+			"pending large membership changes can contain at most %d members in total", directory.MaxStagedNumbers)
 	case len(next.Parts) > directory.MaxStagedParts:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members", "a large membership change can have at most %d parts", directory.MaxStagedParts)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "members",
+			"a large membership change can have at most %d parts", directory.MaxStagedParts)
 	}
 	state.StagedChanges.Put(o, next)
 	return tx.changedResult(tx.now), nil

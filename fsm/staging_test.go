@@ -50,7 +50,9 @@ func (l *ledger) wantMembers(id directory.ResourceID, want ...directory.Resource
 func TestStaged_createsGroup(t *testing.T) {
 	l := newLedger(t).withAcme(6)
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(2, 4)})
-	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: append(userIDs(4, 6), userIDs(2, 3)...), Remove: userIDs(0, 1)})
+	l.do("acme", &command.StageMembers{
+		Change: testChangeID(1), Add: append(userIDs(4, 6), userIDs(2, 3)...), Remove: userIDs(0, 1),
+	})
 	l.do("acme", &command.DeleteUser{ID: userID(3)}) // deleted after staging, so not added
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	l.do("acme", &command.CreateGroup{
@@ -73,10 +75,14 @@ func TestStaged_updatesGroup(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t).withAcme(6)
 			created := l.do("acme", &command.CreateGroup{
-				ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"}, Members: userIDs(0, 3),
+				ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
+				Members: userIDs(0, 3),
 			})
-			l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(3, 5), Remove: append(userIDs(0, 1), userIDs(3, 4)...)})
-			l.mustReject("acme", &command.UpdateGroup{ID: "group", ExpectVersion: 1, Staged: testChangeID(1)}, directory.KindStale)
+			l.do("acme", &command.StageMembers{
+				Change: testChangeID(1), Add: userIDs(3, 5), Remove: append(userIDs(0, 1), userIDs(3, 4)...),
+			})
+			l.mustReject("acme", &command.UpdateGroup{ID: "group", ExpectVersion: 1, Staged: testChangeID(1)},
+				directory.KindStale)
 			result := l.do("acme", &command.UpdateGroup{
 				ID: "group", Mode: c.mode, Add: userIDs(5, 6), Remove: userIDs(2, 3), Staged: testChangeID(1),
 			})
@@ -93,15 +99,19 @@ func TestStaged_updatesGroup(t *testing.T) {
 
 func TestStageMembers_rules(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"}})
+	l.do("acme", &command.CreateGroup{
+		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
+	})
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.mustReject("nowhere", &command.StageMembers{Change: testChangeID(1)}, directory.KindNotFound)
 	l.mustReject("acme", &command.StageMembers{Add: userIDs(0, 1)}, directory.KindInvalid)
 	l.mustReject("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(1, 3)}, directory.KindInvalid)
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Remove: userIDs(1, 3)})
-	l.mustReject("other", &command.CreateGroup{ID: "theirs", Source: directory.SourceSCIM, Staged: testChangeID(1)}, directory.KindStale)
+	l.mustReject("other", &command.CreateGroup{ID: "theirs", Source: directory.SourceSCIM, Staged: testChangeID(1)},
+		directory.KindStale)
 	l.do("acme", &command.StageMembers{Change: testChangeID(2), Add: []directory.ResourceID{"group"}})
-	l.mustReject("acme", &command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Staged: testChangeID(2)}, directory.KindInvalid)
+	l.mustReject("acme", &command.UpdateGroup{ID: "group", Mode: command.MembersDelta, Staged: testChangeID(2)},
+		directory.KindInvalid)
 	if changes, numbers := l.organization("acme").StagedCounts(); changes != 2 || numbers != 2 {
 		t.Errorf("%d changes with %d numbers, want 2 and 2", changes, numbers)
 	}
@@ -136,7 +146,8 @@ func TestStaged_expires(t *testing.T) {
 		t.Errorf("%d changes, want 2", changes)
 	}
 	l.now++
-	l.mustReject("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)}, directory.KindStale)
+	l.mustReject("acme", &command.CreateGroup{ID: "group", Source: directory.SourceSCIM, Staged: testChangeID(1)},
+		directory.KindStale)
 	if changes, numbers := l.organization("acme").StagedCounts(); changes != 1 || numbers != 0 {
 		t.Errorf("%d changes with %d numbers, want the second only", changes, numbers)
 	}
@@ -182,7 +193,8 @@ func BenchmarkStagedGroup(b *testing.B) {
 		name := fmt.Sprint("group-", n)
 		commands = append(commands,
 			&command.CreateGroup{
-				ID: directory.ResourceID(name), Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: name}, Staged: testChangeID(1),
+				ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+				GroupFields: command.GroupFields{DisplayNameKey: name}, Staged: testChangeID(1),
 			})
 		l.applyEntries(l.benchEntries(len(commands), 1, func(i int) command.Payload { return commands[i] }))
 	}

@@ -124,7 +124,8 @@ func TestStoredFormats_roundTrip(t *testing.T) {
 
 func TestStoredFormats_withoutValues(t *testing.T) {
 	const stored = `slug "…" is taken`
-	if got := directory.StoredError(directory.KindConflict, "slug", `slug "acme" is taken`).WithoutValues().StoredDetail(); got != stored {
+	if got := directory.StoredError(directory.KindConflict, "slug",
+		`slug "acme" is taken`).WithoutValues().StoredDetail(); got != stored {
 		t.Errorf("got %q, want %q", got, stored)
 	}
 }

@@ -32,7 +32,12 @@ func (s syncSubject) withoutDocument() syncSubject {
 // other strings are copied, because they stay in the log after the document is dropped.
 func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 	row := directory.SyncRow{
-		Actor: tx.actor, Resource: tx.subject.resource, ID: tx.subject.id, Name: tx.subject.name, Changed: changed, SyncNote: *note,
+		Actor:    tx.actor,
+		Resource: tx.subject.resource,
+		ID:       tx.subject.id,
+		Name:     tx.subject.name,
+		Changed:  changed,
+		SyncNote: *note,
 	}.Truncate()
 	row.Document = tx.subject.document
 	tx.appendSyncRow(row)
@@ -55,7 +60,8 @@ func (tx *txn) appendSyncRow(row directory.SyncRow) {
 
 func appendSyncLog(tx *txn, _ *state.Organization, p *command.AppendSyncLog) (command.Result, *directory.Error) {
 	if len(p.Rows) > directory.MaxSyncBatch {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows", "at most %d sync log rows can be appended at once", directory.MaxSyncBatch)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows",
+			"at most %d sync log rows can be appended at once", directory.MaxSyncBatch)
 	}
 	for _, row := range p.Rows {
 		if row.Actor == "" {
@@ -72,7 +78,8 @@ func appendSyncLog(tx *txn, _ *state.Organization, p *command.AppendSyncLog) (co
 func markNotified(tx *txn, o *state.Organization, p *command.MarkNotified) (command.Result, *directory.Error) {
 	counts := o.SyncCounts()
 	if p.Failures > counts.Failures {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures", "only %d failures have been recorded, not %d", counts.Failures, p.Failures)
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures",
+			"only %d failures have been recorded, not %d", counts.Failures, p.Failures)
 	}
 	if p.Failures <= counts.Notified {
 		return command.Result{}, nil

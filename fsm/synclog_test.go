@@ -29,14 +29,18 @@ func TestNote_writesSyncLogRow(t *testing.T) {
 	l.do("acme", &command.DeleteUser{ID: "erased"})
 	group := command.GroupFields{DisplayName: "Group", DisplayNameKey: "group", Attributes: `{"displayName":"Group"}`}
 	note := directory.SyncNote{
-		Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "replace active", Changes: []string{"active"},
-		Quirks: []string{"boolean-text"},
+		Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "replace active",
+		Changes: []string{"active"},
+		Quirks:  []string{"boolean-text"},
 	}
 	name := func(i int) string { return testUserFields(i, true).UserName }
 	user := func(id directory.ResourceID, i int, document string) directory.SyncRow {
 		return directory.SyncRow{Resource: "User", ID: id, Name: name(i), Changed: true, Document: document}
 	}
-	unchanged := func(row directory.SyncRow) directory.SyncRow { row.Changed = false; return row }
+	unchanged := func(row directory.SyncRow) directory.SyncRow {
+		row.Changed = false
+		return row
+	}
 	aboutGroup := directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Changed: true}
 	wholeGroup := aboutGroup
 	wholeGroup.Document = group.Attributes
@@ -45,7 +49,10 @@ func TestNote_writesSyncLogRow(t *testing.T) {
 		payload command.Payload
 		want    directory.SyncRow
 	}{
-		{&command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: testUserFields(5, true)}, user("new", 5, "{}")},
+		{
+			&command.CreateUser{ID: "new", Source: directory.SourceSCIM, UserFields: testUserFields(5, true)},
+			user("new", 5, "{}"),
+		},
 		{&command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)}, user(userID(0), 0, "{}")},
 		{&command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true)}, unchanged(user(userID(1), 1, "{}"))},
 		{&command.CreateGroup{ID: "group", Source: directory.SourceSCIM, GroupFields: group}, wholeGroup},
@@ -64,7 +71,10 @@ func TestNote_writesSyncLogRow(t *testing.T) {
 		l.now++
 		result := l.applyWithNote(c.payload, note)
 		got := l.syncLog()[0]
-		c.want.Seq, c.want.At, c.want.Actor, c.want.SyncNote = result.Seq, l.now, "token:1", note
+		c.want.Seq = result.Seq
+		c.want.At = l.now
+		c.want.Actor = "token:1"
+		c.want.SyncNote = note
 		if result.Error != nil || !reflect.DeepEqual(*got, c.want) {
 			t.Errorf("%s (%v): row %+v, want %+v", c.payload.Kind(), result.Error, *got, c.want)
 		}
@@ -80,7 +90,8 @@ func TestNote_writesSyncLogRow(t *testing.T) {
 func TestAppendSyncLog_rules(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustReject("nowhere", &command.AppendSyncLog{}, directory.KindNotFound)
-	l.mustReject("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)}, directory.KindTooLarge)
+	l.mustReject("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)},
+		directory.KindTooLarge)
 	if r := l.do("acme", &command.AppendSyncLog{}); r.Changed {
 		t.Error("appending no rows reported a change")
 	}
@@ -99,7 +110,8 @@ func TestAppendSyncLog_rules(t *testing.T) {
 		{Status: 500, At: l.now, Actor: "operator", Document: `{"a":1}`},
 	} {
 		got := rows[i]
-		if got.Seq != seq || got.Ordinal != uint32(i) || got.Status != want.Status || got.At != want.At || got.Actor != want.Actor || got.Document != want.Document {
+		if got.Seq != seq || got.Ordinal != uint32(i) || got.Status != want.Status || got.At != want.At ||
+			got.Actor != want.Actor || got.Document != want.Document {
 			t.Errorf("row %d is %+v, want %+v", i, got, want)
 		}
 	}

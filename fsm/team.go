@@ -14,7 +14,9 @@ var teamRule = putRule{
 }
 
 func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result, *directory.Error) {
-	next := &directory.Team{ID: p.ID, TeamFields: p.TeamFields, NameKey: p.NameKey, Created: tx.now, Modified: tx.now, Version: tx.seq}
+	next := &directory.Team{
+		ID: p.ID, TeamFields: p.TeamFields, NameKey: p.NameKey, Created: tx.now, Modified: tx.now, Version: tx.seq,
+	}
 	if refusal := asRefusal(next.Validate()); refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -36,7 +38,9 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	}
 	oldName := o.TeamName(p.ID)
 	o.PutTeam(next)
-	tx.audit("team.changed", string(p.ID), "", auditDiff(tx, &oldName, &next.Name, func(name *string) []auditValue { return []auditValue{stringValue("name", *name)} })...)
+	tx.audit("team.changed", string(p.ID), "", auditDiff(tx, &oldName, &next.Name, func(name *string) []auditValue {
+		return []auditValue{stringValue("name", *name)}
+	})...)
 	return tx.changedResult(next.Created), nil
 }
 
@@ -50,7 +54,8 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 	}
 	for group := range o.GroupsByName(team.NameKey) {
 		if id, ok := o.Rules().TeamOf(group); ok && id != team.ID {
-			return directory.Errorf(directory.KindConflict, "name", "a team created from a group is already named %q", team.Name)
+			return directory.Errorf(directory.KindConflict, "name", "a team created from a group is already named %q",
+				team.Name)
 		}
 	}
 	return nil
@@ -66,7 +71,8 @@ func deleteTeam(tx *txn, o *state.Organization, p *command.DeleteTeam) (command.
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "team %q not found", p.ID)
 	}
 	if o.Rules().Settings().MapsToTeam(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "", "groups are mapped to this team in manual mode; remove those mappings first")
+		return command.Result{}, directory.Errorf(directory.KindConflict, "",
+			"groups are mapped to this team in manual mode; remove those mappings first")
 	}
 	tx.audit("team.deleted", string(p.ID), team.Name)
 	tx.state.DeleteTeam(o, team)
@@ -90,7 +96,12 @@ func (tx *txn) ensureTeamStored(o *state.Organization, id directory.TeamID) {
 	}
 	if group, ok := teamSourceGroup(o, id); ok {
 		o.PutTeam(&directory.Team{
-			ID: id, TeamFields: directory.TeamFields{Name: group.DisplayName}, NameKey: group.DisplayNameKey, Created: tx.now, Modified: tx.now, Version: tx.seq,
+			ID:         id,
+			TeamFields: directory.TeamFields{Name: group.DisplayName},
+			NameKey:    group.DisplayNameKey,
+			Created:    tx.now,
+			Modified:   tx.now,
+			Version:    tx.seq,
 		})
 	}
 }
@@ -106,6 +117,9 @@ func (tx *txn) syncTeamName(o *state.Organization, group *directory.Group) {
 		return
 	}
 	next := *team
-	next.Name, next.NameKey, next.Modified, next.Version = group.DisplayName, group.DisplayNameKey, tx.now, tx.seq
+	next.Name = group.DisplayName
+	next.NameKey = group.DisplayNameKey
+	next.Modified = tx.now
+	next.Version = tx.seq
 	o.PutTeam(&next)
 }

@@ -49,7 +49,8 @@ func validateTokenSet(tokens []command.NewToken) *directory.Error {
 	}
 	if len(tokens) != 2 || tokens[0].Kind != directory.TokenAccess || tokens[1].Kind != directory.TokenRefresh ||
 		tokens[0].Client != tokens[1].Client {
-		return directory.Errorf(directory.KindInvalid, "token", "a request must create either one token, or an access token and its refresh token")
+		return directory.Errorf(directory.KindInvalid, "token",
+			"a request must create either one token, or an access token and its refresh token")
 	}
 	return nil
 }
@@ -120,11 +121,13 @@ func revokeToken(tx *txn, o *state.Organization, p *command.RevokeToken) (comman
 
 func touchTokens(tx *txn, p *command.TouchTokens) (command.Result, *directory.Error) {
 	if len(p.Uses) > command.MaxTokenUses {
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once", command.MaxTokenUses)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
+			command.MaxTokenUses)
 	}
 	for i := range p.Uses {
 		if len(p.Uses[i].IP) > maxIP {
-			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip", "the IP address must be at most %d characters", maxIP)
+			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip",
+				"the IP address must be at most %d characters", maxIP)
 		}
 	}
 	changed := false

@@ -65,19 +65,33 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 		change func(*command.CreateToken)
 		want   directory.Kind
 	}{
-		"none":  {func(p *command.CreateToken) { p.Tokens = nil }, directory.KindInvalid},
-		"three": {func(p *command.CreateToken) { p.Tokens = append(p.Tokens, bearerTokenCommand("a", 1).Tokens[0]) }, directory.KindInvalid},
+		"none": {func(p *command.CreateToken) { p.Tokens = nil }, directory.KindInvalid},
+		"three": {
+			func(p *command.CreateToken) { p.Tokens = append(p.Tokens, bearerTokenCommand("a", 1).Tokens[0]) },
+			directory.KindInvalid,
+		},
 		"bearers": {func(p *command.CreateToken) {
 			p.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
 		}, directory.KindInvalid},
-		"refresh first":    {func(p *command.CreateToken) { p.Tokens[0], p.Tokens[1] = p.Tokens[1], p.Tokens[0] }, directory.KindInvalid},
-		"unknown kind":     {func(p *command.CreateToken) { p.Tokens[1].Kind = 3 }, directory.KindInvalid},
-		"two clients":      {func(p *command.CreateToken) { p.Tokens[1].Client = "other" }, directory.KindInvalid},
-		"same ID":          {func(p *command.CreateToken) { p.Tokens[1].ID = p.Tokens[0].ID }, directory.KindConflict},
-		"same hash":        {func(p *command.CreateToken) { p.Tokens[1].Hash = p.Tokens[0].Hash }, directory.KindConflict},
-		"bearer's client":  {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Kind = 0 }, directory.KindInvalid},
-		"without a client": {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Client = "" }, directory.KindNotFound},
-		"unknown client":   {func(p *command.CreateToken) { p.Tokens = p.Tokens[:1]; p.Tokens[0].Client = "other" }, directory.KindNotFound},
+		"refresh first": {
+			func(p *command.CreateToken) { p.Tokens[0], p.Tokens[1] = p.Tokens[1], p.Tokens[0] }, directory.KindInvalid,
+		},
+		"unknown kind": {func(p *command.CreateToken) { p.Tokens[1].Kind = 3 }, directory.KindInvalid},
+		"two clients":  {func(p *command.CreateToken) { p.Tokens[1].Client = "other" }, directory.KindInvalid},
+		"same ID":      {func(p *command.CreateToken) { p.Tokens[1].ID = p.Tokens[0].ID }, directory.KindConflict},
+		"same hash":    {func(p *command.CreateToken) { p.Tokens[1].Hash = p.Tokens[0].Hash }, directory.KindConflict},
+		"bearer's client": {func(p *command.CreateToken) {
+			p.Tokens = p.Tokens[:1]
+			p.Tokens[0].Kind = 0
+		}, directory.KindInvalid},
+		"without a client": {func(p *command.CreateToken) {
+			p.Tokens = p.Tokens[:1]
+			p.Tokens[0].Client = ""
+		}, directory.KindNotFound},
+		"unknown client": {func(p *command.CreateToken) {
+			p.Tokens = p.Tokens[:1]
+			p.Tokens[0].Client = "other"
+		}, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSCIMClientLedger(t)

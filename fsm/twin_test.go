@@ -98,9 +98,15 @@ type memorySink struct {
 	closed, canceled bool
 }
 
-func (s *memorySink) ID() string    { return "snapshot" }
-func (s *memorySink) Close() error  { s.closed = true; return nil }
-func (s *memorySink) Cancel() error { s.canceled = true; return nil }
+func (s *memorySink) ID() string { return "snapshot" }
+func (s *memorySink) Close() error {
+	s.closed = true
+	return nil
+}
+func (s *memorySink) Cancel() error {
+	s.canceled = true
+	return nil
+}
 
 func snapshotOf(t testing.TB, f *FSM) []byte {
 	t.Helper()

@@ -46,7 +46,9 @@ func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) 
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
 		if link.Unverified {
 			state.Links.Delete(o, link)
-			tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
+			tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool {
+				return s.Connection == link.Connection
+			})
 		}
 	}
 }
@@ -59,7 +61,9 @@ func (tx *txn) verifyEmailOnLocalSignIn(o *state.Organization, user *directory.U
 	}
 	tx.dropUnverifiedLinks(o, user)
 	next := *user
-	next.EmailUnverified, next.Modified, next.Version = false, tx.now, tx.seq
+	next.EmailUnverified = false
+	next.Modified = tx.now
+	next.Version = tx.seq
 	o.PutUser(user, &next)
 	return &next
 }

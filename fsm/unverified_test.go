@@ -17,7 +17,8 @@ func newUnverifiedLedger(t *testing.T) *ledger {
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
 	l.withAcme(0)
 	l.do("acme", &command.PutConnection{
-		ID: "other", Issuer: "https://other.example", ClientID: "client", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		ID: "other", Issuer: "https://other.example", ClientID: "client",
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	user := createInvitedUserCommand(1)
 	user.EmailUnverified = true
@@ -40,8 +41,10 @@ func (l *ledger) wantUnverified(unverified bool, links ...directory.ConnectionID
 		got = append(got, link.Connection)
 	}
 	_, signedIn := l.fsm.View().Session(testHash(1))
-	if user.EmailUnverified != unverified || o.Record().IsEmailVerified(user) == unverified || !slices.Equal(got, links) || signedIn && len(links) < 2 {
-		l.Errorf("unverified: %t, links: %q, signed in: %t; want %t and %q", user.EmailUnverified, got, signedIn, unverified, links)
+	if user.EmailUnverified != unverified || o.Record().IsEmailVerified(user) == unverified ||
+		!slices.Equal(got, links) || signedIn && len(links) < 2 {
+		l.Errorf("unverified: %t, links: %q, signed in: %t; want %t and %q", user.EmailUnverified, got, signedIn,
+			unverified, links)
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		l.Error(err)
@@ -97,7 +100,9 @@ func TestUnverified_linksRemainAfterVerification(t *testing.T) {
 func TestUnverified_eventRowPreservesFlag(t *testing.T) {
 	for _, unverified := range []bool{false, true} {
 		var w wire.Writer
-		format.EventRow(wire.ForWriter(&w), &directory.EventRow{User: &directory.User{EmailUnverified: unverified}, Role: directory.RoleOwner})
+		format.EventRow(wire.ForWriter(&w), &directory.EventRow{
+			User: &directory.User{EmailUnverified: unverified}, Role: directory.RoleOwner,
+		})
 		got := wire.Read(wire.NewReader(string(w.Bytes())), format.EventRow)
 		if got.User.EmailUnverified != unverified || got.Role != directory.RoleOwner {
 			t.Errorf("unverified %t: got %+v with %+v", unverified, got, got.User)

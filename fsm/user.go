@@ -99,12 +99,15 @@ func replaceUser(tx *txn, o *state.Organization, p *command.ReplaceUser) (comman
 	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	adopted := p.Adopt && old.Source != directory.SourceRoot && tx.changeUserSource(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
+	adopted := p.Adopt && old.Source != directory.SourceRoot &&
+		tx.changeUserSource(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
 	if adopted {
 		old, _ = o.User(p.ID)
 		tx.audit("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
 	}
-	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
+	next.Source = old.Source
+	next.Number = old.Number
+	next.Created = old.Created
 	if p.VerifyEmail {
 		markLinksVerified(o, p.ID)
 	}
@@ -137,7 +140,10 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 		return command.Result{}, refusal
 	}
 	next := newUserRecord(tx, p.ID, &p.UserFields)
-	next.Source, next.Number, next.Created, next.Active = old.Source, old.Number, old.Created, true
+	next.Source = old.Source
+	next.Number = old.Number
+	next.Created = old.Created
+	next.Active = true
 	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -165,7 +171,8 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 // owner's invitation may let that person back in.
 func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, f *command.UserFields) *directory.Error {
 	if user.Source == directory.SourceRoot || !user.Active {
-		return directory.Errorf(directory.KindConflict, "", "cannot change the email address of the root user or a deactivated user here")
+		return directory.Errorf(directory.KindConflict, "",
+			"cannot change the email address of the root user or a deactivated user here")
 	}
 	if len(f.Emails) != 1 || !looksLikeEmail(f.Emails[0]) {
 		return directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
@@ -180,7 +187,8 @@ func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, 
 		return directory.Errorf(directory.KindConflict, "email", "this email address is already in use in the organization")
 	}
 	if action := tx.recentDeprovisioning(o, address); action != "" {
-		return directory.Errorf(directory.KindConflict, "email", "the identity provider recently %s a user with this email address; invite them instead", action)
+		return directory.Errorf(directory.KindConflict, "email",
+			"the identity provider recently %s a user with this email address; invite them instead", action)
 	}
 	return checkUserNameAvailable(o, f, user.ID)
 }

@@ -49,7 +49,9 @@ func TestMoveUser_movesOpenInvitation(t *testing.T) {
 // The old address loses all access to the account, including its sessions and passkeys.
 func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 	l := newMoveUserLedger(t)
-	l.do("acme", &command.PutPasskey{Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"}})
+	l.do("acme", &command.PutPasskey{
+		Email: "ada@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
+	})
 	session := l.signInCommand(0, 0)
 	session.User = "ada"
 	l.do("acme", session)
@@ -62,7 +64,8 @@ func TestMoveUser_revokesAccessOfOldAddress(t *testing.T) {
 		t.Errorf("the old address was not notified: %q", messages)
 	}
 	l.do("acme", createUserWithEmail("next", directory.SourceInvited, "ada@acme.example"))
-	if kind, user := l.organization("acme").AccountKind("ada@acme.example"); kind != directory.AccountInvited || user.ID != "next" {
+	if kind, user := l.organization("acme").AccountKind("ada@acme.example"); kind != directory.AccountInvited ||
+		user.ID != "next" {
 		t.Errorf("the old address has account kind %s", kind)
 	}
 	l.wantAccess("next", "member")

@@ -17,7 +17,8 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		return command.Result{}, refusal
 	}
 	if next.Organization == "" && next.WantsLogs() && tx.state.Level() < command.SeventhLevel {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "types", "only an organization's own webhooks can receive its logs")
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
+			"only an organization's own webhooks can receive its logs")
 	}
 	o, ok := tx.state.Organization(next.Organization)
 	if !ok && next.Organization != "" {
@@ -28,16 +29,22 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	case !exists && p.ExpectVersion != 0:
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", p.ID)
 	case exists && old.Version != p.ExpectVersion:
-		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", old.Version, p.ExpectVersion)
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d",
+			old.Version, p.ExpectVersion)
 	case exists:
-		next.Actor, next.Created, next.WebhookProgress = old.Actor, old.Created, old.WebhookProgress
+		next.Actor = old.Actor
+		next.Created = old.Created
+		next.WebhookProgress = old.WebhookProgress
 		next.Resume = 0 // retry immediately, so that the caller sees whether the change works
 		if old.Gone != 0 && !next.Paused {
 			// Give the rejected event a full retry period again, and send a new alert if it keeps failing.
-			next.Gone, next.Failing, next.Notified = 0, 0, false
+			next.Gone = 0
+			next.Failing = 0
+			next.Notified = false
 		}
 	case len(slices.Collect(tx.state.WebhooksOf(next.Organization))) >= directory.MaxWebhooks:
-		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "the limit of %d has been reached; delete one first", directory.MaxWebhooks)
+		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
+			"the limit of %d has been reached; delete one first", directory.MaxWebhooks)
 	case ok:
 		next.Cursor = o.EventsBefore(0)
 	default:
@@ -75,9 +82,16 @@ func ackWebhook(tx *txn, p *command.AckWebhook) (command.Result, *directory.Erro
 	next := *old
 	next.WebhookProgress = old.WithAttempts(p.Cursor, p.Failing, p.Tries)
 	next.Resume = p.Resume
-	if tx.state.Level() >= command.SixthLevel && !next.Paused && slices.ContainsFunc(p.Tries, func(d directory.Delivery) bool { return d.IsGone() }) {
-		next.Paused, next.Gone, next.Notified, next.Modified, next.Version = true, tx.now, true, tx.now, tx.seq
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID), Detail: directory.DetailGone})
+	if tx.state.Level() >= command.SixthLevel && !next.Paused &&
+		slices.ContainsFunc(p.Tries, func(d directory.Delivery) bool { return d.IsGone() }) {
+		next.Paused = true
+		next.Gone = tx.now
+		next.Notified = true
+		next.Modified = tx.now
+		next.Version = tx.seq
+		tx.enqueueMessage(directory.Message{
+			Kind: directory.MessageWebhook, Subject: string(next.ID), Detail: directory.DetailGone,
+		})
 	}
 	if next.Failing != 0 && !next.Notified && tx.now >= next.Failing+directory.WebhookAlertDelay {
 		next.Notified = true

@@ -48,11 +48,21 @@ func (a *server) renderAccount(c *gin.Context, principal oidc.Principal, status 
 	if err != nil {
 		return err
 	}
-	page := ui.Account{Frame: a.frame("Your account"), Keys: a.Local != nil && principal.Kind == directory.SessionLocal, Notice: notice, Sent: codeSent}
+	page := ui.Account{
+		Frame:  a.frame("Your account"),
+		Keys:   a.Local != nil && principal.Kind == directory.SessionLocal,
+		Notice: notice,
+		Sent:   codeSent,
+	}
 	page.Self = pathAccount
 	for _, s := range slices.Backward(sessions) {
 		page.Sessions = append(page.Sessions, ui.Session{
-			ID: string(s.ID), Browser: s.Agent, Address: s.Address, Created: s.Created.UTC(), Seen: s.Seen.UTCOrNil(), Current: s.ID == principal.Session.ID,
+			ID:      string(s.ID),
+			Browser: s.Agent,
+			Address: s.Address,
+			Created: s.Created.UTC(),
+			Seen:    s.Seen.UTCOrNil(),
+			Current: s.ID == principal.Session.ID,
 		})
 	}
 	if a.Phone != nil {
@@ -85,7 +95,8 @@ func (a *server) postAccount(c *gin.Context) error {
 	dirErr, ok := errors.AsType[*directory.Error](err)
 	switch {
 	case ok && slices.Contains(correctableKinds, dirErr.Kind):
-		return a.renderAccount(c, principal, toHTTPError(err).status, ui.ToSentence(a.language(c).Translate(dirErr.Message())), formValue("do") == "confirm")
+		return a.renderAccount(c, principal, toHTTPError(err).status,
+			ui.ToSentence(a.language(c).Translate(dirErr.Message())), formValue("do") == "confirm")
 	case err != nil:
 		return err
 	case formValue("do") == "code":
@@ -95,7 +106,9 @@ func (a *server) postAccount(c *gin.Context) error {
 	return redirect(c, pathAccount)
 }
 
-func (a *server) runAccountAction(c *gin.Context, principal oidc.Principal, formValue func(string) string) (notice string, err error) {
+func (a *server) runAccountAction(
+	c *gin.Context, principal oidc.Principal, formValue func(string) string,
+) (notice string, err error) {
 	ctx := c.Request.Context()
 	call, err := newPhoneCall(principal, nil)
 	if err != nil {
@@ -125,7 +138,8 @@ func (a *server) runAccountAction(c *gin.Context, principal oidc.Principal, form
 		}
 		return "We sent a code to your phone.", err
 	case "confirm":
-		_, err = a.Phone.Confirm(ctx, call, cookieValue(c.Request, a.cookieName(phoneCookie)), api.PhoneConfirmation{Code: formValue("code")})
+		_, err = a.Phone.Confirm(ctx, call, cookieValue(c.Request, a.cookieName(phoneCookie)),
+			api.PhoneConfirmation{Code: formValue("code")})
 		return "Your phone number is confirmed.", err
 	default:
 		return "", unknownActionError()

@@ -15,7 +15,8 @@ func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	checkIdentity := func(name, email string) {
 		t.Helper()
-		user := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/session", session: e.breakGlass})["user"].(map[string]any)
+		user := o.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: "/api/v1/session", session: e.breakGlass})["user"].(map[string]any)
 		if user["displayName"] != name || user["email"] != email {
 			t.Errorf("signed in as %v, want %s, %s", user, name, email)
 		}
@@ -35,7 +36,8 @@ func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
 func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	if got := o.do(adminRequest{method: "GET", path: "/", session: e.breakGlass}); got.status != http.StatusOK || !strings.Contains(got.body, "Replace secret") {
+	if got := o.do(adminRequest{method: "GET", path: "/", session: e.breakGlass}); got.status != http.StatusOK ||
+		!strings.Contains(got.body, "Replace secret") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 	done := o.do(adminRequest{
@@ -45,7 +47,9 @@ func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 	if done.status != http.StatusOK {
 		t.Fatalf("%d\n%s", done.status, done.body)
 	}
-	if rotated := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/connections/" + e.params["connection"]}); rotated["rotating"] != true {
+	if rotated := o.mustDo(http.StatusOK, adminRequest{
+		method: "GET", path: e.path + "/connections/" + e.params["connection"],
+	}); rotated["rotating"] != true {
 		t.Errorf("%v", rotated)
 	}
 }

@@ -12,7 +12,8 @@ import (
 func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 	o := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {
-		o.parts.TrustedProxies, o.parts.ClientHeader = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, header
+		o.parts.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+		o.parts.ClientHeader = header
 		o.replaceNodes(1)
 		return func(headers ...string) int {
 			r := httptest.NewRequest(http.MethodGet, "/auth/start?rd=/", http.NoBody)
@@ -30,12 +31,20 @@ func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 		header      string
 		same, other []string // headers of the rate-limited client and of another client
 	}{
-		"v4 with a port":        {"", []string{forwarded, "203.0.113.7:51234"}, []string{forwarded, "203.0.113.8:51234"}},
-		"v6 with a port":        {"", []string{forwarded, "[2001:db8::1]:443"}, []string{forwarded, "[2001:db8:77::1]:443"}},
-		"bare v6":               {"", []string{forwarded, "2001:db8::1"}, []string{forwarded, "2001:db8:77::1"}},
-		"forged X-Real-IP":      {"", []string{forwarded, "203.0.113.7", "X-Real-IP", "198.51.100.1"}, []string{forwarded, "203.0.113.8"}},
-		"multiple header lines": {"", []string{forwarded, "198.51.100.1", forwarded, "203.0.113.7"}, []string{forwarded, "198.51.100.1", forwarded, "203.0.113.8"}},
-		"cloud provider header": {"x-azure-clientip", []string{"X-Azure-ClientIP", "203.0.113.7", forwarded, "198.51.100.1"}, []string{"X-Azure-ClientIP", "203.0.113.8"}},
+		"v4 with a port": {"", []string{forwarded, "203.0.113.7:51234"}, []string{forwarded, "203.0.113.8:51234"}},
+		"v6 with a port": {"", []string{forwarded, "[2001:db8::1]:443"}, []string{forwarded, "[2001:db8:77::1]:443"}},
+		"bare v6":        {"", []string{forwarded, "2001:db8::1"}, []string{forwarded, "2001:db8:77::1"}},
+		"forged X-Real-IP": {
+			"", []string{forwarded, "203.0.113.7", "X-Real-IP", "198.51.100.1"}, []string{forwarded, "203.0.113.8"},
+		},
+		"multiple header lines": {
+			"", []string{forwarded, "198.51.100.1", forwarded, "203.0.113.7"},
+			[]string{forwarded, "198.51.100.1", forwarded, "203.0.113.8"},
+		},
+		"cloud provider header": {
+			"x-azure-clientip", []string{"X-Azure-ClientIP", "203.0.113.7", forwarded, "198.51.100.1"},
+			[]string{"X-Azure-ClientIP", "203.0.113.8"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			send := newSender(c.header)

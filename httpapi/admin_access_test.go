@@ -18,12 +18,17 @@ func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 		Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}",
 	}})
 	createGroup := func(name string, members ...directory.ResourceID) {
-		o.ledger.MustApply(acme, &command.CreateGroup{ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{
-			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
-		}})
+		o.ledger.MustApply(acme, &command.CreateGroup{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+			Members: members, GroupFields: command.GroupFields{
+				DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
+			},
+		})
 	}
 	createGroup("Sales", "ada")
-	digest := o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/access/preview", body: `{"mode":"manual"}`})["preview"].(string)
+	digest := o.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: path + "/access/preview", body: `{"mode":"manual"}`,
+	})["preview"].(string)
 	createGroup("Design", "ada")
 	put := adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"manual","preview":"` + digest + `"}`}
 	current := o.wantProblem(put, http.StatusConflict, "preview")["access_preview"].(map[string]any)

@@ -19,7 +19,8 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: body})
 	secret, _ := created["client_secret"].(string)
 	id, _ := created["id"].(string)
-	if !strings.HasPrefix(secret, "dom_us_app_") || created["name"] != "Billing" || created["issuer"] != "https://us.example.com/oidc" ||
+	if !strings.HasPrefix(secret, "dom_us_app_") || created["name"] != "Billing" ||
+		created["issuer"] != "https://us.example.com/oidc" ||
 		created["public"] != false || created["rotating"] != false {
 		t.Errorf("created application = %v", created)
 	}
@@ -32,12 +33,16 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 		t.Errorf("listed %v", list)
 	}
 	changed := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: applicationsPath + "/" + id, body: newApplication})
-	if changed["backchannel_logout_uri"] != created["backchannel_logout_uri"] || len(changed["post_logout_redirect_uris"].([]any)) != 1 ||
+	if changed["backchannel_logout_uri"] != created["backchannel_logout_uri"] ||
+		len(changed["post_logout_redirect_uris"].([]any)) != 1 ||
 		len(changed["redirect_uris"].([]any)) != 1 || changed["created_at"] != created["created_at"] {
 		t.Errorf("changed %v", changed)
 	}
-	emptied := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: applicationsPath + "/" + id, body: strings.TrimSuffix(newApplication, "}") +
-		`,"post_logout_redirect_uris":[],"backchannel_logout_uri":""}`})
+	emptied := o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: applicationsPath + "/" + id,
+		body: strings.TrimSuffix(newApplication, "}") +
+			`,"post_logout_redirect_uris":[],"backchannel_logout_uri":""}`,
+	})
 	if emptied["backchannel_logout_uri"] != "" || len(emptied["post_logout_redirect_uris"].([]any)) != 0 {
 		t.Errorf("emptied %v", emptied)
 	}
@@ -63,7 +68,8 @@ func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)
-	rotate, finish := adminRequest{method: "POST", path: path + "/rotate-secret"}, adminRequest{method: "POST", path: path + "/finish-rotation"}
+	rotate := adminRequest{method: "POST", path: path + "/rotate-secret"}
+	finish := adminRequest{method: "POST", path: path + "/finish-rotation"}
 	rotated := o.mustDo(http.StatusOK, rotate)
 	if rotated["client_secret"] == created["client_secret"] || rotated["client_secret"] == "" || rotated["rotating"] != true {
 		t.Errorf("rotated %v", rotated)
@@ -76,11 +82,15 @@ func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
 	}
 	o.mustDo(http.StatusOK, rotate)
 
-	public := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: strings.Replace(newApplication, "{", `{"public":true,`, 1)})
+	public := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: applicationsPath, body: strings.Replace(newApplication, "{", `{"public":true,`, 1),
+	})
 	if public["client_secret"] != nil || public["public"] != true {
 		t.Errorf("public %v", public)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: applicationsPath + "/" + public["id"].(string) + "/rotate-secret"}, http.StatusConflict, "")
+	o.wantProblem(adminRequest{
+		method: "POST", path: applicationsPath + "/" + public["id"].(string) + "/rotate-secret",
+	}, http.StatusConflict, "")
 }
 
 // Invalid input is rejected with an error that names the field. Requests without a valid token are rejected with 401.
@@ -94,22 +104,28 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 		status int
 		field  string
 	}{
-		"no body":          {"", http.StatusUnsupportedMediaType, ""},
-		"invalid JSON":     {`{"name":`, http.StatusBadRequest, ""},
-		"no name":          {`{"redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"empty name":       {`{"name":" ","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"long name":        {`{"name":"` + strings.Repeat("n", 201) + `","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"control in name":  {`{"name":"a\u0000b","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
-		"no redirect":      {`{"name":"B","redirect_uris":[]}`, http.StatusBadRequest, "redirect_uris"},
-		"http":             {uris("http://a.example/"), http.StatusBadRequest, "redirect_uris"},
-		"fragment":         {uris("https://a.example/#x"), http.StatusBadRequest, "redirect_uris"},
-		"user":             {uris("https://u@a.example/"), http.StatusBadRequest, "redirect_uris"},
-		"script":           {uris("javascript:alert(1)"), http.StatusBadRequest, "redirect_uris"},
-		"duplicate URI":    {uris(`https://a.example/","https://a.example/`), http.StatusBadRequest, "redirect_uris"},
-		"too many":         {uris(strings.Repeat(`https://a.example/","`, 100)), http.StatusBadRequest, "redirect_uris"},
-		"too long":         {uris("https://a.example/" + strings.Repeat("x", 2000)), http.StatusBadRequest, "redirect_uris[0]"},
-		"post-logout":      {with(`"post_logout_redirect_uris":["http://a.example"]`), http.StatusBadRequest, "post_logout_redirect_uris"},
-		"back-channel":     {with(`"backchannel_logout_uri":"ftp://a.example"`), http.StatusBadRequest, "backchannel_logout_uri"},
+		"no body":      {"", http.StatusUnsupportedMediaType, ""},
+		"invalid JSON": {`{"name":`, http.StatusBadRequest, ""},
+		"no name":      {`{"redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"empty name":   {`{"name":" ","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"long name": {
+			`{"name":"` + strings.Repeat("n", 201) + `","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name",
+		},
+		"control in name": {`{"name":"a\u0000b","redirect_uris":["https://a.example/"]}`, http.StatusBadRequest, "name"},
+		"no redirect":     {`{"name":"B","redirect_uris":[]}`, http.StatusBadRequest, "redirect_uris"},
+		"http":            {uris("http://a.example/"), http.StatusBadRequest, "redirect_uris"},
+		"fragment":        {uris("https://a.example/#x"), http.StatusBadRequest, "redirect_uris"},
+		"user":            {uris("https://u@a.example/"), http.StatusBadRequest, "redirect_uris"},
+		"script":          {uris("javascript:alert(1)"), http.StatusBadRequest, "redirect_uris"},
+		"duplicate URI":   {uris(`https://a.example/","https://a.example/`), http.StatusBadRequest, "redirect_uris"},
+		"too many":        {uris(strings.Repeat(`https://a.example/","`, 100)), http.StatusBadRequest, "redirect_uris"},
+		"too long":        {uris("https://a.example/" + strings.Repeat("x", 2000)), http.StatusBadRequest, "redirect_uris[0]"},
+		"post-logout": {
+			with(`"post_logout_redirect_uris":["http://a.example"]`), http.StatusBadRequest, "post_logout_redirect_uris",
+		},
+		"back-channel": {
+			with(`"backchannel_logout_uri":"ftp://a.example"`), http.StatusBadRequest, "backchannel_logout_uri",
+		},
 		"unknown field":    {with(`"client_secret":"x"`), http.StatusBadRequest, "client_secret"},
 		"wrong field type": {with(`"public":"yes"`), http.StatusBadRequest, "public"},
 		"huge":             {with(`"x":"` + strings.Repeat("x", 70_000) + `"`), http.StatusRequestEntityTooLarge, ""},
@@ -120,18 +136,25 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 			if test.body == "" {
 				contentType = "text/plain"
 			}
-			o.wantProblem(adminRequest{method: "POST", path: applicationsPath, body: test.body, contentType: contentType}, test.status, test.field)
+			o.wantProblem(adminRequest{
+				method: "POST", path: applicationsPath, body: test.body, contentType: contentType,
+			}, test.status, test.field)
 		})
 	}
 	o.t = t
 	path := applicationsPath + "/" + created["id"].(string)
-	o.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public") // the field is immutable
-	o.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`}, http.StatusBadRequest, "")
+	// the field is immutable
+	o.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public")
+	o.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`},
+		http.StatusBadRequest, "")
 	for _, token := range []string{"-", "Bearer wrong", "Basic eDp5"} {
 		for _, a := range []adminRequest{
-			{method: "POST", path: applicationsPath, body: newApplication, token: token}, {method: "GET", path: applicationsPath, token: token},
-			{method: "GET", path: path, token: token}, {method: "PUT", path: path, body: newApplication, token: token},
-			{method: "DELETE", path: path, token: token}, {method: "POST", path: path + "/rotate-secret", token: token},
+			{method: "POST", path: applicationsPath, body: newApplication, token: token},
+			{method: "GET", path: applicationsPath, token: token},
+			{method: "GET", path: path, token: token},
+			{method: "PUT", path: path, body: newApplication, token: token},
+			{method: "DELETE", path: path, token: token},
+			{method: "POST", path: path + "/rotate-secret", token: token},
 			{method: "POST", path: path + "/finish-rotation", token: token},
 		} {
 			o.wantProblem(a, http.StatusUnauthorized, "")

@@ -24,7 +24,8 @@ import (
 func (o *adminEnv) enableBackups() string {
 	dir := o.t.TempDir()
 	o.parts.Backups = &backup.Store{
-		Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
+		Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity,
+		Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 	}
 	o.replaceNodes(1)
 	return dir
@@ -37,7 +38,8 @@ func parseBackupName(t *testing.T, got reply) string {
 	t.Helper()
 	lines := strings.Split(strings.TrimSpace(got.body), "\n")
 	var last api.BackupProgress
-	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || got.status != http.StatusOK || last.Backup == nil || last.Size == 0 {
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || got.status != http.StatusOK ||
+		last.Backup == nil || last.Size == 0 {
 		t.Fatalf("status %d: %s", got.status, got.body)
 	}
 	return last.Backup.Name
@@ -46,7 +48,9 @@ func parseBackupName(t *testing.T, got reply) string {
 func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
 	o := newAdminEnv(t)
 	dir := o.enableBackups()
-	names := map[string]bool{parseBackupName(t, o.do(createBackupRequest)): true, parseBackupName(t, o.do(createBackupRequest)): true}
+	names := map[string]bool{
+		parseBackupName(t, o.do(createBackupRequest)): true, parseBackupName(t, o.do(createBackupRequest)): true,
+	}
 	replies, succeeded := make([]reply, 8), 2
 	var requests sync.WaitGroup
 	for i := range replies {
@@ -59,7 +63,8 @@ func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
 			succeeded++
 		}
 	}
-	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); succeeded < 3 || len(names) != succeeded || len(files) != succeeded {
+	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); succeeded < 3 || len(names) != succeeded ||
+		len(files) != succeeded {
 		t.Errorf("%d requests succeeded with the names %v, and left %q", succeeded, names, files)
 	}
 }
@@ -68,7 +73,9 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	o := newAdminEnv(t)
 	o.wantProblem(createBackupRequest, http.StatusConflict, "")
 	dir := o.enableBackups()
-	reader := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"Reader","rights":["region:read"]}`})
+	reader := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/keys", body: `{"name":"Reader","rights":["region:read"]}`,
+	})
 	for name, test := range map[string]struct {
 		token, body string
 		want        int
@@ -85,7 +92,8 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 		}
 	}
 	o.cluster.Fail(errors.New("injected fault"))
-	if problem := o.wantProblem(createBackupRequest, http.StatusServiceUnavailable, ""); !strings.Contains(problem["detail"].(string), "injected fault") {
+	if problem := o.wantProblem(createBackupRequest, http.StatusServiceUnavailable,
+		""); !strings.Contains(problem["detail"].(string), "injected fault") {
 		t.Errorf("a failed backup: %v", problem)
 	}
 	o.cluster.Fail(nil)
@@ -98,7 +106,8 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), o.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
-	if problem := o.wantProblem(createBackupRequest, http.StatusConflict, ""); !strings.Contains(problem["detail"].(string), "quiet") {
+	if problem := o.wantProblem(createBackupRequest, http.StatusConflict,
+		""); !strings.Contains(problem["detail"].(string), "quiet") {
 		t.Errorf("in quiet mode: %v", problem)
 	}
 	if files, _ := filepath.Glob(filepath.Join(dir, "us-*")); len(files) > 0 {
@@ -108,7 +117,8 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if problem := o.wantProblem(adminRequest{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable, ""); !strings.Contains(problem["detail"].(string), "no such file") {
+	if problem := o.wantProblem(adminRequest{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable,
+		""); !strings.Contains(problem["detail"].(string), "no such file") {
 		t.Errorf("a missing directory: %v", problem)
 	}
 }
@@ -125,7 +135,11 @@ func (c clusterWithWarnings) Describe(_ context.Context, member directory.Member
 
 func TestConsole_showsBackupWarnings(t *testing.T) {
 	o := newAdminEnv(t)
-	o.parts.Operator = clusterWithWarnings{o.cluster, map[string][]string{"us-1": {"data_volume", "earlier_backups"}, "us-2": {"unchecked"}, "us-3": {"data_volume"}}}
+	o.parts.Operator = clusterWithWarnings{
+		o.cluster, map[string][]string{
+			"us-1": {"data_volume", "earlier_backups"}, "us-2": {"unchecked"}, "us-3": {"data_volume"},
+		},
+	}
 	o.enableBackups()
 	for language, texts := range map[string][]string{
 		"en": {"same volume as the data of us-1, us-3,", "run this on us-2:", "backups of an earlier region"},

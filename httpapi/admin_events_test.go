@@ -22,9 +22,12 @@ func newEventsFixture(t *testing.T) (o *adminEnv, path string, organization dire
 	path = o.createOrganization("acme")
 	organization = directory.OrganizationID(path[len(organizationsPath)+1:])
 	for _, name := range []string{"ada", "alan"} {
-		o.ledger.MustApply(organization, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-			Active: true, UserName: name, UserNameKey: name, DisplayName: strings.ToUpper(name), Attributes: "{}",
-		}})
+		o.ledger.MustApply(organization, &command.CreateUser{
+			ID:     directory.ResourceID(name),
+			Source: directory.SourceSCIM, UserFields: command.UserFields{
+				Active: true, UserName: name, UserNameKey: name, DisplayName: strings.ToUpper(name), Attributes: "{}",
+			},
+		})
 	}
 	o.ledger.MustApply(organization, &command.CreateGroup{
 		ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"ada", "alan"},
@@ -91,7 +94,8 @@ func TestEvents_paginatesInOrder(t *testing.T) {
 		}
 	}
 	last := o.listEvents(path + "/events")
-	if again := o.listEvents(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next || again.More {
+	if again := o.listEvents(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next ||
+		again.More {
 		t.Errorf("after the end: %+v", again)
 	}
 	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
@@ -108,7 +112,8 @@ func TestEvents_paginatesInOrder(t *testing.T) {
 func TestEvents_rejectsInvalidRequests(t *testing.T) {
 	o, path, _ := newEventsFixture(t)
 	for query, field := range map[string]string{
-		"?after=x": "after", "?after=1.2": "after", "?after=1.2.3.4": "after", "?after=1.2.03": "after", "?after=.": "after", "?page_size=1001": "page_size", "?wait=31": "wait",
+		"?after=x": "after", "?after=1.2": "after", "?after=1.2.3.4": "after", "?after=1.2.03": "after",
+		"?after=.": "after", "?page_size=1001": "page_size", "?wait=31": "wait",
 		"?after=" + strings.Repeat("1", 61): "after",
 	} {
 		o.wantProblem(adminRequest{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
@@ -120,13 +125,18 @@ func TestEvents_rejectsInvalidRequests(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nobody/events"}, http.StatusNotFound, "")
 	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "-"}, http.StatusUnauthorized, "")
 	o.wantProblem(adminRequest{method: "GET", path: path + "/events/snapshot", token: "-"}, http.StatusUnauthorized, "")
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`,
+	})
 	key := "Bearer " + created["key"].(string)
 	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/events", token: key})
 	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/events", token: key}, http.StatusForbidden, "")
 	o.wantProblem(adminRequest{method: "GET", path: path + "/users", token: key}, http.StatusForbidden, "")
-	created = o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"other","rights":["people:read"]}`})
-	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)}, http.StatusForbidden, "")
+	created = o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: path + "/keys", body: `{"name":"other","rights":["people:read"]}`,
+	})
+	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)},
+		http.StatusForbidden, "")
 }
 
 // A snapshot consists of events that recreate the current state, and ends with a cursor into the feed.
@@ -183,7 +193,9 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, value := range map[string]string{"Authorization": "Bearer " + operatorToken, "Accept": "text/event-stream", "Last-Event-ID": end} {
+	for name, value := range map[string]string{
+		"Authorization": "Bearer " + operatorToken, "Accept": "text/event-stream", "Last-Event-ID": end,
+	} {
 		req.Header.Set(name, value)
 	}
 	resp, err := o.server.Client().Do(req)
@@ -213,7 +225,9 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 // receive no more events.
 func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	o, path, organization := newEventsFixture(t)
-	key := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`})
+	key := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`,
+	})
 	token, end := "Bearer "+key["key"].(string), o.listEvents(path+"/events").Next
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, o.server.URL+path+"/events?after=latest", nil)
 	if err != nil {

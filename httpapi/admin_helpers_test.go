@@ -19,7 +19,9 @@ type adminEnv struct{ *testEnv }
 func newAdminEnv(t testing.TB) *adminEnv {
 	t.Helper()
 	o := &adminEnv{newTestEnv(t, true)}
-	o.parts.Dev, o.parts.Mail, o.parts.Phone = false, nil, nil
+	o.parts.Dev = false
+	o.parts.Mail = nil
+	o.parts.Phone = nil
 	o.setPublicURLs("https://us.example.com", "https://us.example.com")
 	o.replaceNodes(1)
 	return o
@@ -51,7 +53,8 @@ func (o *adminEnv) do(a adminRequest) reply {
 	req := o.newRequest(a.method, a.path, a.body)
 	req.Host = a.host
 	for name, value := range map[string]string{
-		"Content-Type": a.contentType, "Authorization": strings.TrimPrefix(a.token, "-"), "Sec-Fetch-Site": a.site, "Origin": a.origin,
+		"Content-Type": a.contentType, "Authorization": strings.TrimPrefix(a.token, "-"), "Sec-Fetch-Site": a.site,
+		"Origin":          a.origin,
 		"Accept-Language": a.language, "If-None-Match": a.etag,
 	} {
 		if value != "" {
@@ -93,9 +96,11 @@ func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[str
 	got := o.do(a)
 	var problem map[string]any
 	if err := json.Unmarshal([]byte(got.body), &problem); err != nil {
-		o.t.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.method, a.path, got.status, err, got.body)
+		o.t.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.method, a.path, got.status,
+			err, got.body)
 	}
-	if got.status != status || problem["status"] != float64(status) || got.header.Get("Content-Type") != "application/problem+json" {
+	if got.status != status || problem["status"] != float64(status) ||
+		got.header.Get("Content-Type") != "application/problem+json" {
 		o.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
 	}
 	if f, _ := problem["field"].(string); f != field {
@@ -110,7 +115,9 @@ func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[str
 // createOrganization creates an organization with SCIM enabled and returns its API path.
 func (o *adminEnv) createOrganization(slug string) string {
 	o.t.Helper()
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`,
+	})
 	return organizationsPath + "/" + created["id"].(string)
 }
 

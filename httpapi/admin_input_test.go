@@ -15,19 +15,27 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 	o := newAdminEnv(t)
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
 		body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
-	if !sameJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) || !sameJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
+	if !sameJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) ||
+		!sameJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
 		t.Errorf("created application = %v", created)
 	}
 	for uri, reason := range map[string]string{
-		"https://a.example/cb https://b.example/cb": "several addresses", "https://a.example/cb,https://b.example/cb": "several addresses", "https://a.example/*": "to the letter",
+		"https://a.example/cb https://b.example/cb": "several addresses",
+		"https://a.example/cb,https://b.example/cb": "several addresses", "https://a.example/*": "to the letter",
 	} {
-		problem := o.wantProblem(adminRequest{method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`}, http.StatusBadRequest, "redirect_uris[0]")
+		problem := o.wantProblem(adminRequest{
+			method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`,
+		}, http.StatusBadRequest, "redirect_uris[0]")
 		if !strings.Contains(problem["detail"].(string), reason) {
 			t.Errorf("%s: %v", uri, problem["detail"])
 		}
 	}
-	link := adminRequest{method: "POST", path: o.createOrganization("acme") + "/setup-links", body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`}
-	if created := o.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" || !sameJSON(created["steps"], []string{"domains", "sign-in"}) {
+	link := adminRequest{
+		method: "POST", path: o.createOrganization("acme") + "/setup-links",
+		body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`,
+	}
+	if created := o.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" ||
+		!sameJSON(created["steps"], []string{"domains", "sign-in"}) {
 		t.Errorf("the link is %v", created)
 	}
 }
@@ -39,16 +47,24 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 	path := o.createOrganization("rep")
 	rep := directory.OrganizationID(path[len(organizationsPath)+1:])
 	for _, name := range []string{"eng-web", "IT", "Ops ", "Site\u00a0A", "Sales, EMEA"} {
-		o.ledger.MustApply(rep, &command.CreateGroup{ID: directory.ResourceID(directory.Fold(name)), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
-			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
-		}})
+		o.ledger.MustApply(rep, &command.CreateGroup{
+			ID:     directory.ResourceID(directory.Fold(name)),
+			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+				DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
+			},
+		})
 	}
 	put := func(rules string) map[string]any {
-		preview := o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/access/preview", body: `{"mode":"auto","auto":` + rules + `}`})["preview"].(string)
-		return o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`})
+		preview := o.mustDo(http.StatusOK, adminRequest{
+			method: "POST", path: path + "/access/preview", body: `{"mode":"auto","auto":` + rules + `}`,
+		})["preview"].(string)
+		return o.mustDo(http.StatusOK, adminRequest{
+			method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`,
+		})
 	}
 	for filter, teams := range map[string]string{
-		"eng-*, it": "eng-web IT", "eng-*; it": "eng-web IT", `\"eng-*\"`: "eng-web", "Ops": "Ops ", "ops ": "Ops ", "Site A": "Site\u00a0A", "site\u00a0a": "Site\u00a0A",
+		"eng-*, it": "eng-web IT", "eng-*; it": "eng-web IT", `\"eng-*\"`: "eng-web", "Ops": "Ops ", "ops ": "Ops ",
+		"Site A": "Site\u00a0A", "site\u00a0a": "Site\u00a0A",
 		"Sales, EMEA": "Sales, EMEA", "sales*, it": "IT Sales, EMEA",
 	} {
 		access := put(`{"filter":["` + filter + `"]}`)
@@ -61,7 +77,9 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 		}
 	}
 	for _, filter := range []string{"^eng-.*$", "eng%"} {
-		problem := o.wantProblem(adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`}, http.StatusBadRequest, "auto.filter[1]")
+		problem := o.wantProblem(adminRequest{
+			method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`,
+		}, http.StatusBadRequest, "auto.filter[1]")
 		if detail := problem["detail"].(string); !strings.Contains(detail, `"eng-*"`) && !strings.Contains(detail, `"eng*"`) {
 			t.Errorf("%s: %s", filter, detail)
 		}

@@ -61,7 +61,9 @@ func TestLookUpDomain_requiresRegionWideAPIKey(t *testing.T) {
 	o := newAdminEnv(t)
 	acme := o.addTenant("acme", "acme.example")
 	createKey := func(path, rest string) string {
-		return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Shop",` + rest + `}`})["key"].(string)
+		return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: path, body: `{"name":"Shop",` + rest + `}`,
+		})["key"].(string)
 	}
 	for token, want := range map[string]int{
 		"-": http.StatusUnauthorized,

@@ -27,7 +27,9 @@ func newProvisionedOrg(t *testing.T, userCount int) *provisionedOrg {
 
 func (s *provisionedOrg) mustSCIM(status int, method, path, body string) map[string]any {
 	s.t.Helper()
-	return s.mustDo(status, adminRequest{method: method, path: s.base + path, body: body, token: s.token, contentType: "application/scim+json"})
+	return s.mustDo(status, adminRequest{
+		method: method, path: s.base + path, body: body, token: s.token, contentType: "application/scim+json",
+	})
 }
 
 func groupDocument(name string, userIDs []string) string {
@@ -35,7 +37,8 @@ func groupDocument(name string, userIDs []string) string {
 	for i, id := range userIDs {
 		members[i] = `{"value":"` + id + `"}`
 	}
-	return fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[%s]}`, name, strings.Join(members, ","))
+	return fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[%s]}`,
+		name, strings.Join(members, ","))
 }
 
 func (s *provisionedOrg) createGroup(name string, userIDs []string) string {
@@ -46,8 +49,11 @@ func (s *provisionedOrg) createGroup(name string, userIDs []string) string {
 // applyMappings previews the group mappings and then applies them.
 func (s *provisionedOrg) applyMappings(rules string) {
 	s.t.Helper()
-	preview := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: s.path + "/access/preview", body: rules})["preview"].(string)
-	s.mustDo(http.StatusOK, adminRequest{method: "PUT", path: s.path + "/access", body: strings.TrimSuffix(rules, "}") + `,"preview":"` + preview + `"}`})
+	preview := s.mustDo(http.StatusOK,
+		adminRequest{method: "POST", path: s.path + "/access/preview", body: rules})["preview"].(string)
+	s.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: s.path + "/access", body: strings.TrimSuffix(rules, "}") + `,"preview":"` + preview + `"}`,
+	})
 }
 
 func (s *provisionedOrg) userAccess(index int) map[string]any {
@@ -94,21 +100,26 @@ func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 		t.Errorf("lost %v", item)
 	}
 	unmapped := s.userAccess(3)["groups_without_team"].([]any)
-	if len(unmapped) != 1 || unmapped[0].(map[string]any)["display_name"] != "Standort A" || unmapped[0].(map[string]any)["filter"] != "site-*" {
+	if len(unmapped) != 1 || unmapped[0].(map[string]any)["display_name"] != "Standort A" ||
+		unmapped[0].(map[string]any)["filter"] != "site-*" {
 		t.Errorf("groups without a team: %v", unmapped)
 	}
 
-	s.wantProblem(adminRequest{method: "POST", path: path + "/restore", body: `{"groups":["site-b"]}`}, http.StatusBadRequest, "groups.0")
+	s.wantProblem(adminRequest{method: "POST", path: path + "/restore", body: `{"groups":["site-b"]}`},
+		http.StatusBadRequest, "groups.0")
 	partial := fmt.Sprintf(`{"users":[%q,%q],"groups":["Standort A"]}`, s.users[3], s.users[4])
 	for range 2 {
-		if got := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/restore", body: partial}); got["restored"] != 2.0 {
+		if got := s.mustDo(http.StatusOK,
+			adminRequest{method: "POST", path: path + "/restore", body: partial}); got["restored"] != 2.0 {
 			t.Fatalf("restored %v", got)
 		}
 	}
-	if teams := s.userAccess(3)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "site-a" || len(s.userAccess(5)["teams"].([]any)) != 0 {
+	if teams := s.userAccess(3)["teams"].([]any); len(teams) != 1 || teams[0].(map[string]any)["name"] != "site-a" ||
+		len(s.userAccess(5)["teams"].([]any)) != 0 {
 		t.Errorf("teams after a partial restore: %v", teams)
 	}
-	s.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`) // the group grants the team again, so the restored memberships are no longer needed
+	// the group grants the team again, so the restored memberships are no longer needed
+	s.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`)
 	if loss := s.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
 		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
 	}
@@ -126,7 +137,8 @@ func TestLosses_recordsChangedMappings(t *testing.T) {
 	s.applyMappings(`{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`)
 	s.applyMappings(`{"auto":{"filter":["it"]}}`)
 	path, byUser := s.latestLoss()
-	if item := byUser[s.users[0]][0]; item["why"] != "the filter was changed to it, which excludes the group site-a" || item["actor"] != "operator" {
+	if item := byUser[s.users[0]][0]; item["why"] != "the filter was changed to it, which excludes the group site-a" ||
+		item["actor"] != "operator" {
 		t.Errorf("lost %v", item)
 	}
 	item := byUser[s.users[2]][0]
@@ -137,7 +149,8 @@ func TestLosses_recordsChangedMappings(t *testing.T) {
 	if s.userAccess(2)["role"] != "administrator" || len(s.userAccess(0)["teams"].([]any)) != 0 {
 		t.Error("want only the access lost through the group IT to be restored")
 	}
-	if got := s.do(adminRequest{method: "DELETE", path: path + "/restore"}); got.status != http.StatusNoContent || s.userAccess(2)["role"] != "member" {
+	if got := s.do(adminRequest{method: "DELETE", path: path + "/restore"}); got.status != http.StatusNoContent ||
+		s.userAccess(2)["role"] != "member" {
 		t.Errorf("ending the restoration: status %d, role %v", got.status, s.userAccess(2)["role"])
 	}
 	if losses := s.listLosses(); len(losses) != 1 {
@@ -154,7 +167,8 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	s.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+old, "")
 	getMapping := func() map[string]any {
 		t.Helper()
-		return s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
+		return s.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: s.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
 	}
 	if got := getMapping(); got["group_name"] != "IT" || got["group_gone"] != true || got["group_now"] != nil {
 		t.Errorf("mapping of the deleted group: %v", got)
@@ -187,7 +201,8 @@ func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
 	s.mustSCIM(http.StatusOK, "PUT", "/Groups/"+group, groupDocument("Staff", nil))
 	path, byUser := s.latestLoss()
 	first, later := byUser[s.users[0]][0], byUser[s.users[1]][0]
-	if first["at"] == later["at"] || first["request_id"] == later["request_id"] || first["why"] != "removed from the group Staff" {
+	if first["at"] == later["at"] || first["request_id"] == later["request_id"] ||
+		first["why"] != "removed from the group Staff" {
 		t.Errorf("on purpose %v, by accident %v", first, later)
 	}
 	for _, body := range []string{`{"since":"yesterday"}`, `{"groups":"Staff"}`, `{"sinse":"2026-01-01T00:00:00Z"}`} {
@@ -195,7 +210,9 @@ func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
 			t.Errorf("%s: %d", body, got.status)
 		}
 	}
-	got := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/restore", body: fmt.Sprintf(`{"since":%q}`, later["at"])})
+	got := s.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: path + "/restore", body: fmt.Sprintf(`{"since":%q}`, later["at"]),
+	})
 	if got["restored"] != 13.0 || len(s.userAccess(0)["teams"].([]any)) != 0 || len(s.userAccess(13)["teams"].([]any)) != 1 {
 		t.Errorf("restored %v", got)
 	}
@@ -204,7 +221,8 @@ func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
 // The console page of a loss explains what happened, and can restore a single step or selected users.
 func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	s := newProvisionedOrg(t, 4)
-	staff, site := s.createGroup("Staff", s.users), s.createGroup("Site", s.users)
+	staff := s.createGroup("Staff", s.users)
+	site := s.createGroup("Site", s.users)
 	s.mustSCIM(http.StatusOK, "PUT", "/Groups/"+staff, groupDocument("Staff", s.users[1:]))
 	s.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+site, "")
 	path, _ := s.latestLoss()
@@ -215,7 +233,9 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 			t.Errorf("the page does not contain %q\n%s", want, got)
 		}
 	}
-	if got := s.do(adminRequest{method: "GET", path: page, linkCookie: cookie, language: "de"}).body; !strings.Contains(got, "die Gruppe Site wurde gelöscht") {
+	if got := s.do(adminRequest{
+		method: "GET", path: page, linkCookie: cookie, language: "de",
+	}).body; !strings.Contains(got, "die Gruppe Site wurde gelöscht") {
 		t.Errorf("the German page does not say what happened\n%s", got)
 	}
 	steps := s.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["steps"].([]any)
@@ -223,7 +243,10 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	if len(steps) != 2 || step["people"] != 4.0 {
 		t.Fatalf("steps %v", steps)
 	}
-	fields := []string{"do=restore-step", "since=" + step["at"].(string), "until=" + step["last_at"].(string), "group=" + step["group_id"].(string)}
+	fields := []string{
+		"do=restore-step", "since=" + step["at"].(string), "until=" + step["last_at"].(string),
+		"group=" + step["group_id"].(string),
+	}
 	if got := s.postFormWithLinkCookie(page, cookie, fields...); got.status != http.StatusOK {
 		t.Errorf("restoring a step: status %d\n%s", got.status, got.body)
 	}
@@ -241,10 +264,13 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	s.applyMappings(`{"auto":{"roles":[{"group":"Staff","role":"administrator"}]}}`)
 	s.mustSCIM(http.StatusNoContent, "DELETE", "/Groups/"+staff, "")
 	s.createGroup("Staff", s.users)
-	if got := s.do(adminRequest{method: "GET", path: "/console/acme/rules", linkCookie: cookie}).body; !strings.Contains(got, "Use the new groups in the mappings") {
+	if got := s.do(adminRequest{
+		method: "GET", path: "/console/acme/rules", linkCookie: cookie,
+	}).body; !strings.Contains(got, "Use the new groups in the mappings") {
 		t.Errorf("the mappings page does not offer the recreated group\n%s", got)
 	}
-	if got := s.postFormWithLinkCookie("/console/acme/rules", cookie, "do=take-over"); got.status != http.StatusOK || s.userAccess(3)["role"] != "administrator" {
+	if got := s.postFormWithLinkCookie("/console/acme/rules", cookie, "do=take-over"); got.status != http.StatusOK ||
+		s.userAccess(3)["role"] != "administrator" {
 		t.Errorf("switching to the new group: status %d", got.status)
 	}
 }
@@ -256,12 +282,14 @@ func TestMappings_rejectMismatchedGroupNameAndID(t *testing.T) {
 	s.createGroup("Interns", s.users[:1])
 	s.createGroup("Admins", s.users[1:])
 	s.applyMappings(`{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`)
-	mapping := s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
+	mapping := s.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: s.path + "/access"})["auto"].(map[string]any)["roles"].([]any)[0].(map[string]any)
 	edited := fmt.Sprintf(`{"auto":{"roles":[{"group":%q,"group_name":"Admins","role":"administrator"}]}}`, mapping["group"])
 	got := s.do(adminRequest{method: "POST", path: s.path + "/access/preview", body: edited})
 	if got.status != http.StatusBadRequest || !strings.Contains(got.body, "Interns") || !strings.Contains(got.body, "Admins") {
 		t.Errorf("an edited name: %d %v", got.status, got.body)
 	}
 	s.applyMappings(`{"auto":{"roles":[{"group":"Admins","role":"administrator"}]}}`)
-	s.applyMappings(fmt.Sprintf(`{"auto":{"roles":[{"group":%q,"group_name":" interns ","role":"administrator"}]}}`, mapping["group"]))
+	s.applyMappings(fmt.Sprintf(`{"auto":{"roles":[{"group":%q,"group_name":" interns ","role":"administrator"}]}}`,
+		mapping["group"]))
 }

@@ -9,11 +9,16 @@ import (
 // SCIM keeps returning what the identity provider sent.
 func TestLosses_listRestoreAndEnd(t *testing.T) {
 	s := newProvisionedOrg(t, 0)
-	o, path, scim := s.adminEnv, s.path, s.mustSCIM
-	user := scim(http.StatusCreated, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ada","active":true}`)["id"].(string)
+	o := s.adminEnv
+	path := s.path
+	scim := s.mustSCIM
+	user := scim(http.StatusCreated, "POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ada","active":true}`)["id"].(string)
 	group := scim(http.StatusCreated, "POST", "/Groups",
-		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Staff","members":[{"value":"`+user+`"}]}`)["id"].(string)
-	scim(http.StatusOK, "PUT", "/Groups/"+group, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Staff","members":[]}`)
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Staff","members":[{"value":"`+user+
+			`"}]}`)["id"].(string)
+	scim(http.StatusOK, "PUT", "/Groups/"+group,
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Staff","members":[]}`)
 
 	losses := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/losses"})["losses"].([]any)
 	if len(losses) != 1 {
@@ -22,13 +27,17 @@ func TestLosses_listRestoreAndEnd(t *testing.T) {
 	loss := path + "/losses/" + losses[0].(map[string]any)["id"].(string)
 	teams := func() int {
 		t.Helper()
-		return len(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/users/" + user + "/access"})["teams"].([]any))
+		return len(o.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: path + "/users/" + user + "/access"})["teams"].([]any))
 	}
-	o.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":["nobody"]}`}, http.StatusBadRequest, "users")
-	o.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":"all"}`}, http.StatusBadRequest, "users")
+	o.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":["nobody"]}`},
+		http.StatusBadRequest, "users")
+	o.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":"all"}`}, http.StatusBadRequest,
+		"users")
 	o.wantProblem(adminRequest{method: "POST", path: path + "/losses/x/restore", body: `{}`}, http.StatusNotFound, "")
 	for range 2 {
-		if got := o.mustDo(http.StatusOK, adminRequest{method: "POST", path: loss + "/restore", body: `{}`}); got["restored"] != 1.0 || teams() != 1 {
+		if got := o.mustDo(http.StatusOK,
+			adminRequest{method: "POST", path: loss + "/restore", body: `{}`}); got["restored"] != 1.0 || teams() != 1 {
 			t.Fatalf("restored: %v, %d teams", got, teams())
 		}
 	}
@@ -36,7 +45,8 @@ func TestLosses_listRestoreAndEnd(t *testing.T) {
 		t.Errorf("SCIM returned restored members: %v", members)
 	}
 	for range 2 {
-		if got := o.do(adminRequest{method: "DELETE", path: loss + "/restore"}); got.status != http.StatusNoContent || teams() != 0 {
+		if got := o.do(adminRequest{method: "DELETE", path: loss + "/restore"}); got.status != http.StatusNoContent ||
+			teams() != 0 {
 			t.Fatalf("ended: %d, %d teams", got.status, teams())
 		}
 	}

@@ -22,9 +22,11 @@ func (e *orgFixture) signInWithAlgorithm(algorithm string) {
 	_, hash := seal.MintToken("dom_us_session_")
 	_, transaction := seal.MintToken("t")
 	e.propose(&command.OpenSession{
-		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(e.params["user"]), Connection: connection.ID,
-		ConnectionVersion: connection.Version, Transaction: transaction, TransactionExpiry: directory.Time(time.Now().Add(time.Minute).UnixMicro()),
-		Lifetime: time.Hour.Microseconds(), Issuer: connection.Issuer, Subject: "subject of ann", Algorithm: algorithm,
+		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(e.params["user"]),
+		Connection:        connection.ID,
+		ConnectionVersion: connection.Version, Transaction: transaction,
+		TransactionExpiry: directory.Time(time.Now().Add(time.Minute).UnixMicro()),
+		Lifetime:          time.Hour.Microseconds(), Issuer: connection.Issuer, Subject: "subject of ann", Algorithm: algorithm,
 	})
 }
 
@@ -38,7 +40,9 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other")
 	path := e.path + "/connections/" + e.params["connection"]
 	pin := func(session, algorithm string) adminRequest {
-		return adminRequest{method: "POST", path: path + "/algorithm", session: session, body: fmt.Sprintf(`{"algorithm":%q}`, algorithm)}
+		return adminRequest{
+			method: "POST", path: path + "/algorithm", session: session, body: fmt.Sprintf(`{"algorithm":%q}`, algorithm),
+		}
 	}
 	checkAlgorithm := func(got map[string]any, algorithm, offered string) {
 		t.Helper()
@@ -55,13 +59,18 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 	o.wantProblem(pin(e.owner, "PS256"), http.StatusConflict, "algorithm")
 	o.wantProblem(pin(e.owner, strings.Repeat("x", 17)), http.StatusBadRequest, "algorithm")
 	for body, field := range map[string]string{
-		`{}`: "algorithm", `{"algorithm":null}`: "algorithm", `{"algorithm":["ES256"]}`: "algorithm", `{"algorithm":"ES256","alg":"x"}`: "alg",
+		`{}`: "algorithm", `{"algorithm":null}`: "algorithm", `{"algorithm":["ES256"]}`: "algorithm",
+		`{"algorithm":"ES256","alg":"x"}`: "alg",
 	} {
-		o.wantProblem(adminRequest{method: "POST", path: path + "/algorithm", session: e.owner, body: body}, http.StatusBadRequest, field)
+		o.wantProblem(adminRequest{method: "POST", path: path + "/algorithm", session: e.owner, body: body},
+			http.StatusBadRequest, field)
 	}
 	o.wantProblem(pin(other.owner, "ES256"), http.StatusNotFound, "")
 	o.wantProblem(pin(e.member, "ES256"), http.StatusForbidden, "")
-	foreign := adminRequest{method: "POST", path: e.path + "/connections/" + other.params["connection"] + "/algorithm", session: e.owner, body: `{"algorithm":""}`}
+	foreign := adminRequest{
+		method: "POST", path: e.path + "/connections/" + other.params["connection"] + "/algorithm", session: e.owner,
+		body: `{"algorithm":""}`,
+	}
 	o.wantProblem(foreign, http.StatusNotFound, "")
 	checkAlgorithm(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
 
@@ -74,7 +83,9 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 	put := func(client string) map[string]any {
 		t.Helper()
 		issuer := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["issuer"]
-		return o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"x"}`, issuer, client)})
+		return o.mustDo(http.StatusOK, adminRequest{
+			method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"x"}`, issuer, client),
+		})
 	}
 	checkAlgorithm(put("acme"), "EdDSA", "")
 	checkAlgorithm(put("another"), "", "")
@@ -107,7 +118,9 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 	fetched := directory.Time(time.Now().Add(-time.Hour).UnixMicro())
 	putMetadata := func(issuer, text string, moves ...directory.ProviderMove) {
 		t.Helper()
-		put := &command.PutProvider{Issuer: issuer, Document: directory.ProviderMetadata, Text: text, Fetched: fetched, Moves: moves}
+		put := &command.PutProvider{
+			Issuer: issuer, Document: directory.ProviderMetadata, Text: text, Fetched: fetched, Moves: moves,
+		}
 		if p, ok := e.view().Provider(issuer); ok {
 			put.Seen = p.Metadata.Hash()
 		}
@@ -115,7 +128,9 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 		fetched++
 	}
 	putMetadata(connection.Issuer, "{}")
-	putMetadata(connection.Issuer, `{"canary":1}`, directory.ProviderMove{Endpoint: "jwks_uri", From: "one.example", To: "two.example"})
+	putMetadata(connection.Issuer, `{"canary":1}`, directory.ProviderMove{
+		Endpoint: "jwks_uri", From: "one.example", To: "two.example",
+	})
 	putMetadata(connection.Issuer, "{ }", directory.ProviderMove{Endpoint: "token_endpoint", From: "one.example"})
 	putMetadata("https://a.example", "{}")
 	putMetadata("https://b.example/?x=1&y=é", "{}")
@@ -138,7 +153,9 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 	}
 	var issuers []any
 	for token := ""; ; {
-		page := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/providers?page_size=1&page_token=" + url.QueryEscape(token)})
+		page := o.mustDo(http.StatusOK, adminRequest{
+			method: "GET", path: "/api/v1/providers?page_size=1&page_token=" + url.QueryEscape(token),
+		})
 		for _, p := range page["providers"].([]any) {
 			issuers = append(issuers, p.(map[string]any)["issuer"])
 		}

@@ -25,11 +25,14 @@ func TestSettings_getAndPut(t *testing.T) {
 	body := `{"plans":[{"name":"basic","sign_in":true,"scim":false},{"name":"business","sign_in":true,"scim":true}],` +
 		`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":-1,"version":0}`
 	put := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
-	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !sameJSON(got, put) || put["version"] == 0.0 || put["request_rate"] != -1.0 {
+	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !sameJSON(got, put) ||
+		put["version"] == 0.0 || put["request_rate"] != -1.0 {
 		t.Fatalf("put %v, got %v", put, got)
 	}
 	// Writing back the settings that were read changes nothing, not even the version.
-	if again := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: o.do(adminRequest{method: "GET", path: settingsPath}).body}); !sameJSON(again, put) {
+	if again := o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: settingsPath, body: o.do(adminRequest{method: "GET", path: settingsPath}).body,
+	}); !sameJSON(again, put) {
 		t.Fatalf("settings after writing them back = %v", again)
 	}
 	for body, field := range map[string]string{
@@ -44,17 +47,22 @@ func TestSettings_getAndPut(t *testing.T) {
 	} {
 		o.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: body}, http.StatusBadRequest, field)
 	}
-	o.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: `{"version":999999}`}, http.StatusPreconditionFailed, "")
+	o.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: `{"version":999999}`},
+		http.StatusPreconditionFailed, "")
 }
 
 // A PUT keeps the fields that it omits, with or without a version. To clear a field, the request must set it
 // explicitly.
 func TestSettings_putKeepsOmittedFields(t *testing.T) {
 	o := newAdminEnv(t)
-	settings := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],` +
-		`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":7}`})
+	settings := o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: settingsPath,
+		body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],` +
+			`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":7}`,
+	})
 	for field, text := range map[string]string{
-		"plans": `[{"name":"basic","sign_in":true,"scim":true}]`, "default_plan": `""`, "new_scim": `"active"`, "scim_without_sign_in": `false`, "request_rate": `0`, "provider_ports": `[8443]`,
+		"plans": `[{"name":"basic","sign_in":true,"scim":true}]`, "default_plan": `""`, "new_scim": `"active"`,
+		"scim_without_sign_in": `false`, "request_rate": `0`, "provider_ports": `[8443]`,
 	} {
 		for _, version := range []string{"", `,"version":0`, `,"version":%.0f`} {
 			if strings.Contains(version, "%") {
@@ -69,11 +77,14 @@ func TestSettings_putKeepsOmittedFields(t *testing.T) {
 			want[field] = value
 			got := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
 			want["version"] = got["version"]
-			if !sameJSON(got, want) || !sameJSON(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
+			if !sameJSON(got, want) ||
+				!sameJSON(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
 				t.Errorf("PUT %s returned %v", body, got)
 			}
 			settings["version"] = 0.0
-			settings = o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: mustMarshalJSON(t, settings)})
+			settings = o.mustDo(http.StatusOK, adminRequest{
+				method: "PUT", path: settingsPath, body: mustMarshalJSON(t, settings),
+			})
 		}
 	}
 	if same := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same, settings) {
@@ -92,8 +103,11 @@ func mustMarshalJSON(t *testing.T, v any) string {
 
 func TestOrganizations_configuresProvisioning(t *testing.T) {
 	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme","scim":"active",` +
-		`"scim_paused":true,"scim_principal":"Acme Okta","scim_token_mode":"single","delete_policy":"deactivate"}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: organizationsPath,
+		body: `{"slug":"acme","name":"Acme","scim":"active",` +
+			`"scim_paused":true,"scim_principal":"Acme Okta","scim_token_mode":"single","delete_policy":"deactivate"}`,
+	})
 	path := organizationsPath + "/" + created["id"].(string)
 	for field, want := range map[string]any{
 		"scim": "active", "scim_paused": true, "scim_principal": "Acme Okta", "scim_token_mode": "single",
@@ -103,7 +117,9 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 			t.Errorf("%s is %v, want %v", field, created[field], want)
 		}
 	}
-	changed := o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim":"off","scim_paused":false,"scim_principal":""}`})
+	changed := o.mustDo(http.StatusOK, adminRequest{
+		method: "PATCH", path: path, body: `{"scim":"off","scim_paused":false,"scim_principal":""}`,
+	})
 	if _, ok := changed["scim_base"]; ok || changed["scim"] != "off" || changed["scim_principal"] != "SCIM provisioning" ||
 		changed["scim_token_mode"] != "single" {
 		t.Fatalf("changed to %v", changed)
@@ -112,11 +128,15 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 	if !strings.Contains(problem["detail"].(string), "before single sign-on is set up") {
 		t.Fatalf("unexpected error: %v", problem["detail"])
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],"scim_without_sign_in":true}`})
+	o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: settingsPath,
+		body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],"scim_without_sign_in":true}`,
+	})
 	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"requested"}`}, http.StatusForbidden, "scim")
 	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"plan":"gold"}`}, http.StatusBadRequest, "plan")
 	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"on"}`}, http.StatusBadRequest, "scim")
-	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"none"}`}, http.StatusBadRequest, "scim_token_mode")
+	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"none"}`}, http.StatusBadRequest,
+		"scim_token_mode")
 	o.wantProblem(adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"x"}`}, http.StatusForbidden, "")
 }
 
@@ -129,7 +149,10 @@ func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
 	if !sameJSON(second["voided"], []any{first["id"]}) || second["kind"] != "bearer" || second["last_used_at"] != nil {
 		t.Fatalf("created %v after %v", second, first["id"])
 	}
-	old := adminRequest{method: "GET", path: "/scim/v2/" + strings.TrimPrefix(path, organizationsPath+"/") + "/Users", token: "Bearer " + first["token"].(string)}
+	old := adminRequest{
+		method: "GET", path: "/scim/v2/" + strings.TrimPrefix(path, organizationsPath+"/") + "/Users",
+		token: "Bearer " + first["token"].(string),
+	}
 	if got := o.do(old); got.status != http.StatusUnauthorized {
 		t.Fatalf("with a revoked token: status %d, want 401", got.status)
 	}
@@ -153,7 +176,9 @@ func TestTokens_singleModeKeepsOneOfConcurrentTokens(t *testing.T) {
 func TestSCIMClients_createApproveAndDelete(t *testing.T) {
 	o := newAdminEnv(t)
 	path := o.createOrganization("acme") + "/scim-clients"
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Okta","redirect_uris":["https://idp.example/back"]}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: path, body: `{"name":"Okta","redirect_uris":["https://idp.example/back"]}`,
+	})
 	secret := created["client_secret"].(string)
 	if !strings.HasPrefix(secret, "dom_us_client_") || created["token_url"] != "https://us.example.com/oauth/token" {
 		t.Fatalf("created client = %v", created)
@@ -165,15 +190,20 @@ func TestSCIMClients_createApproveAndDelete(t *testing.T) {
 	}
 	for _, path := range []string{path, clientPath} {
 		got := o.do(adminRequest{method: "GET", path: path})
-		if got.status != http.StatusOK || strings.Contains(got.body, secret) || strings.Contains(got.body, approval["code"].(string)) {
+		if got.status != http.StatusOK || strings.Contains(got.body, secret) ||
+			strings.Contains(got.body, approval["code"].(string)) {
 			t.Fatalf("%d: %s", got.status, got.body)
 		}
 	}
 	machine := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"machine"}`})
-	o.wantProblem(adminRequest{method: "POST", path: path + "/" + machine["id"].(string) + "/approvals"}, http.StatusConflict, "redirect_uris")
+	o.wantProblem(adminRequest{method: "POST", path: path + "/" + machine["id"].(string) + "/approvals"},
+		http.StatusConflict, "redirect_uris")
 	o.wantProblem(adminRequest{method: "POST", path: path + "/nobody/approvals"}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","redirect_uris":["http://idp.example"]}`}, http.StatusBadRequest, "redirect_uris")
-	o.wantProblem(adminRequest{method: "POST", path: clientPath + "/approvals", body: `{"code":"x"}`}, http.StatusBadRequest, "")
+	o.wantProblem(adminRequest{
+		method: "POST", path: path, body: `{"name":"x","redirect_uris":["http://idp.example"]}`,
+	}, http.StatusBadRequest, "redirect_uris")
+	o.wantProblem(adminRequest{method: "POST", path: clientPath + "/approvals", body: `{"code":"x"}`},
+		http.StatusBadRequest, "")
 	if strings.Contains(o.logs.String(), secret) || strings.Contains(o.logs.String(), approval["code"].(string)) {
 		t.Fatal("a secret is in the log")
 	}
@@ -186,7 +216,8 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 	path := o.createOrganization("acme") + "/schemas"
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
 	schemaPath := path + "/" + urn
-	document := `{"resource":"User","schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"` + urn + `","name":"Badge",` +
+	document := `{"resource":"User","schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"` + urn +
+		`","name":"Badge",` +
 		`"attributes":[{"name":"number","type":"string","multiValued":false}]}`
 	created := o.do(adminRequest{method: "PUT", path: schemaPath, body: document})
 	if created.status != http.StatusCreated || created.header.Get("Location") != schemaPath {
@@ -210,16 +241,22 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 		"resource":          {strings.Replace(document, `"User",`, `"Device",`, 1), http.StatusBadRequest, "resource"},
 		"no resource":       {strings.Replace(document, `"resource":"User",`, ``, 1), http.StatusBadRequest, "resource"},
 		"type":              {strings.Replace(document, `"string"`, `"text"`, 1), http.StatusBadRequest, "attributes[0].type"},
-		"duplicate key":     {strings.Replace(document, `"name":"Badge"`, `"name":"Badge","name":"x"`, 1), http.StatusBadRequest, "name"},
-		"list":              {"[]", http.StatusBadRequest, ""},
-		"deep":              {`{"resource":"User","id":"x","attributes":[` + strings.Repeat(`{"a":[`, 20000), http.StatusBadRequest, ""},
-		"oversized":         {strings.Repeat(" ", 2<<20) + document, http.StatusRequestEntityTooLarge, ""},
+		"duplicate key": {
+			strings.Replace(document, `"name":"Badge"`, `"name":"Badge","name":"x"`, 1), http.StatusBadRequest, "name",
+		},
+		"list": {"[]", http.StatusBadRequest, ""},
+		"deep": {
+			`{"resource":"User","id":"x","attributes":[` + strings.Repeat(`{"a":[`, 20000), http.StatusBadRequest, "",
+		},
+		"oversized": {strings.Repeat(" ", 2<<20) + document, http.StatusRequestEntityTooLarge, ""},
 	} {
 		t.Run(name, func(*testing.T) {
 			o.wantProblem(adminRequest{method: "PUT", path: schemaPath, body: test.body}, test.status, test.field)
 		})
 	}
-	for _, id := range []string{"x", "urn:", "urn:a:b", "urn:example:%22", "urn:example:" + strings.Repeat("x", 300), "urn:example:a%2fb"} {
+	for _, id := range []string{
+		"x", "urn:", "urn:a:b", "urn:example:%22", "urn:example:" + strings.Repeat("x", 300), "urn:example:a%2fb",
+	} {
 		o.wantProblem(adminRequest{method: "GET", path: path + "/" + id}, http.StatusNotFound, "")
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: schemaPath})
@@ -236,20 +273,25 @@ func newSCIMOrg(t *testing.T) *scimOrg {
 	o := newAdminEnv(t)
 	s := &scimOrg{adminEnv: o, path: o.createOrganization("acme")}
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/scim-tokens", body: `{"name":"IdP"}`})
-	s.token, s.base = "Bearer "+created["token"].(string), strings.TrimPrefix(created["scim_base"].(string), "https://us.example.com")
+	s.token, s.base = "Bearer "+created["token"].(string), strings.TrimPrefix(created["scim_base"].(string),
+		"https://us.example.com")
 	return s
 }
 
 // sendSCIM sends a SCIM request with the IdP's token.
 func (s *scimOrg) sendSCIM(method, path, body string) reply {
 	s.t.Helper()
-	return s.do(adminRequest{method: method, path: s.base + path, body: body, contentType: "application/scim+json", token: s.token})
+	return s.do(adminRequest{
+		method: method, path: s.base + path, body: body, contentType: "application/scim+json", token: s.token,
+	})
 }
 
 // provision creates a user through SCIM and returns the user's ID.
 func (s *scimOrg) provision(name string) string {
 	s.t.Helper()
-	created := s.sendSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","emails":[{"value":"`+name+`","primary":true}]}`)
+	created := s.sendSCIM("POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","emails":[{"value":"`+name+
+			`","primary":true}]}`)
 	location := created.header.Get("Location")
 	if created.status != http.StatusCreated || location == "" {
 		s.t.Fatalf("%d: %s", created.status, created.body)
@@ -260,12 +302,15 @@ func (s *scimOrg) provision(name string) string {
 func TestUsers_inviteConvertAndRestore(t *testing.T) {
 	s := newSCIMOrg(t)
 	idp := s.provision("idp@acme.example")
-	ann := s.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/users", body: `{"email":"ann@acme.example","display_name":"Ann"}`})
+	ann := s.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: s.path + "/users", body: `{"email":"ann@acme.example","display_name":"Ann"}`,
+	})
 	id := ann["id"].(string)
 	if got := s.sendSCIM("GET", "/Users/"+id, ""); got.status != http.StatusNotFound {
 		t.Fatalf("the IdP can see an invited user: %d %s", got.status, got.body)
 	}
-	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users", body: `{"email":"IDP@acme.example"}`}, http.StatusConflict, "userName")
+	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users", body: `{"email":"IDP@acme.example"}`},
+		http.StatusConflict, "userName")
 	for query, want := range map[string]int{
 		"": 2, "?source=scim": 1, "?source=invited&active=true": 1, "?active=false": 0, "?prefix=AN": 1, "?page_size=1": 1,
 	} {
@@ -287,11 +332,14 @@ func TestUsers_inviteConvertAndRestore(t *testing.T) {
 	if again := s.mustDo(http.StatusOK, convert); again["converted"] != 0.0 {
 		t.Fatalf("converted again %v", again)
 	}
-	if got := s.sendSCIM("GET", "/Users/"+id, ""); got.status != http.StatusOK || !strings.Contains(got.body, `"displayName":"Ann"`) {
+	if got := s.sendSCIM("GET", "/Users/"+id, ""); got.status != http.StatusOK ||
+		!strings.Contains(got.body, `"displayName":"Ann"`) {
 		t.Fatalf("the IdP cannot see the converted user: %d %s", got.status, got.body)
 	}
-	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users/convert", body: `{"ids":[],"to":"scim"}`}, http.StatusBadRequest, "ids")
-	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users/convert", body: `{"ids":["x"],"to":"root"}`}, http.StatusBadRequest, "to")
+	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users/convert", body: `{"ids":[],"to":"scim"}`},
+		http.StatusBadRequest, "ids")
+	s.wantProblem(adminRequest{method: "POST", path: s.path + "/users/convert", body: `{"ids":["x"],"to":"root"}`},
+		http.StatusBadRequest, "to")
 	s.wantProblem(adminRequest{method: "DELETE", path: s.path + "/users/" + idp}, http.StatusConflict, "")
 	s.wantProblem(adminRequest{method: "DELETE", path: s.path + "/users/" + idp + "?erase=yes"}, http.StatusBadRequest, "erase")
 
@@ -303,7 +351,8 @@ func TestUsers_inviteConvertAndRestore(t *testing.T) {
 	if user["deleted"] == nil {
 		t.Fatalf("deleted as %v", user)
 	}
-	if list := s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/deleted-users"}); len(list["deleted_users"].([]any)) != 1 {
+	if list := s.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: s.path + "/deleted-users"}); len(list["deleted_users"].([]any)) != 1 {
 		t.Fatalf("listed %v", list)
 	}
 	restore := adminRequest{method: "POST", path: s.path + "/deleted-users/" + idp + "/restore"}
@@ -320,24 +369,32 @@ func TestUsers_inviteConvertAndRestore(t *testing.T) {
 func TestUsers_renameReportsCollisions(t *testing.T) {
 	s := newSCIMOrg(t)
 	for _, name := range []string{"ann", "bob"} {
-		body := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + name + `","emails":[{"value":"` + name + `@acme.example","primary":true}]}`
+		body := `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + name +
+			`","emails":[{"value":"` + name + `@acme.example","primary":true}]}`
 		if created := s.sendSCIM("POST", "/Users", body); created.status != http.StatusCreated {
 			t.Fatalf("%d: %s", created.status, created.body)
 		}
 	}
-	existing := s.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/users", body: `{"email":"bob@acme.example"}`})
+	existing := s.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: s.path + "/users", body: `{"email":"bob@acme.example"}`,
+	})
 	rename := s.path + "/users/rename"
 	plan := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: rename, body: `{"dry_run":true}`})
-	if plan["count"] != 1.0 || plan["collision_count"] != 1.0 || plan["collisions"].([]any)[0].(map[string]any)["with"] != existing["id"] {
+	if plan["count"] != 1.0 || plan["collision_count"] != 1.0 ||
+		plan["collisions"].([]any)[0].(map[string]any)["with"] != existing["id"] {
 		t.Fatalf("planned %v", plan)
 	}
 	s.wantProblem(adminRequest{method: "POST", path: rename, body: `{"dry_run":false}`}, http.StatusConflict, "userName")
 	s.wantProblem(adminRequest{method: "POST", path: rename, body: `{}`}, http.StatusBadRequest, "dry_run")
-	s.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: s.path + "/users/" + existing["id"].(string) + "?erase=true"})
-	if done := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: rename, body: `{"dry_run":false}`}); done["count"] != 2.0 {
+	s.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: s.path + "/users/" + existing["id"].(string) + "?erase=true",
+	})
+	if done := s.mustDo(http.StatusOK,
+		adminRequest{method: "POST", path: rename, body: `{"dry_run":false}`}); done["count"] != 2.0 {
 		t.Fatalf("renamed %v", done)
 	}
-	if got := s.sendSCIM("GET", `/Users?filter=userName+eq+"bob@acme.example"`, ""); !strings.Contains(got.body, `"totalResults":1`) {
+	if got := s.sendSCIM("GET", `/Users?filter=userName+eq+"bob@acme.example"`, ""); !strings.Contains(got.body,
+		`"totalResults":1`) {
 		t.Fatalf("found %s", got.body)
 	}
 }
@@ -386,24 +443,35 @@ func TestDryRun_reportsEffectsWithoutApplyingThem(t *testing.T) {
 	id := s.provision("ann@acme.example")
 	dryRunPath := s.path + "/scim/dry-run"
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"Replace","path":"active","value":"False"}]}`
-	result := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: dryRunPath, body: `{"method":"PATCH","path":"/Users/` + id + `","body":` + patch + `}`})
+	result := s.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: dryRunPath, body: `{"method":"PATCH","path":"/Users/` + id + `","body":` + patch + `}`,
+	})
 	effects := result["effects"].([]any)
-	if result["status"] != 200.0 || len(effects) != 1 || effects[0].(map[string]any)["changed"] != true || len(result["courtesies"].([]any)) == 0 {
+	if result["status"] != 200.0 || len(effects) != 1 || effects[0].(map[string]any)["changed"] != true ||
+		len(result["courtesies"].([]any)) == 0 {
 		t.Fatalf("dry run result = %v", result)
 	}
 	if got := s.sendSCIM("GET", "/Users/"+id, ""); !strings.Contains(got.body, `"active":true`) {
 		t.Fatalf("a dry run changed %s", got.body)
 	}
-	if log := s.mustDo(http.StatusOK, adminRequest{method: "GET", path: s.path + "/sync-log"}); len(log["sync_log"].([]any)) != 1 {
+	if log := s.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: s.path + "/sync-log"}); len(log["sync_log"].([]any)) != 1 {
 		t.Fatalf("a dry run was logged: %v", log)
 	}
-	list := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: dryRunPath, body: `{"method":"GET","path":"/Users?filter=userName eq \"ann@acme.example\""}`})
+	list := s.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: dryRunPath, body: `{"method":"GET","path":"/Users?filter=userName eq \"ann@acme.example\""}`,
+	})
 	if list["status"] != 200.0 || list["body"].(map[string]any)["totalResults"] != 1.0 {
 		t.Fatalf("listed %v", list)
 	}
-	if deleted := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: dryRunPath, body: `{"method":"DELETE","path":"/Users/nobody"}`}); deleted["status"] != 404.0 {
+	if deleted := s.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: dryRunPath, body: `{"method":"DELETE","path":"/Users/nobody"}`,
+	}); deleted["status"] != 404.0 {
 		t.Fatalf("deleted %v", deleted)
 	}
-	s.wantProblem(adminRequest{method: "POST", path: dryRunPath, body: `{"method":"HEAD","path":"/Users"}`}, http.StatusBadRequest, "method")
-	s.wantProblem(adminRequest{method: "POST", path: organizationsPath + "/nobody/scim/dry-run", body: `{"method":"GET","path":"/Users"}`}, http.StatusNotFound, "")
+	s.wantProblem(adminRequest{method: "POST", path: dryRunPath, body: `{"method":"HEAD","path":"/Users"}`},
+		http.StatusBadRequest, "method")
+	s.wantProblem(adminRequest{
+		method: "POST", path: organizationsPath + "/nobody/scim/dry-run", body: `{"method":"GET","path":"/Users"}`,
+	}, http.StatusNotFound, "")
 }

@@ -16,18 +16,22 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 	paths := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json"})["paths"].(map[string]any)
 	operations := 0
 	for path, methods := range paths {
-		path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(strings.Replace(path, organizationsPath+"/{id}", organizationsPath+"/"+id, 1), "nobody")
+		path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(strings.Replace(path, organizationsPath+"/{id}",
+			organizationsPath+"/"+id, 1), "nobody")
 		for method := range methods.(map[string]any) {
 			operations++
 			method = strings.ToUpper(method)
-			problem := o.wantProblem(adminRequest{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest, "no_such")
+			problem := o.wantProblem(adminRequest{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest,
+				"no_such")
 			if detail := problem["detail"].(string); !strings.Contains(detail, `"no_such" is not a parameter`) {
 				t.Errorf("%s %s: %s", method, path, detail)
 			}
 			if method != http.MethodGet || strings.HasSuffix(path, "/backup") || strings.HasSuffix(path, "/snapshot") {
 				continue
 			}
-			if got := o.do(adminRequest{method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x"}); got.status == http.StatusBadRequest && strings.Contains(got.body, "not a parameter") {
+			if got := o.do(adminRequest{
+				method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x",
+			}); got.status == http.StatusBadRequest && strings.Contains(got.body, "not a parameter") {
 				t.Errorf("%s %s rejects parameters that released clients and scripts send: %s", method, path, got.body)
 			}
 		}
@@ -48,13 +52,17 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 		"a semicolon":               {"DELETE", org + "/sessions?user=a;b=c", "cannot be read"},
 	} {
 		got := o.do(adminRequest{method: want.method, path: want.path})
-		if got.status != http.StatusBadRequest || !strings.Contains(got.body, strings.Trim(strings.ReplaceAll(want.detail, `"`, `\"`), " ")) {
+		if got.status != http.StatusBadRequest ||
+			!strings.Contains(got.body, strings.Trim(strings.ReplaceAll(want.detail, `"`, `\"`), " ")) {
 			t.Errorf("%s: %d %s", name, got.status, got.body)
 		}
 	}
-	both := o.wantProblem(adminRequest{method: "GET", path: org + "/users?" + url.Values{"limit": {"5"}, "sort": {"name"}}.Encode()}, http.StatusBadRequest, "limit")
+	both := o.wantProblem(adminRequest{
+		method: "GET", path: org + "/users?" + url.Values{"limit": {"5"}, "sort": {"name"}}.Encode(),
+	}, http.StatusBadRequest, "limit")
 	if also, _ := both["also"].([]any); len(also) != 1 {
 		t.Errorf("want an error for each of two unknown parameters, got %v", both)
 	}
-	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "") // authentication comes before the query check
+	// authentication comes before the query check
+	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "")
 }

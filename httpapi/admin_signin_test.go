@@ -36,8 +36,13 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 				"unknown field":  {adminRequest{body: `{"colour":"blue"}`}, http.StatusBadRequest},
 				"not UTF-8":      {adminRequest{body: "{\"\xff\":1}"}, http.StatusBadRequest},
 				"two values":     {adminRequest{body: `{}{}`}, http.StatusBadRequest},
-				"a form":         {adminRequest{body: "a=b", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
-				"too large":      {adminRequest{body: `{"a":"` + strings.Repeat("x", 2<<20) + `"}`}, http.StatusRequestEntityTooLarge},
+				"a form": {
+					adminRequest{body: "a=b", contentType: "application/x-www-form-urlencoded"},
+					http.StatusUnsupportedMediaType,
+				},
+				"too large": {
+					adminRequest{body: `{"a":"` + strings.Repeat("x", 2<<20) + `"}`}, http.StatusRequestEntityTooLarge,
+				},
 			} {
 				test.method, test.path = r.Method, e.expandPath(r.Path)
 				if got := o.do(test.adminRequest); got.status != test.want {
@@ -57,13 +62,18 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 		a.session, a.site = session, "same-origin"
 		return a
 	}
-	created := o.mustDo(http.StatusCreated, withSession(e.owner, adminRequest{method: "POST", path: e.path + "/connection-requests", body: `{` +
-		`"issuer":"` + issuer.URL + `/.well-known/openid-configuration","client_id":"second","client_secret":"` + canary + `",` +
-		`"client_secret_expires_at":"2099-01-31T12:00:00Z","auth_method":"client_secret_post","response_mode":"form_post","prompt":"login",` +
-		`"max_age":600,"acr_values":["phr"],"scopes":["groups"],"shared_redirect":true,"just_in_time":true,` +
-		`"domains":["corp.example"],"break_glass":["it@corp.example"],"phone":{"may_change":true,"must_confirm":true}}`}))
+	created := o.mustDo(http.StatusCreated, withSession(e.owner, adminRequest{
+		method: "POST",
+		path:   e.path + "/connection-requests", body: `{` +
+			`"issuer":"` + issuer.URL + `/.well-known/openid-configuration","client_id":"second","client_secret":"` +
+			canary + `",` +
+			`"client_secret_expires_at":"2099-01-31T12:00:00Z","auth_method":"client_secret_post","response_mode":"form_post","prompt":"login",` +
+			`"max_age":600,"acr_values":["phr"],"scopes":["groups"],"shared_redirect":true,"just_in_time":true,` +
+			`"domains":["corp.example"],"break_glass":["it@corp.example"],"phone":{"may_change":true,"must_confirm":true}}`,
+	}))
 	path := e.path + "/connection-requests/" + created["id"].(string)
-	if created["state"] != "draft" || created["issuer"] != issuer.URL || created["client_secret_state"] != "given" || created["response_mode"] != "form_post" ||
+	if created["state"] != "draft" || created["issuer"] != issuer.URL || created["client_secret_state"] != "given" ||
+		created["response_mode"] != "form_post" ||
 		created["redirect_uri"] != "https://us.example.com/signin-oidc" || created["note"] != "" {
 		t.Fatalf("created request = %v", created)
 	}
@@ -71,7 +81,9 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	if discovery["token_endpoint"] != issuer.URL+"/token" || len(discovery["warnings"].([]any)) != 4 {
 		t.Fatalf("discovered %v", discovery)
 	}
-	if domains := created["domains"]; !sameJSON(domains, []map[string]any{{"name": "corp.example", "state": "pending", "belongs": false}}) {
+	if domains := created["domains"]; !sameJSON(domains, []map[string]any{
+		{"name": "corp.example", "state": "pending", "belongs": false},
+	}) {
 		t.Fatalf("domains %v", domains)
 	}
 	step := func(session, step, body string, status int) map[string]any {
@@ -85,7 +97,8 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	step(e.owner, "activate", `{}`, http.StatusConflict)
 	submitted := step(e.owner, "submit", `{}`, http.StatusOK)
 	step(e.owner, "submit", `{}`, http.StatusConflict) // replayed
-	queue := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/connection-requests?state=submitted"})["connection_requests"].([]any)
+	queue := o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: "/api/v1/connection-requests?state=submitted"})["connection_requests"].([]any)
 	if !slices.ContainsFunc(queue, func(r any) bool { return r.(map[string]any)["id"] == created["id"] }) {
 		t.Fatalf("the new request is missing from the submitted requests: %v", queue)
 	}
@@ -94,22 +107,28 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 		fields = append(fields, change.(map[string]any)["field"].(string))
 	}
 	want := []string{
-		"issuer", "client_id", "client_secret", "client_secret_expires_at", "auth_method", "scopes", "response_mode", "prompt", "max_age",
-		"acr_values", "shared_redirect", "just_in_time", "domains", "enabled", "organization.domains", "break_glass", "phone.may_change", "phone.must_confirm",
+		"issuer", "client_id", "client_secret", "client_secret_expires_at", "auth_method", "scopes", "response_mode",
+		"prompt", "max_age",
+		"acr_values", "shared_redirect", "just_in_time", "domains", "enabled", "organization.domains", "break_glass",
+		"phone.may_change", "phone.must_confirm",
 	}
 	if !slices.Equal(fields, want) {
 		t.Fatalf("changed fields = %v", fields)
 	}
 	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{}`}, http.StatusBadRequest, "version")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{"version":1}`}, http.StatusPreconditionFailed, "version")
+	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{"version":1}`},
+		http.StatusPreconditionFailed, "version")
 	o.wantProblem(adminRequest{method: "POST", path: path + "/return", body: `{}`}, http.StatusBadRequest, "note")
 	step("", "approve", fmt.Sprintf(`{"version":%.0f,"trust_shared_callback":true}`, submitted["version"]), http.StatusOK)
 	active := step(e.breakGlass, "activate", `{}`, http.StatusOK)
 	if active["state"] != "active" || len(active["changes"].([]any)) != 0 || active["client_secret_state"] != "kept" {
 		t.Fatalf("activated request = %v", active)
 	}
-	conn := o.mustDo(http.StatusOK, withSession(e.owner, adminRequest{method: "GET", path: e.path + "/connections/" + active["connection"].(string)}))
-	if conn["enabled"] != true || conn["rotating"] != false || conn["client_secret_expires_at"] != "2099-01-31T12:00:00Z" || conn["just_in_time"] != true ||
+	conn := o.mustDo(http.StatusOK, withSession(e.owner, adminRequest{
+		method: "GET", path: e.path + "/connections/" + active["connection"].(string),
+	}))
+	if conn["enabled"] != true || conn["rotating"] != false ||
+		conn["client_secret_expires_at"] != "2099-01-31T12:00:00Z" || conn["just_in_time"] != true ||
 		!sameJSON(conn["domains"], []string{"corp.example"}) {
 		t.Fatalf("connection %v", conn)
 	}
@@ -117,7 +136,10 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	if !sameJSON(org["break_glass"], []string{"it@corp.example"}) || !sameJSON(org["domains"], []string{"acme.example"}) {
 		t.Fatalf("the organization is %v", org)
 	}
-	for _, text := range []string{o.logs.String(), o.do(adminRequest{method: "GET", path: path}).body, fmt.Sprint(conn), fmt.Sprint(active), o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body} {
+	for _, text := range []string{
+		o.logs.String(), o.do(adminRequest{method: "GET", path: path}).body, fmt.Sprint(conn), fmt.Sprint(active),
+		o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body,
+	} {
 		if strings.Contains(text, canary) {
 			t.Fatal("the client secret appears in a response or in the logs")
 		}
@@ -133,7 +155,11 @@ func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
 	path := e.path + "/connection-requests/" + e.params["request"]
 	version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["version"].(float64)
 	edit := func(client, method string, version float64) adminRequest {
-		return adminRequest{method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"auth_method":%q,"version":%.0f}`, issuer.URL, client, method, version)}
+		return adminRequest{
+			method: "PUT", path: path,
+			body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"auth_method":%q,"version":%.0f}`, issuer.URL, client,
+				method, version),
+		}
 	}
 	o.wantProblem(edit("c", "client_secret_basic", version), http.StatusBadRequest, "client_secret")
 	statuses := make([]int, 6)
@@ -159,7 +185,8 @@ func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
 	o.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
 	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?state=lost"}, http.StatusBadRequest, "state")
-	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?page_token=AAAA"}, http.StatusBadRequest, "page_token")
+	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?page_token=AAAA"},
+		http.StatusBadRequest, "page_token")
 }
 
 // An owner cannot use the issuer URL to reach internal hosts or to learn anything about them (attacks 26, 38 and 39).
@@ -170,9 +197,12 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 	redirectingIssuer := admintest.NewIssuer(t)
 	redirectingIssuer.Redirect(internalIssuer.URL + "/.well-known/openid-configuration")
 	for _, authority := range []string{
-		"http://169.254.169.254/latest", "http://10.0.0.1", "http://[64:ff9b::a9fe:a9fe]", "http://0.0.0.0", "file:///etc/passwd",
-		"gopher://x.example", "https://user:password@idp.example", "https://idp.example?x=1", "https://idp.example#x", "http://[fe80::1%25eth0]",
-		"https://login.microsoftonline.com/common/v2.0", "https://login.microsoftonline.com/organizations/v2.0", "nonsense", "//idp.example",
+		"http://169.254.169.254/latest", "http://10.0.0.1", "http://[64:ff9b::a9fe:a9fe]", "http://0.0.0.0",
+		"file:///etc/passwd",
+		"gopher://x.example", "https://user:password@idp.example", "https://idp.example?x=1", "https://idp.example#x",
+		"http://[fe80::1%25eth0]",
+		"https://login.microsoftonline.com/common/v2.0", "https://login.microsoftonline.com/organizations/v2.0",
+		"nonsense", "//idp.example",
 		redirectingIssuer.URL,
 	} {
 		problem := o.wantProblem(adminRequest{method: "POST", path: e.path + "/connection-requests", session: e.owner,
@@ -191,7 +221,9 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 func TestDomains(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"Corp.Example"}`, session: e.owner})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/domains", body: `{"name":"Corp.Example"}`, session: e.owner,
+	})
 	record := created["record"].(map[string]any)
 	path := e.path + "/domains/corp.example"
 	if created["state"] != "pending" || record["name"] != "_domicile-challenge.corp.example" || record["type"] != "TXT" {
@@ -199,7 +231,9 @@ func TestDomains(t *testing.T) {
 	}
 	verify := func() map[string]any {
 		t.Helper()
-		return o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/verify", session: e.breakGlass, contentType: "application/json"})
+		return o.mustDo(http.StatusOK, adminRequest{
+			method: "POST", path: path + "/verify", session: e.breakGlass, contentType: "application/json",
+		})
 	}
 	o.dns.SetTXT(record["name"].(string), "something <else>")
 	if got := verify(); !sameJSON(got["look"], map[string]any{
@@ -216,20 +250,30 @@ func TestDomains(t *testing.T) {
 	for _, domain := range list {
 		states[domain.(map[string]any)["name"].(string)] = domain.(map[string]any)["state"]
 	}
-	if !sameJSON(states, map[string]any{"acme.example": "accepted", "claimed.acme.example": "pending", "corp.example": "verified"}) {
+	if !sameJSON(states, map[string]any{
+		"acme.example": "accepted", "claimed.acme.example": "pending", "corp.example": "verified",
+	}) {
 		t.Fatalf("listed %v", states)
 	}
-	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/domains/acme.example", session: e.owner, contentType: "application/json"}, http.StatusConflict, "")
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"gmail.com"}`}, http.StatusBadRequest, "name")
+	o.wantProblem(adminRequest{
+		method: "DELETE", path: e.path + "/domains/acme.example", session: e.owner, contentType: "application/json",
+	}, http.StatusConflict, "")
+	o.wantProblem(adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"gmail.com"}`},
+		http.StatusBadRequest, "name")
 	for _, name := range []string{"nothing.example", "..", "a%2Fb", strings.Repeat("x", 300)} {
 		o.wantProblem(adminRequest{method: "GET", path: e.path + "/domains/" + name}, http.StatusNotFound, "")
 		o.wantProblem(adminRequest{method: "POST", path: e.path + "/domains/" + name + "/verify"}, http.StatusNotFound, "")
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/domains/Corp.example"}) // domain names are case-insensitive
+	// domain names are case-insensitive
+	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/domains/Corp.example"})
 	other := o.newOrgFixture("other")
-	o.wantProblem(adminRequest{method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner}, http.StatusConflict, "name")
+	o.wantProblem(adminRequest{
+		method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner,
+	}, http.StatusConflict, "name")
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
-	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner})
+	o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner,
+	})
 }
 
 func TestSessionsAndLinks(t *testing.T) {
@@ -242,19 +286,25 @@ func TestSessionsAndLinks(t *testing.T) {
 	if all := list(""); len(all) != 4 {
 		t.Fatalf("sessions %v", all)
 	}
-	if userSessions := list("?user=" + url.QueryEscape(e.params["user"])); len(userSessions) != 2 || userSessions[0].(map[string]any)["kind"] != "local" || userSessions[1].(map[string]any)["kind"] != "sso" {
+	if userSessions := list("?user=" + url.QueryEscape(e.params["user"])); len(userSessions) != 2 ||
+		userSessions[0].(map[string]any)["kind"] != "local" || userSessions[1].(map[string]any)["kind"] != "sso" {
 		t.Fatalf("sessions of the user = %v", userSessions)
 	}
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sessions?user=nobody"}, http.StatusNotFound, "")
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sessions?page_token=AAAA"}, http.StatusBadRequest, "page_token")
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/links?page_size=0x"}, http.StatusBadRequest, "page_size")
 
-	links := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users/" + e.params["user"] + "/links"})["links"].([]any)
-	if len(links) != 1 || links[0].(map[string]any)["subject"] != "subject of ann" || links[0].(map[string]any)["user_name"] != "ann@acme.example" {
+	links := o.mustDo(http.StatusOK, adminRequest{
+		method: "GET", path: e.path + "/users/" + e.params["user"] + "/links",
+	})["links"].([]any)
+	if len(links) != 1 || links[0].(map[string]any)["subject"] != "subject of ann" ||
+		links[0].(map[string]any)["user_name"] != "ann@acme.example" {
 		t.Fatalf("links %v", links)
 	}
 	link := e.path + "/users/" + e.params["user"] + "/links/" + e.params["link"]
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: link, session: e.owner, contentType: "application/json"})
+	o.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: link, session: e.owner, contentType: "application/json",
+	})
 	o.wantProblem(adminRequest{method: "DELETE", path: link}, http.StatusNotFound, "")
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/links"})
 	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/users/nobody/links"}, http.StatusNotFound, "")
@@ -263,13 +313,17 @@ func TestSessionsAndLinks(t *testing.T) {
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/sessions"})
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/sessions"})
-	if got := o.do(adminRequest{method: "GET", path: "/api/v1/session", session: e.member}); got.status != http.StatusUnauthorized {
+	if got := o.do(adminRequest{
+		method: "GET", path: "/api/v1/session", session: e.member,
+	}); got.status != http.StatusUnauthorized {
 		t.Fatalf("request with a revoked session: status %d, want 401", got.status)
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/sessions/" + e.params["session"]})
 	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/sessions/" + e.params["session"]}, http.StatusNotFound, "")
 	rootSession, _ := e.signInLocal("root@acme.example", "")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/sessions", session: rootSession, contentType: "application/json"})
+	o.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: e.path + "/sessions", session: rootSession, contentType: "application/json",
+	})
 	if all := list(""); len(all) != 0 {
 		t.Fatalf("sessions %v", all)
 	}
@@ -279,15 +333,27 @@ func TestConnections_secretRotation(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
 	path := e.path + "/connections/" + e.params["connection"]
-	got := o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/secret", session: e.owner, body: `{"client_secret":"newer","expires_at":"2099-01-31T12:00:00Z"}`})
-	if got["rotating"] != true || got["client_secret_expires_at"] != "2099-01-31T12:00:00Z" || strings.Contains(fmt.Sprint(got), "newer") {
+	got := o.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: path + "/secret", session: e.owner,
+		body: `{"client_secret":"newer","expires_at":"2099-01-31T12:00:00Z"}`,
+	})
+	if got["rotating"] != true || got["client_secret_expires_at"] != "2099-01-31T12:00:00Z" ||
+		strings.Contains(fmt.Sprint(got), "newer") {
 		t.Fatalf("rotated %v", got)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":""}`}, http.StatusBadRequest, "client_secret")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x","expires_at":"2001-01-31T12:00:00Z"}`}, http.StatusBadRequest, "expires_at")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "/previous-secret", session: e.breakGlass, contentType: "application/json"})
+	o.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":""}`},
+		http.StatusBadRequest, "client_secret")
+	o.wantProblem(adminRequest{
+		method: "POST", path: path + "/secret", body: `{"client_secret":"x","expires_at":"2001-01-31T12:00:00Z"}`,
+	}, http.StatusBadRequest, "expires_at")
+	o.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: path + "/previous-secret", session: e.breakGlass, contentType: "application/json",
+	})
 	o.wantProblem(adminRequest{method: "DELETE", path: path + "/previous-secret"}, http.StatusNotFound, "")
-	put := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":"acme","auth_method":"private_key_jwt"}`, got["issuer"])})
+	put := o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: path,
+		body: fmt.Sprintf(`{"issuer":%q,"client_id":"acme","auth_method":"private_key_jwt"}`, got["issuer"]),
+	})
 	if !strings.HasPrefix(put["jwks_uri"].(string), "https://us.example.com/") || put["response_mode"] != "query" {
 		t.Fatalf("put %v", put)
 	}
@@ -304,14 +370,18 @@ func TestConnections_listedURLsAreServed(t *testing.T) {
 		conn := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(
 			`{"issuer":%q,"client_id":"acme","auth_method":"private_key_jwt","shared_redirect":%t,"trust_shared_callback":true}`, issuer, shared)})
 		for field, method := range map[string]string{
-			"redirect_uri": "GET", "post_logout_redirect_uri": "GET", "initiate_login_uri": "GET", "backchannel_logout_uri": "POST",
+			"redirect_uri": "GET", "post_logout_redirect_uri": "GET", "initiate_login_uri": "GET",
+			"backchannel_logout_uri":  "POST",
 			"frontchannel_logout_uri": "GET", "revocation_uri": "POST", "jwks_uri": "GET",
 		} {
 			urlPath, ok := strings.CutPrefix(conn[field].(string), "https://us.example.com")
 			if !ok {
 				t.Fatalf("%s is %v", field, conn[field])
 			}
-			if got := o.do(adminRequest{method: method, path: urlPath, token: "-", host: "us.example.com"}); strings.Contains(strings.ToLower(got.body), "this page does not exist") || got.status == http.StatusMethodNotAllowed {
+			if got := o.do(adminRequest{
+				method: method, path: urlPath, token: "-", host: "us.example.com",
+			}); strings.Contains(strings.ToLower(got.body), "this page does not exist") ||
+				got.status == http.StatusMethodNotAllowed {
 				t.Errorf("%s %s: %d %s", field, urlPath, got.status, got.body)
 			}
 		}
@@ -337,7 +407,10 @@ func TestConnections_includesCertificateURL(t *testing.T) {
 func TestUsers_listsJustInTimeUsers(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	e.propose(&command.CreateUser{ID: directory.ResourceID(seal.NewID()), Source: directory.SourceJIT, UserFields: newUserFields("jo@acme.example", true, "jo@acme.example")})
+	e.propose(&command.CreateUser{
+		ID: directory.ResourceID(seal.NewID()), Source: directory.SourceJIT,
+		UserFields: newUserFields("jo@acme.example", true, "jo@acme.example"),
+	})
 	users := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users?source=jit"})["users"].([]any)
 	if len(users) != 1 || users[0].(map[string]any)["source"] != "jit" {
 		t.Fatalf("users %v", users)

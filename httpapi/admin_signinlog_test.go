@@ -13,17 +13,21 @@ import (
 // The test lists the sign-in log with each filter, and then checks which callers may read it.
 func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	o := newAdminEnv(t)
-	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other") // each has sessions for the root user, a break-glass account and an invited user
+	// each has sessions for the root user, a break-glass account and an invited user
+	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other")
 	e.propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{
-			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", More: 2,
+			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned",
+			Reference: "4F2A9C01", More: 2,
 			Connection: directory.ConnectionID(e.params["connection"]), Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
 		{Method: directory.SignInLocal, Reason: "code_wrong", User: directory.ResourceID(e.params["user"])},
 	}})
 	list := func(query string) (rows []map[string]any) {
 		t.Helper()
-		for _, row := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sign-ins" + query, session: e.owner})["sign_ins"].([]any) {
+		for _, row := range o.mustDo(http.StatusOK, adminRequest{
+			method: "GET", path: e.path + "/sign-ins" + query, session: e.owner,
+		})["sign_ins"].([]any) {
 			rows = append(rows, row.(map[string]any))
 		}
 		return rows
@@ -35,7 +39,8 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	at := newest["at"]
 	delete(newest, "at")
 	if want := map[string]any{
-		"way": "provider", "outcome": "refused", "reason": "not_provisioned", "exact_reason": "not_provisioned", "reference": "4F2A9C01", "more": 2.0,
+		"way": "provider", "outcome": "refused", "reason": "not_provisioned", "exact_reason": "not_provisioned",
+		"reference": "4F2A9C01", "more": 2.0,
 		"connection": e.params["connection"], "linked": false, "agent": "Firefox on Linux", "address": "192.0.2.7",
 	}; !sameJSON(newest, want) {
 		t.Errorf("row %v, want %v", newest, want)
@@ -44,7 +49,8 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 		t.Errorf("at %v: %v", at, err)
 	}
 	for query, want := range map[string]int{
-		"?outcome=refused": 2, "?outcome=signed_in": successful, "?reference=4f2a9c01": 1, "?reference=nothing": 0, "?user=nobody": 0,
+		"?outcome=refused": 2, "?outcome=signed_in": successful, "?reference=4f2a9c01": 1, "?reference=nothing": 0,
+		"?user=nobody": 0,
 		"?outcome=refused&user=" + e.params["user"]: 1, "?user=help%40acme.example": 1,
 	} {
 		if got := len(list(query)); got != want {
@@ -52,12 +58,15 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 		}
 	}
 	breakGlassRow := list("?user=help%40acme.example")[0]
-	if breakGlassRow["way"] != "break_glass" || breakGlassRow["email"] != "help@acme.example" || breakGlassRow["session"] == "" || breakGlassRow["outcome"] != "signed_in" {
+	if breakGlassRow["way"] != "break_glass" || breakGlassRow["email"] != "help@acme.example" ||
+		breakGlassRow["session"] == "" || breakGlassRow["outcome"] != "signed_in" {
 		t.Errorf("break glass %v", breakGlassRow)
 	}
 	paged := make(map[any]bool)
 	for token := ""; ; {
-		page := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sign-ins?page_size=1&page_token=" + url.QueryEscape(token), session: e.owner})
+		page := o.mustDo(http.StatusOK, adminRequest{
+			method: "GET", path: e.path + "/sign-ins?page_size=1&page_token=" + url.QueryEscape(token), session: e.owner,
+		})
 		for _, row := range page["sign_ins"].([]any) {
 			paged[row.(map[string]any)["id"]] = true
 		}
@@ -73,12 +82,18 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
 	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
 	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")
-	for name, session := range map[string]string{"break glass": e.breakGlass, "regular user": e.member, "owner of another organization": other.owner} {
-		if got := o.do(adminRequest{method: "GET", path: e.path + "/sign-ins", session: session}); got.status < http.StatusForbidden || got.status > http.StatusNotFound {
+	for name, session := range map[string]string{
+		"break glass": e.breakGlass, "regular user": e.member, "owner of another organization": other.owner,
+	} {
+		if got := o.do(adminRequest{
+			method: "GET", path: e.path + "/sign-ins", session: session,
+		}); got.status < http.StatusForbidden || got.status > http.StatusNotFound {
 			t.Errorf("%s: status %d", name, got.status)
 		}
 	}
-	if got := o.do(adminRequest{method: "GET", path: e.path + "/sign-ins", session: "none"}); got.status != http.StatusUnauthorized {
+	if got := o.do(adminRequest{
+		method: "GET", path: e.path + "/sign-ins", session: "none",
+	}); got.status != http.StatusUnauthorized {
 		t.Errorf("invalid session: status %d", got.status)
 	}
 }

@@ -20,8 +20,11 @@ import (
 
 func TestOrganizations(t *testing.T) {
 	o := newAdminEnv(t)
-	created := o.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
-		`"root":{"email":"Root@acme.example"}}`})
+	created := o.do(adminRequest{
+		method: "POST", path: organizationsPath,
+		body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
+			`"root":{"email":"Root@acme.example"}}`,
+	})
 	if created.status != http.StatusCreated {
 		t.Fatalf("%d: %s", created.status, created.body)
 	}
@@ -44,11 +47,15 @@ func TestOrganizations(t *testing.T) {
 	}
 
 	changed := o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
-	if changed["scim_profile"] != "entra" || changed["name"] != "Acme" || !sameJSON(changed["domains"], []string{"acme.example"}) {
+	if changed["scim_profile"] != "entra" || changed["name"] != "Acme" ||
+		!sameJSON(changed["domains"], []string{"acme.example"}) {
 		t.Fatalf("changed to %v", changed)
 	}
-	changed = o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`})
-	if changed["name"] != "Acme 2" || !sameJSON(changed["domains"], []string{}) || changed["root"] != nil || changed["scim_profile"] != "entra" {
+	changed = o.mustDo(http.StatusOK, adminRequest{
+		method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`,
+	})
+	if changed["name"] != "Acme 2" || !sameJSON(changed["domains"], []string{}) || changed["root"] != nil ||
+		changed["scim_profile"] != "entra" {
 		t.Fatalf("changed to %v", changed)
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{}`})
@@ -69,7 +76,9 @@ func TestOrganizations_list(t *testing.T) {
 	}
 	seen, token := make(map[string]bool), ""
 	for range 3 {
-		page := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?page_size=2&page_token=" + token})
+		page := o.mustDo(http.StatusOK, adminRequest{
+			method: "GET", path: organizationsPath + "?page_size=2&page_token=" + token,
+		})
 		for _, org := range page["organizations"].([]any) {
 			seen[org.(map[string]any)["slug"].(string)] = true
 		}
@@ -85,7 +94,8 @@ func TestOrganizations_list(t *testing.T) {
 	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
 	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest, "page_size")
 	for _, token := range []string{"%25", "zz", "AAAA", "e30", "AA=="} {
-		o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token}, http.StatusBadRequest, "page_token")
+		o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token},
+			http.StatusBadRequest, "page_token")
 	}
 }
 
@@ -117,7 +127,8 @@ func TestTokens(t *testing.T) {
 		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
 	text := token["token"].(string)
-	if !strings.HasPrefix(text, "dom_us_") || !strings.HasPrefix(token["scim_base"].(string), "https://us.example.com/scim/v2") ||
+	if !strings.HasPrefix(text, "dom_us_") ||
+		!strings.HasPrefix(token["scim_base"].(string), "https://us.example.com/scim/v2") ||
 		token["expires_at"] != nil || !strings.HasSuffix(text, token["hint"].(string)) {
 		t.Fatalf("created token = %v", token)
 	}
@@ -138,26 +149,34 @@ func TestTokens(t *testing.T) {
 	tokenPath := path + "/" + token["id"].(string)
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: tokenPath})
 	o.wantProblem(adminRequest{method: "DELETE", path: tokenPath}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`}, http.StatusBadRequest, "expires_at")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`}, http.StatusBadRequest, "expires_at")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`},
+		http.StatusBadRequest, "expires_at")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`},
+		http.StatusBadRequest, "expires_at")
 }
 
 func TestConnections(t *testing.T) {
 	o, issuer := newAdminEnv(t), admintest.NewIssuer(t)
 	path := o.createOrganization("acme") + "/connections"
 	body := func(more string) string { return `{"issuer":"` + issuer.URL + `/","client_id":"domicile"` + more + `}` }
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`)})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`),
+	})
 	connPath := path + "/" + created["id"].(string)
 	discovery := created["discovery"].(map[string]any)
 	if created["issuer"] != issuer.URL || discovery["token_endpoint"] != issuer.URL+"/token" || created["enabled"] != true ||
-		created["redirect_uri"] != "https://us.example.com/signin-oidc/"+created["id"].(string) || created["auth_method"] != "client_secret_basic" {
+		created["redirect_uri"] != "https://us.example.com/signin-oidc/"+created["id"].(string) ||
+		created["auth_method"] != "client_secret_basic" {
 		t.Fatalf("created connection = %v", created)
 	}
-	put := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`)})
+	put := o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`),
+	})
 	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !sameJSON(put["scopes"], []string{}) {
 		t.Fatalf("put %v", put)
 	}
-	got, list := o.do(adminRequest{method: "GET", path: connPath}), o.do(adminRequest{method: "GET", path: path})
+	got := o.do(adminRequest{method: "GET", path: connPath})
+	list := o.do(adminRequest{method: "GET", path: path})
 	for _, text := range []string{got.body, list.body, o.logs.String()} {
 		if strings.Contains(text, "hush") || strings.Contains(text, "client_secret\"") || strings.Contains(text, "sealed") {
 			t.Fatalf("the client secret is exposed in plain or encrypted form: %s", text)
@@ -166,10 +185,15 @@ func TestConnections(t *testing.T) {
 	if !strings.Contains(list.body, created["id"].(string)) {
 		t.Fatalf("listed %s", list.body)
 	}
-	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: strings.Replace(body(""), "domicile", "other", 1)}, http.StatusBadRequest, "client_secret")
-	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: body(`,"client_secret":"[redacted]"`)}, http.StatusBadRequest, "client_secret")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict, "client_id")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`}, http.StatusBadRequest, "issuer")
+	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: strings.Replace(body(""), "domicile", "other", 1)},
+		http.StatusBadRequest, "client_secret")
+	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: body(`,"client_secret":"[redacted]"`)},
+		http.StatusBadRequest, "client_secret")
+	o.wantProblem(adminRequest{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict,
+		"client_id")
+	o.wantProblem(adminRequest{
+		method: "POST", path: path, body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`,
+	}, http.StatusBadRequest, "issuer")
 	o.wantProblem(adminRequest{method: "PUT", path: path + "/unknown", body: body("")}, http.StatusNotFound, "")
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: connPath})
 	o.wantProblem(adminRequest{method: "DELETE", path: connPath}, http.StatusNotFound, "")
@@ -270,21 +294,31 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 			"wrong type":        {`{"` + first + `":5}`, "", http.StatusBadRequest, first},
 			"nested":            {`{"` + first + `":{"a":[[[]]]}}`, "", http.StatusBadRequest, first},
 			"duplicate key":     {`{"` + first + `":"x","` + first + `":"y"}`, "", http.StatusBadRequest, first},
-			"oversized":         {`{"` + first + `":"` + strings.Repeat("x", 2<<20) + `"}`, "", http.StatusRequestEntityTooLarge, ""},
-			"form":              {a.body, "application/x-www-form-urlencoded", http.StatusUnsupportedMediaType, ""},
-			"text":              {a.body, "text/plain", http.StatusUnsupportedMediaType, ""},
-			"no content type":   {a.body, " ", http.StatusUnsupportedMediaType, ""},
+			"oversized": {
+				`{"` + first + `":"` + strings.Repeat("x", 2<<20) + `"}`, "", http.StatusRequestEntityTooLarge, "",
+			},
+			"form":            {a.body, "application/x-www-form-urlencoded", http.StatusUnsupportedMediaType, ""},
+			"text":            {a.body, "text/plain", http.StatusUnsupportedMediaType, ""},
+			"no content type": {a.body, " ", http.StatusUnsupportedMediaType, ""},
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(*testing.T) {
-				o.wantProblem(adminRequest{method: a.method, path: a.path, body: test.body, contentType: test.contentType}, test.status, test.field)
+				o.wantProblem(adminRequest{
+					method: a.method, path: a.path, body: test.body, contentType: test.contentType,
+				}, test.status, test.field)
 			})
 		}
 	}
 	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`}, http.StatusBadRequest, "root.email")
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","domains":["a.b",5]}`}, http.StatusBadRequest, "domains[1]")
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`}, http.StatusBadRequest, "scim_profile")
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`}, http.StatusBadRequest, "slug")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`},
+		http.StatusBadRequest, "root.email")
+	o.wantProblem(adminRequest{
+		method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","domains":["a.b",5]}`,
+	}, http.StatusBadRequest, "domains[1]")
+	o.wantProblem(adminRequest{
+		method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`,
+	}, http.StatusBadRequest, "scim_profile")
+	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`},
+		http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
 		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the request body must be valid UTF-8",
 		`{"slug":"x","name":"\ud800"}`:           "name contains a character that was lost in copying (U+FFFD)",
@@ -295,7 +329,8 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		if strings.HasPrefix(want, "the body") {
 			field = ""
 		}
-		problem := o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusBadRequest, field)
+		problem := o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body},
+			http.StatusBadRequest, field)
 		if problem["detail"] != want {
 			t.Errorf("%q was rejected with %q, want %q", body, problem["detail"], want)
 		}
@@ -324,7 +359,8 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
 				a.body = body
-				if problem := o.wantProblem(a, http.StatusBadRequest, ""); problem["detail"] != "this operation does not accept a request body" {
+				if problem := o.wantProblem(a, http.StatusBadRequest,
+					""); problem["detail"] != "this operation does not accept a request body" {
 					t.Errorf("rejected with %v", problem["detail"])
 				}
 			})
@@ -338,7 +374,9 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 	for _, body := range []string{"", "{}", " { }\n"} {
 		o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer", body: body})
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-1", body: "{}", contentType: "text/plain"})
+	o.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: "/api/v1/members/us-1", body: "{}", contentType: "text/plain",
+	})
 }
 
 func TestAdmin_honorsIfNoneMatch(t *testing.T) {
@@ -348,13 +386,18 @@ func TestAdmin_honorsIfNoneMatch(t *testing.T) {
 		first := o.do(adminRequest{method: "GET", path: readPath})
 		tag := first.header.Get("ETag")
 		for _, ifNoneMatch := range []string{tag, `"other", W/` + tag, "*"} {
-			if same := o.do(adminRequest{method: "GET", path: readPath, etag: ifNoneMatch}); same.status != http.StatusNotModified || same.body != "" || same.header.Get("ETag") != tag {
+			if same := o.do(adminRequest{
+				method: "GET", path: readPath, etag: ifNoneMatch,
+			}); same.status != http.StatusNotModified || same.body != "" || same.header.Get("ETag") != tag {
 				t.Errorf("%s with %s: %d, %q: %s", readPath, ifNoneMatch, same.status, same.header.Get("ETag"), same.body)
 			}
 		}
 		o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme of ` + person + `"}`})
-		o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/users", body: `{"email":"` + person + `@acme.example"}`})
-		if changed := o.do(adminRequest{method: "GET", path: readPath, etag: tag}); changed.status != http.StatusOK || changed.header.Get("ETag") == tag || changed.body == first.body {
+		o.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: path + "/users", body: `{"email":"` + person + `@acme.example"}`,
+		})
+		if changed := o.do(adminRequest{method: "GET", path: readPath, etag: tag}); changed.status != http.StatusOK ||
+			changed.header.Get("ETag") == tag || changed.body == first.body {
 			t.Errorf("%s after a change: %d, %s", readPath, changed.status, changed.body)
 		}
 	}
@@ -364,7 +407,8 @@ func TestAdmin_malformedIDsAreNotFound(t *testing.T) {
 	o := newAdminEnv(t)
 	path := o.createOrganization("acme")
 	for _, id := range []string{
-		"unknown", "..", ".", "%2e%2e", "..%2f..%2fetc", "%00", "a%0ab", "a%20b", "a+b", strings.Repeat("x", 5000), "%ff", "%5c", "'--", "{id}",
+		"unknown", "..", ".", "%2e%2e", "..%2f..%2fetc", "%00", "a%0ab", "a%20b", "a+b", strings.Repeat("x", 5000),
+		"%ff", "%5c", "'--", "{id}",
 	} {
 		for _, a := range []adminRequest{
 			{method: "GET", path: organizationsPath + "/" + id},
@@ -387,10 +431,14 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		status int
 		retry  string
 	}{
-		"no leader":        {directory.Unavailable(1500*time.Millisecond, nil, "no leader"), http.StatusServiceUnavailable, "2"},
+		"no leader": {
+			directory.Unavailable(1500*time.Millisecond, nil, "no leader"), http.StatusServiceUnavailable, "2",
+		},
 		"expired":          {directory.Errorf(directory.KindExpired, "", "late"), http.StatusServiceUnavailable, "1"},
 		"unexpected error": {errors.New("disk secret-detail"), http.StatusInternalServerError, ""},
-		"internal":         {directory.Errorf(directory.KindInternal, "x", "secret-detail"), http.StatusInternalServerError, ""},
+		"internal": {
+			directory.Errorf(directory.KindInternal, "x", "secret-detail"), http.StatusInternalServerError, "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o.ledger.BeforeApply(func(command.Command) error { return test.err })

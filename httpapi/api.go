@@ -25,7 +25,10 @@ func (a *server) apiRoutes() []route {
 		if r.CallsExternalHost {
 			run = a.withOutboundLimit(run)
 		}
-		routes = append(routes, route{r.Method, r.Path, classForOperation(r), a.requirePermission(r.Permission, openapi.RejectUnknownParameters(r, all, run)), r})
+		routes = append(routes, route{
+			r.Method, r.Path, classForOperation(r),
+			a.requirePermission(r.Permission, openapi.RejectUnknownParameters(r, all, run)), r,
+		})
 	}
 	return routes
 }

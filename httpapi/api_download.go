@@ -40,7 +40,8 @@ func (a *server) sendDownload(c *gin.Context, media string, download *api.Downlo
 	}
 	err = download.Write(ctx, dst)
 	if err != nil && c.Writer.Written() {
-		a.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()), slog.Any("error", err))
+		a.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()),
+			slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")
 		panic(http.ErrAbortHandler) // a partial download must not look complete
 	}

@@ -22,7 +22,9 @@ const (
 )
 
 // feedOperations lists the IDs of the operations that return events.
-var feedOperations = []string{api.Do.ListEvents.ID, api.Do.GetSnapshot.ID, api.Do.Region.ListEvents.ID, api.Do.Region.GetSnapshot.ID}
+var feedOperations = []string{
+	api.Do.ListEvents.ID, api.Do.GetSnapshot.ID, api.Do.Region.ListEvents.ID, api.Do.Region.GetSnapshot.ID,
+}
 
 const mediaStream = "text/event-stream"
 
@@ -72,7 +74,9 @@ func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.H
 					return nil // the client disconnected
 				}
 			}
-			if events, err = api.Run(ctx, a.Console, list, call, api.EventQuery{After: events.Next, Wait: streamWait, Logs: query.Logs}); err != nil {
+			if events, err = api.Run(ctx, a.Console, list, call, api.EventQuery{
+				After: events.Next, Wait: streamWait, Logs: query.Logs,
+			}); err != nil {
 				return nil // the client gets the error when it reconnects
 			}
 			if openapi.Reauthorize(c) != nil {

@@ -63,7 +63,8 @@ func (a *server) handlePreflight(c *gin.Context) error {
 	return openapi.RespondNoContent(c)
 }
 
-const keysCacheControl = "public, max-age=300" // a key is published an hour before its first use, so max-age must be well below that
+// a key is published an hour before its first use, so max-age must be well below that
+const keysCacheControl = "public, max-age=300"
 
 // getOIDCMetadata handles GET /oidc/.well-known/openid-configuration.
 func (a *server) getOIDCMetadata(c *gin.Context) error {
@@ -112,7 +113,8 @@ func (a *server) issueAppTokens(c *gin.Context) error {
 func (a *server) getUserinfo(c *gin.Context) error {
 	token, ok := bearerToken(c.Request)
 	if !ok {
-		return directory.Errorf(directory.KindUnauthenticated, "", "an access token is required; send it as Authorization: Bearer <token>")
+		return directory.Errorf(directory.KindUnauthenticated, "",
+			"an access token is required; send it as Authorization: Bearer <token>")
 	}
 	claims, err := a.Apps.Userinfo(c.Request.Context(), token)
 	if err != nil {

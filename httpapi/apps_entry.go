@@ -23,7 +23,8 @@ func (a *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
 	case e.Connection != "":
-		path, query = pathInitiate+url.PathEscape(string(e.Connection)), url.Values{fieldTarget: {returnTo}}
+		path = pathInitiate + url.PathEscape(string(e.Connection))
+		query = url.Values{fieldTarget: {returnTo}}
 	case e.Local && a.Local != nil:
 		path = pathLocal
 		query.Set("organization", e.Organization)
@@ -47,13 +48,19 @@ func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult)
 		return redirect(c, a.signInURL(next.Target, returnTo))
 	}
 	page := ui.ChooseAccount{
-		Frame: a.frame("Choose an account"), Application: next.AccountChoice.Application, Organization: next.AccountChoice.Organization,
-		Unknown: next.Target.Unknown, Own: principal.Organization.Name, Switch: a.signInURL(next.Target, returnTo), Back: abandonURL(returnTo),
+		Frame:        a.frame("Choose an account"),
+		Application:  next.AccountChoice.Application,
+		Organization: next.AccountChoice.Organization,
+		Unknown:      next.Target.Unknown,
+		Own:          principal.Organization.Name,
+		Switch:       a.signInURL(next.Target, returnTo),
+		Back:         abandonURL(returnTo),
 	}
 	page.Self = returnTo
 	name, email := displayIdentity(principal)
 	page.Person = cmp.Or(email, name)
-	if directory.EmailDomain(next.Target.Hint) != "" { // anyone can craft a link, so show the hint only if it is an email address
+	if directory.EmailDomain(next.Target.Hint) != "" {
+		// anyone can craft a link, so show the hint only if it is an email address
 		page.Expected = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {

@@ -29,7 +29,8 @@ func (s *appEnv) checkIdentity(a reply, user, role string) {
 			s.testEnv.t.Errorf("%s is %q", name, values)
 		}
 	}
-	if a.header.Get(apps.HeaderUser) != user || a.header.Get(apps.HeaderRole) != role || a.header.Get("Cache-Control") != "no-store" {
+	if a.header.Get(apps.HeaderUser) != user || a.header.Get(apps.HeaderRole) != role ||
+		a.header.Get("Cache-Control") != "no-store" {
 		s.testEnv.t.Errorf("headers %v", a.header)
 	}
 }
@@ -49,7 +50,8 @@ func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
 			t.Errorf("email %q, %v", email, err)
 		}
 		anonymous := s.do(s.browser(), method, apps.PathVerify, nil)
-		if anonymous.status != http.StatusUnauthorized || anonymous.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
+		if anonymous.status != http.StatusUnauthorized ||
+			anonymous.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
 			t.Errorf("%s: status %d, start URL %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
 		}
 		s.checkIdentity(anonymous, "", "")
@@ -80,7 +82,8 @@ func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
 		t.Errorf("verify: %d", a.status)
 	}
 	s.checkIdentity(a, "", "")
-	if params := s.appCallbackParams(s.get(b, s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
+	if params := s.appCallbackParams(s.get(b,
+		s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
 		t.Errorf("the application received %v", params)
 	}
 }
@@ -125,7 +128,8 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	}
 	paths := []string{
 		apps.PathVerify, apps.PathVerify + "/", apps.PathVerify + "/static/style.css", apps.PathVerify + "/healthz?x=/login",
-		apps.PathVerify + "/%23/login", apps.PathVerify + "?rd=/static/&allow=1", apps.PathVerify + "/..%2flogin", apps.PathVerify + "/a//b",
+		apps.PathVerify + "/%23/login", apps.PathVerify + "?rd=/static/&allow=1", apps.PathVerify + "/..%2flogin",
+		apps.PathVerify + "/a//b",
 	}
 	for name, header := range spoofs {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +165,9 @@ func (s *appEnv) checkSpoofedCookies() {
 	s.testEnv.t.Helper()
 	b := s.newSignedInBrowser(appUserEmail)
 	session := s.cookies(b, "domicile_session")[0]
-	for _, name := range []string{"domicile_session", "__Host-Domicile_session", "__host-domicile_session", "__Secure-domicile_session"} {
+	for _, name := range []string{
+		"domicile_session", "__Host-Domicile_session", "__host-domicile_session", "__Secure-domicile_session",
+	} {
 		a := s.do(s.browser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
 		if a.status != http.StatusUnauthorized {
 			s.testEnv.t.Errorf("cookie %s: %d", name, a.status)
@@ -258,7 +264,8 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		if err != nil || a.status != http.StatusSeeOther || location.Path != "/login" {
 			t.Fatalf("%s: %d to %q", rd, a.status, location)
 		}
-		if got := s.finalRedirectTarget(b, s.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
+		if got := s.finalRedirectTarget(b,
+			s.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
 			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
 	}

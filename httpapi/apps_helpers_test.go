@@ -73,8 +73,11 @@ func (s *appEnv) addSigningKey() {
 func (s *appEnv) registerApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
 	s.testEnv.t.Helper()
 	p := &command.PutApplication{
-		ID:                id,
-		ApplicationFields: directory.ApplicationFields{Name: "The <shop>", RedirectURIs: redirects, BackChannelURI: backChannel, LogoutURIs: []string{shopLogoutURI, strings.TrimSuffix(redirects[0], "callback")}},
+		ID: id,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "The <shop>", RedirectURIs: redirects, BackChannelURI: backChannel,
+			LogoutURIs: []string{shopLogoutURI, strings.TrimSuffix(redirects[0], "callback")},
+		},
 	}
 	if secret != "" {
 		p.SecretHash = seal.HashToken(secret)
@@ -99,7 +102,8 @@ func (s *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
 // empty value removes a parameter.
 func (s *appEnv) authorizePath(pairs ...string) string {
 	return apps.PathAuthorize + "?" + withOverrides(url.Values{
-		"response_type": {"code"}, "client_id": {string(s.app)}, "redirect_uri": {shopCallback}, "scope": {"openid profile email"},
+		"response_type": {"code"}, "client_id": {string(s.app)}, "redirect_uri": {shopCallback},
+		"scope": {"openid profile email"},
 		"state": {"the state"}, "nonce": {"the nonce"}, "code_challenge": {shopChallenge}, "code_challenge_method": {"S256"},
 	}, pairs...).Encode()
 }
@@ -157,5 +161,7 @@ func (s *appEnv) deactivateAppUser() {
 	s.testEnv.t.Helper()
 	o, _ := s.ledger.FSM.View().Organization(s.tenant.id)
 	user, _ := o.User(s.appUserID)
-	s.propose(&command.ReplaceUser{ID: s.appUserID, ExpectVersion: user.Version, UserFields: newUserFields(appUserEmail, false, appUserEmail)})
+	s.propose(&command.ReplaceUser{
+		ID: s.appUserID, ExpectVersion: user.Version, UserFields: newUserFields(appUserEmail, false, appUserEmail),
+	})
 }

@@ -37,7 +37,8 @@ func (s *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
 	location := mustURL(s.testEnv.t, a.header.Get("Location"))
 	query := location.Query()
 	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), s.provider.Issuer()+"/logout?") ||
-		query.Get("post_logout_redirect_uri") != s.server.URL+directory.PathSignedOut || query.Get("client_id") != "client-acme" ||
+		query.Get("post_logout_redirect_uri") != s.server.URL+directory.PathSignedOut ||
+		query.Get("client_id") != "client-acme" ||
 		strings.Count(query.Get("id_token_hint"), ".") != 2 || len(query.Get("state")) < 43 {
 		s.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
 	}
@@ -75,7 +76,8 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 	}
 	// The session at the identity provider has ended too, so it asks for the password.
 	idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
-	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
+	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil ||
+		page.StatusCode != http.StatusUnauthorized {
 		t.Errorf("the identity provider returned %v, %v", page, err)
 	}
 }
@@ -118,7 +120,9 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	})
 	t.Run("forged cookie", func(t *testing.T) {
 		s, b, _ := newAppLogoutEnv(t)
-		b.SetCookies(s.serverURL(), []*http.Cookie{{Name: "__Host-domicile_goodbye", Value: shopLogoutURI, Path: "/", Secure: true}})
+		b.SetCookies(s.serverURL(), []*http.Cookie{
+			{Name: "__Host-domicile_goodbye", Value: shopLogoutURI, Path: "/", Secure: true},
+		})
 		if a := s.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}

@@ -51,7 +51,8 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 		location := s.get(b, config.AuthCodeURL("state", oauth2.S256ChallengeOption(shopVerifier))).header.Get("Location")
 		redirectURI, query, _ := strings.Cut(location, "?")
 		params, _ := url.ParseQuery(query)
-		if token, err = config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(shopVerifier)); err != nil || redirectURI != config.RedirectURL {
+		if token, err = config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(shopVerifier)); err != nil ||
+			redirectURI != config.RedirectURL {
 			t.Fatalf("sent to %s: %v", location, err)
 		}
 		s.activeNode.Store(0)
@@ -60,7 +61,8 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 			t.Fatalf("the refresh token was not rotated: %v", err)
 		}
 		s.activeNode.Store(1)
-		if token, err = refresh(); err != nil || token.RefreshToken != lost.RefreshToken || token.AccessToken != lost.AccessToken {
+		if token, err = refresh(); err != nil || token.RefreshToken != lost.RefreshToken ||
+			token.AccessToken != lost.AccessToken {
 			t.Fatalf("the retried refresh returned different tokens: %v", err)
 		}
 		id, err := verifier.Verify(ctx, token.Extra("id_token").(string))
@@ -89,8 +91,10 @@ func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 	}
 	for _, redirectURI := range []string{phoneCallback, desktopCallback} {
 		form := url.Values{"client_id": {"native"}, "post_logout_redirect_uri": {redirectURI}}
-		confirmPage, list := s.get(b, "/oidc/logout?"+form.Encode()), s.get(b, "/")
-		if confirmPage.status != http.StatusOK || policy(confirmPage) != relaxed || strings.Contains(confirmPage.body+list.body, "ZgotmplZ") {
+		confirmPage := s.get(b, "/oidc/logout?"+form.Encode())
+		list := s.get(b, "/")
+		if confirmPage.status != http.StatusOK || policy(confirmPage) != relaxed ||
+			strings.Contains(confirmPage.body+list.body, "ZgotmplZ") {
 			t.Errorf("%d with the policy %q\n%s\n%s", confirmPage.status, policy(confirmPage), confirmPage.body, list.body)
 		}
 		if a := s.get(s.browser(), "/oidc/logout?"+form.Encode()); a.header.Get("Location") != redirectURI {

@@ -29,7 +29,8 @@ func (s *appEnv) wantSignInRedirect(a reply) string {
 	s.testEnv.t.Helper()
 	location := mustURL(s.testEnv.t, a.header.Get("Location"))
 	returnTo := cmp.Or(location.Query().Get("return_to"), location.Query().Get("target_link_uri"))
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.Path, "/login") || !strings.HasPrefix(returnTo, apps.PathAuthorize+"?resume=") {
+	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.Path, "/login") ||
+		!strings.HasPrefix(returnTo, apps.PathAuthorize+"?resume=") {
 		s.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
 	}
 	return returnTo
@@ -90,14 +91,24 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 		pairs          []string
 		prompt, maxAge string
 	}{
-		"prompt=login":                    {pairs: []string{"prompt", "login"}, prompt: "login"},
-		"max_age":                         {pairs: []string{"max_age", "600"}, maxAge: "600"},
-		"max_age=0":                       {pairs: []string{"max_age", "0"}, prompt: "login"},
-		"both":                            {pairs: []string{"prompt", "login", "max_age", "600"}, prompt: "login", maxAge: "600"},
-		"select_account":                  {pairs: []string{"prompt", "select_account"}, prompt: "select_account"},
-		"stricter than the connection":    {directory.ConnectionSettings{Prompt: "select_account", MaxAge: 1800}, []string{"prompt", "login", "max_age", "60"}, "login", "60"},
-		"less strict than the connection": {directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"prompt", "select_account", "max_age", "600"}, "login", "30"},
-		"nothing, to the connection":      {directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"id_token_hint", ""}, "login", "30"},
+		"prompt=login": {pairs: []string{"prompt", "login"}, prompt: "login"},
+		"max_age":      {pairs: []string{"max_age", "600"}, maxAge: "600"},
+		"max_age=0":    {pairs: []string{"max_age", "0"}, prompt: "login"},
+		"both": {
+			pairs: []string{"prompt", "login", "max_age", "600"}, prompt: "login", maxAge: "600",
+		},
+		"select_account": {pairs: []string{"prompt", "select_account"}, prompt: "select_account"},
+		"stricter than the connection": {
+			directory.ConnectionSettings{Prompt: "select_account", MaxAge: 1800},
+			[]string{"prompt", "login", "max_age", "60"}, "login", "60",
+		},
+		"less strict than the connection": {
+			directory.ConnectionSettings{Prompt: "login", MaxAge: 30},
+			[]string{"prompt", "select_account", "max_age", "600"}, "login", "30",
+		},
+		"nothing, to the connection": {
+			directory.ConnectionSettings{Prompt: "login", MaxAge: 30}, []string{"id_token_hint", ""}, "login", "30",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newAppEnv(t, false)
@@ -106,7 +117,8 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			s.putConnection(true)
 			b := s.newSignedInBrowser(appUserEmail)
 			s.ledger.Advance(time.Hour)
-			if name == "nothing, to the connection" { // the signed-in browser gets a code right away, but a new browser must sign in
+			if name == "nothing, to the connection" {
+				// the signed-in browser gets a code right away, but a new browser must sign in
 				s.obtainCode(b, test.pairs...)
 				b = s.browser()
 			}
@@ -116,7 +128,8 @@ func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 			if q := idpURL.Query(); q.Get("prompt") != test.prompt || q.Get("max_age") != test.maxAge {
 				t.Errorf("the identity provider received prompt %q, max_age %q", q.Get("prompt"), q.Get("max_age"))
 			}
-			if hint := idpURL.Query().Get("login_hint"); (hint == "") != (strings.Contains(strings.Join(test.pairs, " "), "select_account")) {
+			if hint := idpURL.Query().Get("login_hint"); (hint == "") != (strings.Contains(strings.Join(test.pairs,
+				" "), "select_account")) {
 				t.Errorf("login_hint %q", hint)
 			}
 			s.activeNode.Store(0)
@@ -149,12 +162,18 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 		"different return URL": {"", func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
 			return s.signInAndResume(b, s.startSignInReturningTo(b, "/"), returnTo)
 		}},
-		"different return URL, no auth_time": {oidctest.AuthTimeMissing, func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
-			return s.signInAndResume(b, s.startSignInReturningTo(b, "/"), returnTo)
-		}},
-		"modified return URL, no auth_time": {oidctest.AuthTimeMissing, func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
-			return s.signInAndResume(b, s.startSignInReturningTo(b, returnTo+"&x=1"), returnTo)
-		}},
+		"different return URL, no auth_time": {
+			oidctest.AuthTimeMissing,
+			func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
+				return s.signInAndResume(b, s.startSignInReturningTo(b, "/"), returnTo)
+			},
+		},
+		"modified return URL, no auth_time": {
+			oidctest.AuthTimeMissing,
+			func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
+				return s.signInAndResume(b, s.startSignInReturningTo(b, returnTo+"&x=1"), returnTo)
+			},
+		},
 		"prompt removed from the IdP request": {"", func(s *appEnv, b *oidctest.Browser, returnTo string) reply {
 			idpURL := s.startSignInReturningTo(b, returnTo)
 			q := idpURL.Query()
@@ -171,7 +190,8 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 			if test.fault != "" {
 				s.configureIdP("", test.fault)
 			}
-			if params := s.appCallbackParams(test.run(s, b, returnTo)); params.Get("error") != "login_required" || params.Get("code") != "" {
+			if params := s.appCallbackParams(test.run(s, b, returnTo)); params.Get("error") != "login_required" ||
+				params.Get("code") != "" {
 				t.Errorf("the application received %v", params)
 			}
 		})
@@ -187,7 +207,8 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		b := s.newSignedInBrowser(appUserEmail)
 		s.ledger.Advance(time.Hour)
 		returnTo := s.startPendingRequest(b, "prompt", "login")
-		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndResume(b, s.startSignInReturningTo(b, returnTo), returnTo)).Get("code"))
+		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndResume(b, s.startSignInReturningTo(b, returnTo),
+			returnTo)).Get("code"))
 	})
 	t.Run("max_age", func(t *testing.T) {
 		s := newAppEnv(t, false)
@@ -205,7 +226,8 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 		b = s.browser()
 		returnTo = s.startPendingRequest(b, "max_age", "600")
 		secondReturnTo = s.wantSignInRedirect(s.signInAndResume(b, s.startSignInReturningTo(b, returnTo), returnTo))
-		if params := s.appCallbackParams(s.signInAndResume(b, s.startSignInReturningTo(b, "/"), secondReturnTo)); params.Get("error") != "login_required" {
+		if params := s.appCallbackParams(s.signInAndResume(b, s.startSignInReturningTo(b, "/"),
+			secondReturnTo)); params.Get("error") != "login_required" {
 			t.Errorf("the application received %v", params)
 		}
 	})
@@ -278,14 +300,16 @@ func checkRefusedReauthentication(t *testing.T, s *appEnv, b *oidctest.Browser) 
 	page := s.testEnv.completeSignIn(b, s.startSignInReturningTo(b, returnTo).String(), appUserEmail)
 	form := hiddenFieldsOfForm(t, page.body, "connection")
 	abandonURL := form.Get("return_to") + "&abandon=yes"
-	if page.status != http.StatusForbidden || !strings.Contains(page.body, strings.ReplaceAll(`<a href="`+abandonURL+`">`, "&", "&amp;")) {
+	if page.status != http.StatusForbidden ||
+		!strings.Contains(page.body, strings.ReplaceAll(`<a href="`+abandonURL+`">`, "&", "&amp;")) {
 		t.Fatalf("%d\n%s", page.status, page.body)
 	}
 	idpURL, _ := s.startSignIn(b, form)
 	if query := mustURL(t, idpURL).Query(); query.Get("prompt") != "login" {
 		t.Errorf("on the retry, the identity provider received %v", query)
 	}
-	if params := s.appCallbackParams(s.get(b, s.get(b, abandonURL).header.Get("Location"))); params.Get("error") != "access_denied" || params.Get("code") != "" {
+	if params := s.appCallbackParams(s.get(b,
+		s.get(b, abandonURL).header.Get("Location"))); params.Get("error") != "access_denied" || params.Get("code") != "" {
 		t.Errorf("the application received %v", params)
 	}
 	if a := s.get(b, abandonURL); !strings.Contains(a.body, `href="https://shop.example/"`) {

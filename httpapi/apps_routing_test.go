@@ -80,7 +80,8 @@ func (s *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) rep
 func (s *appEnv) wantCodeFor(a reply, email string) {
 	s.testEnv.t.Helper()
 	access, _ := s.redeemCode(s.appCallbackParams(a).Get("code"))
-	if info := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
+	if info := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
+		"Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
 		s.testEnv.t.Errorf("userinfo = %s, want user %s", info.body, email)
 	}
 }
@@ -90,7 +91,8 @@ func (s *appEnv) wantPageContaining(page reply, texts ...string) {
 	s.testEnv.t.Helper()
 	for _, text := range texts {
 		if page.status != http.StatusOK || !strings.Contains(page.body, text) {
-			s.testEnv.t.Fatalf("page does not contain %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
+			s.testEnv.t.Fatalf("page does not contain %q: %d to %q\n%s", text, page.status, page.header.Get("Location"),
+				page.body)
 		}
 	}
 }
@@ -104,7 +106,9 @@ func (s *appEnv) addGlobexTenant() *tenant {
 // moveToOtherRegion records that the organization has moved to the other region.
 func (x *tenant) moveToOtherRegion() {
 	x.env.t.Helper()
-	x.propose(&command.StepMove{To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: x.env.parts.Regions[1]}})
+	x.propose(&command.StepMove{
+		To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: x.env.parts.Regions[1]},
+	})
 	x.propose(&command.StepMove{To: directory.MoveConsented})
 	x.propose(&command.StepMove{To: directory.MoveFrozen})
 	x.propose(&command.StepMove{To: directory.MoveLeft, Slug: x.slug})
@@ -132,7 +136,8 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 		}
 		s.activeNode.Store(1 - s.activeNode.Load())
 		s.wantCodeFor(s.signInAndFollow(b, a, appUserEmail), appUserEmail)
-		s.wantCodeFor(s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt", "none"), appUserEmail)
+		s.wantCodeFor(s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt",
+			"none"), appUserEmail)
 	}
 }
 
@@ -168,12 +173,16 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "sub.example"))
 	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
 	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme"), "Work e-mail")
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme", "login_hint", "guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", appUserEmail, "prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", appUserEmail, "prompt", "select_account"), `value="`+appUserEmail+`"`, "/login/local?")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme", "login_hint",
+		"guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", appUserEmail,
+		"prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", appUserEmail, "prompt", "select_account"),
+		`value="`+appUserEmail+`"`, "/login/local?")
 
 	s.addGlobexTenant().putConnection(false)
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "globex", "login_hint", globexUserEmail), "Send me a code", `value="globex"`, `value="`+globexUserEmail+`"`)
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "globex", "login_hint", globexUserEmail),
+		"Send me a code", `value="globex"`, `value="`+globexUserEmail+`"`)
 	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", globexUserEmail), "Work e-mail")
 }
 
@@ -183,17 +192,20 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 	s := newAppEnv(t, false)
 	for _, pairs := range [][]string{
 		{"login_hint", "rosa@acne.example"}, {"login_hint", "<b>rosa</b>"}, {"login_hint", "\xff\x00"},
-		{"organization", "acne"}, {"organization", "../<b>"}, {"organization", strings.Repeat("o", 5000)}, {"organization", "acne", "login_hint", appUserEmail},
+		{"organization", "acne"}, {"organization", "../<b>"}, {"organization", strings.Repeat("o", 5000)},
+		{"organization", "acne", "login_hint", appUserEmail},
 	} {
 		b := s.browser()
 		page := s.requestAuthorization(b, pairs...)
 		s.wantPageContaining(page, "Work e-mail", "Back to the application")
-		if hasNotice := strings.Contains(page.body, "not in this region"); hasNotice != (pairs[0] == "organization") || strings.Contains(page.body, "<b>") {
+		if hasNotice := strings.Contains(page.body, "not in this region"); hasNotice != (pairs[0] == "organization") ||
+			strings.Contains(page.body, "<b>") {
 			t.Errorf("%.50q:\n%s", pairs, page.body)
 		}
 		page = s.signInAndFollow(b, s.submitSignInForm(b, returnToInPage(page)), appUserEmail)
 		s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
-		if params := s.appCallbackParams(s.requestAuthorization(b, append(pairs, "prompt", "none")...)); params.Get("error") != "login_required" {
+		if params := s.appCallbackParams(s.requestAuthorization(b,
+			append(pairs, "prompt", "none")...)); params.Get("error") != "login_required" {
 			t.Errorf("%.50q with prompt=none: %v", pairs, params)
 		}
 	}
@@ -206,7 +218,8 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	b := s.browser()
 	a := s.get(b, s.authorizePath("login_hint", appUserEmail))
 	s.putConnection(false)
-	if params := s.appCallbackParams(s.clickLink(b, s.followLocalRedirects(b, a), "Back to the application")); params.Get("error") != "access_denied" {
+	if params := s.appCallbackParams(s.clickLink(b, s.followLocalRedirects(b, a),
+		"Back to the application")); params.Get("error") != "access_denied" {
 		t.Errorf("the application received %v", params)
 	}
 }
@@ -217,7 +230,8 @@ func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
 	t.Parallel()
 	s := newAppEnv(t, false)
 	b := s.browser()
-	s.wantPageContaining(s.followLocalRedirects(b, s.get(b, s.startPendingRequest(b, "login_hint", appUserEmail))), `value="`+appUserEmail+`"`)
+	s.wantPageContaining(s.followLocalRedirects(b, s.get(b, s.startPendingRequest(b, "login_hint", appUserEmail))),
+		`value="`+appUserEmail+`"`)
 }
 
 func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
@@ -228,7 +242,8 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	for _, ownHint := range []string{"ROSA@acme.example", string(s.appUserID)} {
 		s.wantCodeFor(s.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
 	}
-	if params := s.appCallbackParams(s.requestAuthorization(b, "login_hint", colleagueEmail, "prompt", "none")); params.Get("error") != "login_required" || params.Has("code") {
+	if params := s.appCallbackParams(s.requestAuthorization(b, "login_hint", colleagueEmail, "prompt",
+		"none")); params.Get("error") != "login_required" || params.Has("code") {
 		t.Errorf("with prompt=none: %v", params)
 	}
 	page := s.requestAuthorization(b, "login_hint", colleagueEmail)
@@ -239,11 +254,13 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 
 	a := s.clickLink(b, page, "Sign in as "+colleagueEmail)
-	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" { // without prompt=login, the IdP would return Rosa
+	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" {
+		// without prompt=login, the IdP would return Rosa
 		t.Errorf("the identity provider received %v", query)
 	}
 	s.wantCodeFor(s.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
-	if params := s.appCallbackParams(s.clickLink(b, page, "Continue as "+appUserEmail)); params.Get("error") != "login_required" {
+	if params := s.appCallbackParams(s.clickLink(b, page,
+		"Continue as "+appUserEmail)); params.Get("error") != "login_required" {
 		t.Errorf("continuing as Rosa in Alan's session: %v", params)
 	}
 }
@@ -265,13 +282,18 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	s := newAppEnv(t, false)
 	globex := s.addGlobexTenant()
 	b := s.newSignedInBrowser(appUserEmail)
-	if params := s.appCallbackParams(s.requestAuthorization(b, "organization", "globex", "prompt", "none")); params.Get("error") != "login_required" || params.Has("code") {
+	if params := s.appCallbackParams(s.requestAuthorization(b, "organization", "globex", "prompt",
+		"none")); params.Get("error") != "login_required" || params.Has("code") {
 		t.Errorf("with prompt=none: %v", params)
 	}
-	pages := []reply{s.requestAuthorization(b, "organization", "globex"), s.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail)}
+	pages := []reply{
+		s.requestAuthorization(b, "organization", "globex"),
+		s.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail),
+	}
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
 		other := s.browser() // this user enters an Acme email address in the form
-		pages = append(pages, s.signInAndFollow(other, s.submitSignInForm(other, s.startPendingRequest(other, pairs...)), appUserEmail))
+		pages = append(pages,
+			s.signInAndFollow(other, s.submitSignInForm(other, s.startPendingRequest(other, pairs...)), appUserEmail))
 	}
 	for _, page := range pages {
 		s.wantPageContaining(page, "asks for an account of <strong>Org globex")
@@ -305,12 +327,14 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	} {
 		s.ledger.Advance(10 * time.Minute)
 		a := s.requestAuthorization(b, test.pairs...)
-		if query := sub.wantIdPRedirect(a); query.Get("prompt") != test.prompt || query.Get("max_age") != test.maxAge || query.Get("login_hint") != "bob@sub.example" {
+		if query := sub.wantIdPRedirect(a); query.Get("prompt") != test.prompt || query.Get("max_age") != test.maxAge ||
+			query.Get("login_hint") != "bob@sub.example" {
 			t.Errorf("%v: the identity provider received %v", test.pairs, query)
 		}
 		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}
-	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work e-mail") // the other account may belong to any organization
+	// the other account may belong to any organization
+	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work e-mail")
 }
 
 // A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at
@@ -325,8 +349,10 @@ func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 		"https://shop.example.else.example/": false, "http://shop.example/": false, "https://shop.example@else.example/": false,
 	} {
 		b := s.browser()
-		started := s.initiate(b, http.MethodGet, "/login/initiate/"+string(s.connection), url.Values{"target_link_uri": {target}})
-		if end := s.signInAndFollow(b, started, appUserEmail); allowed && end.header.Get("Location") != target || !allowed && end.status != http.StatusOK {
+		started := s.initiate(b, http.MethodGet, "/login/initiate/"+string(s.connection),
+			url.Values{"target_link_uri": {target}})
+		if end := s.signInAndFollow(b, started, appUserEmail); allowed && end.header.Get("Location") != target ||
+			!allowed && end.status != http.StatusOK {
 			t.Errorf("%.60s: %d to %.60q", target, end.status, end.header.Get("Location"))
 		}
 	}
@@ -347,7 +373,8 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 		t.Errorf("without an initiate_login_uri: %s", location)
 	}
 	s.setInitiateURI(shopLogin, false)
-	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} { // the second is the return URL after a refused sign-in
+	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} {
+		// the second is the return URL after a refused sign-in
 		if location := choose(candidate); location != shopLoginEU {
 			t.Errorf("%.30s: %s", candidate, location)
 		}
@@ -362,7 +389,10 @@ func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
 	s.setInitiateURI(shopLogin, false)
 	s.moveToOtherRegion()
 	b := s.browser()
-	for _, page := range []reply{s.requestAuthorization(b, "organization", "acme.example"), s.submitSignInForm(b, s.startPendingRequest(b, "login_hint", appUserEmail))} {
+	for _, page := range []reply{
+		s.requestAuthorization(b, "organization", "acme.example"),
+		s.submitSignInForm(b, s.startPendingRequest(b, "login_hint", appUserEmail)),
+	} {
 		if link := s.findLink(page, "Go to sign-in"); link != shopLoginEU {
 			t.Errorf("the link is %s", link)
 		}

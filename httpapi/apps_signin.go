@@ -38,7 +38,9 @@ const (
 func (a *server) authorizeApp(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed"})
+		return a.handleAppError(c, &authserver.Error{
+			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
+		})
 	}
 	if pending := values.Get(fieldResume); pending != "" {
 		return a.resumeAuthorization(c, pending, values.Has(fieldAbandon))
@@ -96,7 +98,9 @@ func (a *server) pendingRequest(c *gin.Context, text string) string {
 func (a *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
-			return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the form data is malformed or too large"})
+			return a.handleAppError(c, &authserver.Error{
+				Code: authserver.CodeInvalidRequest, Detail: "the form data is malformed or too large",
+			})
 		}
 		return redirect(c, path+"?"+c.Request.PostForm.Encode())
 	}
@@ -127,9 +131,13 @@ func (a *server) handleAppError(c *gin.Context, err error) error {
 		return redirectExternal(c, authErr.Redirect)
 	}
 	return a.render(c, http.StatusBadRequest, ui.Message{
-		Frame: a.frame("Cannot continue"), Tone: ui.ToneTrouble, Heading: "The application sent an invalid request",
-		Text: ui.ToSentence(authErr.Detail), Advice: "Go back to the application and try again. If it happens again, contact its support.",
-		Action: "Your applications", Link: "/",
+		Frame:     a.frame("Cannot continue"),
+		Tone:      ui.ToneTrouble,
+		Heading:   "The application sent an invalid request",
+		Text:      ui.ToSentence(authErr.Detail),
+		Advice:    "Go back to the application and try again. If it happens again, contact its support.",
+		Action:    "Your applications",
+		Link:      "/",
 		Reference: c.Writer.Header().Get("X-Request-Id"),
 	})
 }
@@ -139,7 +147,9 @@ func (a *server) handleAppError(c *gin.Context, err error) error {
 func (a *server) getAppLogout(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return a.handleAppError(c, &authserver.Error{Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed"})
+		return a.handleAppError(c, &authserver.Error{
+			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
+		})
 	}
 	logout, err := a.Apps.Logout(c.Request.Context(), a.sessionToken(c.Request), values)
 	if err != nil {
@@ -152,10 +162,16 @@ func (a *server) getAppLogout(c *gin.Context) error {
 		_, _ = a.currentUser(c) // selects the brand of the page
 	}
 	page := ui.LeaveApplication{
-		Frame: a.frame("Sign out"), Name: logout.DisplayName, Application: logout.Application, Elsewhere: logout.OtherSession, Action: apps.PathLogout,
-		Hidden: []ui.Field{{Name: fieldConfirm, Value: "yes"}},
+		Frame:       a.frame("Sign out"),
+		Name:        logout.DisplayName,
+		Application: logout.Application,
+		Elsewhere:   logout.OtherSession,
+		Action:      apps.PathLogout,
+		Hidden:      []ui.Field{{Name: fieldConfirm, Value: "yes"}},
 	}
-	app, err := a.findApplication(c, func(place *apps.Link) bool { return string(place.Application) == logout.Parameters.Get("client_id") })
+	app, err := a.findApplication(c, func(place *apps.Link) bool {
+		return string(place.Application) == logout.Parameters.Get("client_id")
+	})
 	if err != nil {
 		return a.renderUnavailable(c, true)
 	}

@@ -97,7 +97,9 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 		!strings.HasPrefix(a.header.Get("Cache-Control"), "public") {
 		t.Errorf("%v %v", doc["issuer"], a.header)
 	}
-	for _, field := range []string{"authorization_endpoint", "token_endpoint", "userinfo_endpoint", "end_session_endpoint", "jwks_uri"} {
+	for _, field := range []string{
+		"authorization_endpoint", "token_endpoint", "userinfo_endpoint", "end_session_endpoint", "jwks_uri",
+	} {
 		address, _ := doc[field].(string)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			if a := s.doFromBackend(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
@@ -106,13 +108,16 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 		}
 	}
 	for _, path := range []string{apps.PathToken, apps.PathUserinfo} {
-		a := s.doFromBackend(http.MethodOptions, path, nil, "Origin", "https://spa.example", "Access-Control-Request-Method", "POST")
-		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" || a.header.Get("Access-Control-Allow-Credentials") != "" {
+		a := s.doFromBackend(http.MethodOptions, path, nil, "Origin", "https://spa.example",
+			"Access-Control-Request-Method", "POST")
+		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" ||
+			a.header.Get("Access-Control-Allow-Credentials") != "" {
 			t.Errorf("%s: %d %v", path, a.status, a.header)
 		}
 	}
 	// The authorization server for identity providers is a separate issuer.
-	if other := s.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server", nil); strings.Contains(other.body, "/oidc") {
+	if other := s.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server",
+		nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)
 	}
 }
@@ -125,7 +130,8 @@ func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range statuses {
 		wg.Go(func() {
-			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, s.server.URL+apps.PathToken, strings.NewReader(tokenRequestForm(code).Encode()))
+			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, s.server.URL+apps.PathToken,
+				strings.NewReader(tokenRequestForm(code).Encode()))
 			request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 			recorder := httptest.NewRecorder()
 			s.nodes[i%2].ServeHTTP(recorder, request)
@@ -149,22 +155,43 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 		status int
 		code   authserver.Code
 	}{
-		"replay":         {tokenRequestForm(s.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"no verifier":    {tokenRequestForm(s.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"wrong verifier": {tokenRequestForm(s.obtainCode(b), "code_verifier", shopChallenge), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"other client":   {tokenRequestForm(s.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"other redirect": {tokenRequestForm(s.obtainCode(b), "redirect_uri", "https://evil.example/"), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"wrong secret":   {tokenRequestForm(s.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"unknown client": {tokenRequestForm(s.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"unknown grant":  {tokenRequestForm(s.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant},
-		"empty form":     {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"huge":           {tokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
-		"unknown code":   {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"replay": {tokenRequestForm(s.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"no verifier": {
+			tokenRequestForm(s.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant,
+		},
+		"wrong verifier": {
+			tokenRequestForm(s.obtainCode(b), "code_verifier", shopChallenge),
+			http.StatusBadRequest,
+			authserver.CodeInvalidGrant,
+		},
+		"other client": {
+			tokenRequestForm(s.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant,
+		},
+		"other redirect": {
+			tokenRequestForm(s.obtainCode(b), "redirect_uri", "https://evil.example/"),
+			http.StatusBadRequest,
+			authserver.CodeInvalidGrant,
+		},
+		"wrong secret": {
+			tokenRequestForm(s.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
+		},
+		"unknown client": {
+			tokenRequestForm(s.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
+		},
+		"unknown grant": {
+			tokenRequestForm(s.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant,
+		},
+		"empty form": {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"huge": {
+			tokenRequestForm(strings.Repeat("x", 70_000)), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest,
+		},
+		"unknown code": {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := s.doFromBackend(http.MethodPost, apps.PathToken, test.form)
 			var oauthErr struct{ Error, ErrorDescription string }
-			if err := json.Unmarshal([]byte(a.body), &oauthErr); err != nil || a.status != test.status || oauthErr.Error != string(test.code) {
+			if err := json.Unmarshal([]byte(a.body), &oauthErr); err != nil || a.status != test.status ||
+				oauthErr.Error != string(test.code) {
 				t.Errorf("%d %s, want %d %s", a.status, a.body, test.status, test.code)
 			}
 			if a.header.Get("Cache-Control") != "no-store" || a.header.Get("Content-Type") != "application/json" {
@@ -175,14 +202,17 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 			}
 		})
 	}
-	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type", "application/json"); a.status != http.StatusBadRequest {
+	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type",
+		"application/json"); a.status != http.StatusBadRequest {
 		t.Errorf("JSON: %d", a.status)
 	}
-	if a := s.doFromBackend(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(s.obtainCode(b)).Encode(), nil); a.status != http.StatusMethodNotAllowed {
+	if a := s.doFromBackend(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(s.obtainCode(b)).Encode(),
+		nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: %d", a.status)
 	}
 	s.ledger.SetUnavailable(true)
-	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
+	if a := s.doFromBackend(http.MethodPost, apps.PathToken,
+		tokenRequestForm("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d %v", a.status, a.header)
 	}
 }
@@ -227,12 +257,14 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 	s.ledger.SetUnavailable(false)
 	s.deactivateAppUser()
 	for s.activeNode.Store(0); s.activeNode.Load() < 2; s.activeNode.Add(1) {
-		if a := getUserinfo(bearer...); a.status != http.StatusUnauthorized || !strings.Contains(a.header.Get("WWW-Authenticate"), `error="invalid_token"`) {
+		if a := getUserinfo(bearer...); a.status != http.StatusUnauthorized ||
+			!strings.Contains(a.header.Get("WWW-Authenticate"), `error="invalid_token"`) {
 			t.Errorf("node %d: %d %v", s.activeNode.Load(), a.status, a.header)
 		}
 	}
 	s.activeNode.Store(0)
-	if a := getUserinfo(); a.status != http.StatusUnauthorized || a.header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
+	if a := getUserinfo(); a.status != http.StatusUnauthorized ||
+		a.header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
 		t.Errorf("without a token: %d %v", a.status, a.header)
 	}
 }
@@ -253,18 +285,22 @@ func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := s.get(b, path)
-			if a.status != http.StatusBadRequest || a.header.Get("Location") != "" || !strings.Contains(a.body, "sent an invalid request") {
+			if a.status != http.StatusBadRequest || a.header.Get("Location") != "" ||
+				!strings.Contains(a.body, "sent an invalid request") {
 				t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 			}
-			if strings.Contains(a.body, "evil") || strings.Contains(a.body, "<script") || a.header.Get("X-Frame-Options") != "DENY" {
+			if strings.Contains(a.body, "evil") || strings.Contains(a.body, "<script") ||
+				a.header.Get("X-Frame-Options") != "DENY" {
 				t.Errorf("page %s", a.body)
 			}
 		})
 	}
-	if params := s.appCallbackParams(s.get(b, s.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
+	if params := s.appCallbackParams(s.get(b,
+		s.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
 		t.Errorf("without PKCE: %v", params)
 	}
-	if params := s.appCallbackParams(s.get(s.browser(), s.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
+	if params := s.appCallbackParams(s.get(s.browser(),
+		s.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
 		t.Errorf("prompt=none without a session: %v", params)
 	}
 	s.ledger.SetUnavailable(true)
@@ -279,7 +315,8 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 	s := newAppEnv(t, false)
 	_, query, _ := strings.Cut(s.authorizePath(), "?")
 	form, _ := url.ParseQuery(query)
-	a := s.do(s.browser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.example")
+	a := s.do(s.browser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
+		"https://shop.example")
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != s.authorizePath() {
 		t.Fatalf("%d to %s", a.status, a.header.Get("Location"))
 	}
@@ -297,9 +334,14 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	s := newAppEnv(t, false)
 	logoutURL := func(pairs ...string) string {
-		return apps.PathLogout + "?" + withOverrides(url.Values{"post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"}}, pairs...).Encode()
+		return apps.PathLogout + "?" + withOverrides(url.Values{
+			"post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"},
+		}, pairs...).Encode()
 	}
-	isSignedIn := func(b *oidctest.Browser) bool { status, _ := s.session(b); return status == http.StatusOK }
+	isSignedIn := func(b *oidctest.Browser) bool {
+		status, _ := s.session(b)
+		return status == http.StatusOK
+	}
 
 	b := s.newSignedInBrowser(appUserEmail)
 	_, hint := s.redeemCode(s.obtainCode(b))
@@ -308,7 +350,8 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	b = s.newSignedInBrowser(appUserEmail)
 	for _, values := range [][]string{{"client_id", "shop"}, {"id_token_hint", hint}} {
 		a := s.get(b, logoutURL(values...))
-		if a.status != http.StatusOK || !strings.Contains(a.body, "Sign out?") || !strings.Contains(a.body, "The &lt;shop&gt;") || !isSignedIn(b) {
+		if a.status != http.StatusOK || !strings.Contains(a.body, "Sign out?") ||
+			!strings.Contains(a.body, "The &lt;shop&gt;") || !isSignedIn(b) {
 			t.Errorf("%v: %d\n%s", values, a.status, a.body)
 		}
 	}
@@ -363,14 +406,16 @@ func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 func TestAttack57_applicationFlowsLogNoSensitiveData(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
-	code := s.appCallbackParams(s.clickLink(b, s.requestAuthorization(b, "login_hint", "canary@acme.example"), "Continue as "+appUserEmail)).Get("code")
+	code := s.appCallbackParams(s.clickLink(b, s.requestAuthorization(b, "login_hint", "canary@acme.example"),
+		"Continue as "+appUserEmail)).Get("code")
 	access, id := s.redeemCode(code)
 	s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
 	s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	s.get(b, apps.PathLogout+"?id_token_hint="+id)
 	s.get(b, apps.PathVerify)
 	for name, canary := range map[string]string{
-		"code": code, "access token": access, "ID token": id, "secret": shopSecret, "address": appUserEmail, "hint": "canary@acme.example",
+		"code": code, "access token": access, "ID token": id, "secret": shopSecret, "address": appUserEmail,
+		"hint":     "canary@acme.example",
 		"verifier": shopVerifier, "name": "Person <",
 	} {
 		if strings.Contains(s.logs.String(), canary) {

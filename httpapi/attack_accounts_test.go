@@ -76,7 +76,8 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 	})
 	t.Run("in another organization", func(t *testing.T) {
 		w := newTestEnv(t, false)
-		acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+		acme := w.addTenant("acme", "acme.example")
+		evil := w.addTenant("evil", "evil.example")
 		planted := evil.addUser(directory.SourceInvited, address, address)
 		victim := acme.addProvisionedUser("sub-victim", address)
 		b := w.browser()
@@ -120,7 +121,9 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		w := newTestEnv(t, false)
 		acme := w.addTenant("acme", "acme.example")
 		id := acme.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
-		acme.addIdPUser("sub-mallory", "mallory@acme.example", map[string]any{"preferred_username": invitedEmail, "upn": invitedEmail})
+		acme.addIdPUser("sub-mallory", "mallory@acme.example", map[string]any{
+			"preferred_username": invitedEmail, "upn": invitedEmail,
+		})
 		b := w.browser()
 		w.wantRefusal(b, acme.signInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonNotProvisioned)
 		if links := acme.linkedSubjects(id); len(links) != 0 {
@@ -136,7 +139,8 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	acme := w.addTenant("acme", "acme.example")
 	acme.settings.JustInTime = true
 	acme.putConnection(true)
-	linked, unlinked := acme.addProvisionedUser("sub-alice", "alice@acme.example"), acme.addProvisionedUser("sub-bob", "bob@acme.example")
+	linked := acme.addProvisionedUser("sub-alice", "alice@acme.example")
+	unlinked := acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	w.signIn(w.browser(), "alice@acme.example")
 	wantRefused := func(why string) {
 		t.Helper()
@@ -180,12 +184,15 @@ func (x *tenant) provision(token, jsonFields string) string {
 // our IDs, and no ID gives access to another organization.
 func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme := w.addTenant("acme", "acme.example")
+	evil := w.addTenant("evil", "evil.example")
 	token, evilToken := acme.enableSCIM(), evil.enableSCIM()
 	alice := acme.provision(token, `"userName":"alice","externalId":"7"`)
 	bob := acme.provision(token, `"userName":"bob","externalId":"`+alice+`"`)
 	foreignID := evil.provision(evilToken, `"userName":"eve","externalId":"7"`)
-	if a := acme.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"userName":"carol","externalId":8}`); a.status < 400 && !strings.Contains(a.body, `"externalId":"8"`) {
+	if a := acme.doSCIM(token, http.MethodPost, "/Users",
+		`{"schemas":["`+userSchema+`"],"userName":"carol","externalId":8}`); a.status < 400 &&
+		!strings.Contains(a.body, `"externalId":"8"`) {
 		t.Errorf("a numeric externalId was not converted to a string: %d %s", a.status, a.body)
 	}
 	for subject, want := range map[string]string{
@@ -208,8 +215,13 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":false}]}`
 	put := `{"schemas":["` + userSchema + `"],"userName":"mine","active":false}`
 	before := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body
-	for _, id := range []string{foreignID, "1", "0", "-1", "7", string(evil.id), string(evil.id) + "%2FUsers%2F" + foreignID, "..%2F..%2F" + string(evil.id) + "%2FUsers%2F" + foreignID} {
-		for method, body := range map[string]string{http.MethodGet: "", http.MethodPut: put, http.MethodPatch: patch, http.MethodDelete: ""} {
+	for _, id := range []string{
+		foreignID, "1", "0", "-1", "7", string(evil.id), string(evil.id) + "%2FUsers%2F" + foreignID,
+		"..%2F..%2F" + string(evil.id) + "%2FUsers%2F" + foreignID,
+	} {
+		for method, body := range map[string]string{
+			http.MethodGet: "", http.MethodPut: put, http.MethodPatch: patch, http.MethodDelete: "",
+		} {
 			if a := acme.doSCIM(token, method, "/Users/"+id, body); a.status != http.StatusNotFound {
 				t.Errorf("%s %s: %d %s", method, id, a.status, a.body)
 			}
@@ -218,14 +230,17 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 			}
 		}
 	}
-	group := acme.doSCIM(token, http.MethodPost, "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+foreignID+`"}]}`)
+	group := acme.doSCIM(token, http.MethodPost, "/Groups",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+foreignID+`"}]}`)
 	if group.status < 400 && strings.Contains(acme.doSCIM(token, http.MethodGet, "/Groups", "").body, foreignID) {
 		t.Errorf("a user of another organization became a group member: %d %s", group.status, group.body)
 	}
-	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`id eq "`+foreignID+`"`), ""); !strings.Contains(a.body, `"totalResults":0`) {
+	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`id eq "`+foreignID+`"`),
+		""); !strings.Contains(a.body, `"totalResults":0`) {
 		t.Errorf("the filter found a user of another organization: %d %s", a.status, a.body)
 	}
-	if after := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body; after != before || !strings.Contains(after, "eve") {
+	if after := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body; after != before ||
+		!strings.Contains(after, "eve") {
 		t.Errorf("changed from\n%s\nto\n%s", before, after)
 	}
 }
@@ -234,10 +249,13 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 // a SCIM user does not take over that user's account.
 func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme := w.addTenant("acme", "acme.example")
+	evil := w.addTenant("evil", "evil.example")
 	token := acme.enableSCIM()
 	guest := acme.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
-	w.ledger.MustApply(acme.id, &command.PutPasskey{Email: invitedEmail, Handle: "guest", Passkey: directory.Passkey{ID: "guest", PublicKey: "key"}})
+	w.ledger.MustApply(acme.id, &command.PutPasskey{
+		Email: invitedEmail, Handle: "guest", Passkey: directory.Passkey{ID: "guest", PublicKey: "key"},
+	})
 	victim := evil.addProvisionedUser("sub-victim", "victim@evil.example")
 	storedGuest := func() directory.User {
 		o, _ := w.ledger.FSM.View().Organization(acme.id)
@@ -257,10 +275,12 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 			t.Errorf("%s: %d %s", method, a.status, a.body)
 		}
 	}
-	if a := acme.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"userName":"`+strings.ToUpper(invitedEmail)+`"}`); a.status != http.StatusConflict {
+	if a := acme.doSCIM(token, http.MethodPost, "/Users",
+		`{"schemas":["`+userSchema+`"],"userName":"`+strings.ToUpper(invitedEmail)+`"}`); a.status != http.StatusConflict {
 		t.Errorf("creating a user with the same name: %d %s", a.status, a.body)
 	}
-	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`emails.value eq "`+invitedEmail+`"`), ""); !strings.Contains(a.body, `"totalResults":0`) {
+	if a := acme.doSCIM(token, http.MethodGet, "/Users?filter="+url.QueryEscape(`emails.value eq "`+invitedEmail+`"`),
+		""); !strings.Contains(a.body, `"totalResults":0`) {
 		t.Errorf("the filter found the invited user: %s", a.body)
 	}
 	mallory := acme.provision(token, `"userName":"mallory@acme.example"`)
@@ -288,7 +308,9 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 			if w.signIn(b, "victim@evil.example"); w.sessionUserID(b) != victim {
 				t.Errorf("the victim is signed in as %q", w.sessionUserID(b))
 			}
-			w.do(w.browser(), http.MethodPost, "/login/local/mail", url.Values{"email": {"root@acme.example"}, "organization": {"acme"}})
+			w.do(w.browser(), http.MethodPost, "/login/local/mail", url.Values{
+				"email": {"root@acme.example"}, "organization": {"acme"},
+			})
 			if emails := w.takeEmails(); len(emails) != 0 {
 				t.Errorf("unexpected emails: %v", emails)
 			}
@@ -334,13 +356,15 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	w.signIn(victim, "alice@acme.example")
 	stolen = w.cookies(victim, "domicile_session")
 	for _, r := range apiRoutes() {
-		if strings.Contains(r.Path, "/links") && (r.Method != http.MethodGet && r.Method != http.MethodDelete || r.MinAuthority > api.Owner) {
+		if strings.Contains(r.Path, "/links") &&
+			(r.Method != http.MethodGet && r.Method != http.MethodDelete || r.MinAuthority > api.Owner) {
 			t.Errorf("%s %s", r.Method, r.Path)
 		}
 	}
 	base := "/api/v1/organizations/" + string(acme.id)
 	for _, path := range []string{
-		base + "/links", base + "/users/" + string(alice) + "/links", "/api/v1/session/links", "/account/links", "/account/keys",
+		base + "/links", base + "/users/" + string(alice) + "/links", "/api/v1/session/links", "/account/links",
+		"/account/keys",
 		"/account/keys/passkey", "/account/keys/codes", base + "/setup-mails",
 	} {
 		for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodPatch} {

@@ -39,24 +39,30 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t, false)
-			acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+			acme := w.addTenant("acme", "acme.example")
+			evil := w.addTenant("evil", "evil.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.useSharedRedirect(true)
 			evil.useSharedRedirect(test.advertisedIss)
-			evil.provider.Script(oidctest.Faults{Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.provider.Issuer()})
+			evil.provider.Script(oidctest.Faults{
+				Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.provider.Issuer(),
+			})
 			victim := w.browser()
 			sent, _ := w.startOrgSignIn(victim, "evil")
-			if !strings.HasPrefix(sent.String(), acme.provider.Issuer()+"/") || sent.Query().Get("redirect_uri") != w.server.URL+"/signin-oidc" {
+			if !strings.HasPrefix(sent.String(), acme.provider.Issuer()+"/") ||
+				sent.Query().Get("redirect_uri") != w.server.URL+"/signin-oidc" {
 				t.Fatalf("the victim was sent to %s", sent)
 			}
 			callback := w.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
 			params := mustURL(t, callback).Query()
-			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() || params.Get("state") != sent.Query().Get("state") {
+			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() ||
+				params.Get("state") != sent.Query().Get("state") {
 				t.Fatalf("the honest identity provider redirected to %s", callback)
 			}
 			w.wantRefusal(victim, w.get(victim, callback), oidc.ReasonResponseIssuer)
 			if acme.countTokenAndUserinfoCalls() != 0 || evil.countTokenAndUserinfoCalls() != 0 {
-				t.Errorf("acme's identity provider received %d requests, and evil's %d", acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
+				t.Errorf("acme's identity provider received %d requests, and evil's %d",
+					acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
 			}
 			// The mix-up was the only problem: acme's users can sign in through the same redirect URI.
 			if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
@@ -98,7 +104,9 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 					t.Fatalf("there is no %s in %s", name, callback)
 				}
 				value := url.QueryEscape(second(first))
-				for _, query := range []string{callback.RawQuery + "&" + name + "=" + value, name + "=" + value + "&" + callback.RawQuery} {
+				for _, query := range []string{
+					callback.RawQuery + "&" + name + "=" + value, name + "=" + value + "&" + callback.RawQuery,
+				} {
 					twice := *callback
 					twice.RawQuery = query
 					clone := w.cloneBrowser(b)
@@ -147,26 +155,38 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 		plant func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string
 		want  oidc.Reason
 	}{
-		{"under the name that a sibling host can set", func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
-			return theirs.String()
-		}, oidc.ReasonTransactionMissing},
+		{
+			"under the name that a sibling host can set",
+			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
+				w.plantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
+				return theirs.String()
+			}, oidc.ReasonTransactionMissing,
+		},
 		{"in place of the victim's", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, _ *url.URL) string {
 			w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
 			return own.String()
 		}, oidc.ReasonTransactionInvalid},
-		{"in place of the victim's, at the attacker's address", func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
-			return theirs.String()
-		}, oidc.ReasonTransactionMissing},
-		{"the attacker's state, the victim's code", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plantCookie(victim, planted.Name, planted.Value)
-			return rewriteQuery(own, "state", theirs.Query().Get("state"))
-		}, oidc.ReasonExchange},
-		{"the victim's state, the attacker's code", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-			w.plantCookie(victim, planted.Name, planted.Value)
-			return rewriteQuery(own, "code", theirs.Query().Get("code"))
-		}, oidc.ReasonExchange},
+		{
+			"in place of the victim's, at the attacker's address",
+			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
+				w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+				return theirs.String()
+			}, oidc.ReasonTransactionMissing,
+		},
+		{
+			"the attacker's state, the victim's code",
+			func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
+				w.plantCookie(victim, planted.Name, planted.Value)
+				return rewriteQuery(own, "state", theirs.Query().Get("state"))
+			}, oidc.ReasonExchange,
+		},
+		{
+			"the victim's state, the attacker's code",
+			func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
+				w.plantCookie(victim, planted.Name, planted.Value)
+				return rewriteQuery(own, "code", theirs.Query().Get("code"))
+			}, oidc.ReasonExchange,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t

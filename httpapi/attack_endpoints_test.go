@@ -46,9 +46,11 @@ func (m *maliciousIdP) wantSignInFailure(want oidc.Reason, secrets ...string) {
 	if reason != string(want) {
 		m.testEnv.t.Errorf("%s: %v, want %s", message, reason, want)
 	}
-	status, wantText := http.StatusServiceUnavailable, "We could not reach your organization’s identity provider."
+	status := http.StatusServiceUnavailable
+	wantText := "We could not reach your organization’s identity provider."
 	if want != oidc.ReasonProviderDown {
-		status, wantText = http.StatusForbidden, "We could not verify your identity provider’s response"
+		status = http.StatusForbidden
+		wantText = "We could not verify your identity provider’s response"
 	}
 	if page.status != status || !strings.Contains(page.body, wantText) {
 		m.testEnv.t.Errorf("%d\n%s", page.status, page.body)
@@ -107,7 +109,9 @@ func (m *maliciousIdP) prepareAttempt() {
 func TestAttack40_rebindingDuringSignIn(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
-		for _, internalIP := range []string{"0.0.0.0", "::", "::ffff:0.0.0.0", "64:ff9b::7f00:1", "169.254.169.254", "10.0.0.1", "fd00:ec2::254", "fe80::1"} {
+		for _, internalIP := range []string{
+			"0.0.0.0", "::", "::ffff:0.0.0.0", "64:ff9b::7f00:1", "169.254.169.254", "10.0.0.1", "fd00:ec2::254", "fe80::1",
+		} {
 			m.prepareAttempt()
 			before, rebound := c.previousPath(), int32(0)
 			rebind := func() {
@@ -191,7 +195,8 @@ func TestAttack39_redirectDuringRegistration(t *testing.T) {
 			m.redirects["/.well-known/openid-configuration"] = "https://" + internalHost + "/latest/meta-data/"
 		})
 		for _, a := range e.issuerRequests(m.issuer) {
-			if detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+"unexpected status 307" {
+			if detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
+				"unexpected status 307" {
 				t.Errorf("%s: %q", internalHost, detail)
 			}
 		}
@@ -228,7 +233,8 @@ func TestAttack58_invalidCertificateAtEachEndpoint(t *testing.T) {
 		m.withLock(func() { m.certs[host] = certificate })
 		m.dns.SetAddresses(host, mustParseAddrs("127.0.0.1"))
 		for _, a := range e.issuerRequests("https://" + host + ":" + m.port) {
-			if detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+"certificate is not trusted" {
+			if detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
+				"certificate is not trusted" {
 				t.Errorf("%s: %q", name, detail)
 			}
 		}

@@ -105,5 +105,6 @@ func (x *tenant) enableSCIM() string {
 // doSCIM sends a SCIM request, as the tenant's identity provider would.
 func (x *tenant) doSCIM(token, method, path, body string) reply {
 	x.env.t.Helper()
-	return x.env.send(method, x.env.server.URL+"/scim/v2/"+string(x.id)+path, "application/scim+json", body, "Authorization", "Bearer "+token)
+	return x.env.send(method, x.env.server.URL+"/scim/v2/"+string(x.id)+path, "application/scim+json", body,
+		"Authorization", "Bearer "+token)
 }

@@ -16,18 +16,30 @@ import (
 var forgedHeaderSets = map[string]map[string]string{
 	"Host":             {"Host": "evil.example"},
 	"Host with a port": {"Host": "evil.example:443"},
-	"X-Forwarded-Host": {"X-Forwarded-Host": "evil.example", "X-Forwarded-Proto": "http", "X-Forwarded-Port": "8443", "X-Forwarded-Prefix": "/evil.example"},
-	"Forwarded":        {"Forwarded": "for=198.51.100.66;host=evil.example;proto=http"},
-	"X-Forwarded-For":  {"X-Forwarded-For": "198.51.100.66", "X-Real-Ip": "198.51.100.66", "True-Client-Ip": "198.51.100.66", "Cf-Connecting-Ip": "198.51.100.66"},
-	"other names":      {"X-Host": "evil.example", "X-Original-Host": "evil.example", "X-Original-Url": "//evil.example/", "X-Rewrite-Url": "//evil.example/"},
+	"X-Forwarded-Host": {
+		"X-Forwarded-Host": "evil.example", "X-Forwarded-Proto": "http", "X-Forwarded-Port": "8443",
+		"X-Forwarded-Prefix": "/evil.example",
+	},
+	"Forwarded": {"Forwarded": "for=198.51.100.66;host=evil.example;proto=http"},
+	"X-Forwarded-For": {
+		"X-Forwarded-For": "198.51.100.66", "X-Real-Ip": "198.51.100.66", "True-Client-Ip": "198.51.100.66",
+		"Cf-Connecting-Ip": "198.51.100.66",
+	},
+	"other names": {
+		"X-Host": "evil.example", "X-Original-Host": "evil.example", "X-Original-Url": "//evil.example/",
+		"X-Rewrite-Url": "//evil.example/",
+	},
 	"everything at once": {
-		"Host": "evil.example", "X-Forwarded-Host": "evil.example", "Forwarded": "for=198.51.100.66;host=evil.example", "X-Forwarded-For": "198.51.100.66",
+		"Host": "evil.example", "X-Forwarded-Host": "evil.example", "Forwarded": "for=198.51.100.66;host=evil.example",
+		"X-Forwarded-For": "198.51.100.66",
 	},
 }
 
 // doWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
 // would select cookies by the forged Host header.
-func (w *testEnv) doWithForgedHeaders(b *oidctest.Browser, method, target string, form url.Values, headers map[string]string) reply {
+func (w *testEnv) doWithForgedHeaders(
+	b *oidctest.Browser, method, target string, form url.Values, headers map[string]string,
+) reply {
 	w.t.Helper()
 	request := w.newRequest(method, target, form.Encode())
 	if method == http.MethodPost {
@@ -111,7 +123,8 @@ func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP 
 		w.t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 	}
 	for _, header := range done.header.Values("Set-Cookie") {
-		if c, err := http.ParseSetCookie(header); err != nil || c.Domain != "" || !c.Secure || !strings.HasPrefix(c.Name, "__Host-") {
+		if c, err := http.ParseSetCookie(header); err != nil || c.Domain != "" || !c.Secure ||
+			!strings.HasPrefix(c.Name, "__Host-") {
 			w.t.Errorf("cookie %s: %v", header, err)
 		}
 	}
@@ -120,11 +133,17 @@ func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP 
 		w.t.Errorf("the session was opened from %+v, want %s", session, clientIP)
 	}
 	anonymous := w.browser()
-	for _, path := range []string{"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example", "/oidc/authorize?client_id=x"} {
+	for _, path := range []string{
+		"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example",
+		"/oidc/authorize?client_id=x",
+	} {
 		w.checkNoForgedHost(w.doWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
 	}
-	for _, path := range []string{"/", "/oidc/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/api/v1/openapi.json"} {
-		plain, forged := w.get(b, path), w.doWithForgedHeaders(b, http.MethodGet, path, nil, headers)
+	for _, path := range []string{
+		"/", "/oidc/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/api/v1/openapi.json",
+	} {
+		plain := w.get(b, path)
+		forged := w.doWithForgedHeaders(b, http.MethodGet, path, nil, headers)
 		w.checkNoForgedHost(forged, path)
 		if forged.status != plain.status || forged.body != plain.body {
 			w.t.Errorf("%s differs: %d and %d\n%s", path, plain.status, forged.status, forged.body)
@@ -132,7 +151,8 @@ func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP 
 	}
 	logoutResp := w.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
 	w.checkNoForgedHost(logoutResp, "sign-out")
-	if to := mustURL(w.t, logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), w.server.URL+"/") {
+	if to := mustURL(w.t,
+		logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), w.server.URL+"/") {
 		w.t.Errorf("the sign-out returned %d to %s", logoutResp.status, to)
 	}
 }
@@ -148,7 +168,8 @@ func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
 		if len(emails) != 1 {
 			t.Fatalf("%s: status %d, emails %v", name, sent.status, emails)
 		}
-		if text := emails[0].Subject + emails[0].String(); emails[0].To != invitedEmail || strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
+		if text := emails[0].Subject + emails[0].String(); emails[0].To != invitedEmail ||
+			strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
 			t.Errorf("%s: unexpected email to %s\n%s", name, emails[0].To, text)
 		}
 		p.ledger.Advance(16 * time.Minute) // stay within the rate limit for emails

@@ -56,11 +56,14 @@ func newForgedJWT(kind string, claims map[string]any) string {
 		}
 		return base64.RawURLEncoding.EncodeToString(text)
 	}
-	return part(map[string]string{"alg": "ES256", "kid": seal.NewID(), "typ": kind}) + "." + part(claims) + "." + seal.RandomText(64)
+	return part(map[string]string{"alg": "ES256", "kid": seal.NewID(), "typ": kind}) + "." + part(claims) + "." +
+		seal.RandomText(64)
 }
 
 // serveOnNode calls a node's handler directly, without a network connection.
-func (w *testEnv) serveOnNode(node int, method, target, body string, header http.Header, cookies ...*http.Cookie) *httptest.ResponseRecorder {
+func (w *testEnv) serveOnNode(
+	node int, method, target, body string, header http.Header, cookies ...*http.Cookie,
+) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(method, target, strings.NewReader(body))
 	request.Header = header.Clone()
 	if method == http.MethodPost && header.Get("Content-Type") == "" {
@@ -86,8 +89,10 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	claims := func() map[string]any {
 		now := w.ledger.Now().Unix()
 		return map[string]any{
-			"iss": acme.provider.Issuer(), "aud": "client-acme", "sub": "sub-alice", "iat": now, "exp": now + 300, "jti": seal.NewID(),
-			"email": "alice@acme.example", "email_verified": true, "events": map[string]any{"http://schemas.openid.net/event/backchannel-logout": map[string]any{}},
+			"iss": acme.provider.Issuer(), "aud": "client-acme", "sub": "sub-alice", "iat": now, "exp": now + 300,
+			"jti":   seal.NewID(),
+			"email": "alice@acme.example", "email_verified": true,
+			"events": map[string]any{"http://schemas.openid.net/event/backchannel-logout": map[string]any{}},
 		}
 	}
 	var forgers [2]*tokenForger
@@ -95,7 +100,9 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	honest.Store(true)
 	w.nodes = nil
 	for i := range forgers {
-		forgers[i] = &tokenForger{next: w.parts.Providers.HTTP().Transport, now: w.ledger.Now, claims: claims, disabled: &honest}
+		forgers[i] = &tokenForger{
+			next: w.parts.Providers.HTTP().Transport, now: w.ledger.Now, claims: claims, disabled: &honest,
+		}
 		w.parts.SignIn = &http.Client{Transport: forgers[i]}
 		w.nodes = append(w.nodes, w.newNode())
 	}
@@ -159,19 +166,26 @@ func (w *testEnv) sendForgedTokens(t *testing.T, x *tenant, node int, claims fun
 	sameOrigin := http.Header{"Sec-Fetch-Site": {"same-origin"}}
 	started := w.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {x.slug}}.Encode(), sameOrigin)
 	query := url.Values{
-		"code": {"code"}, "state": {parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")}, "iss": {x.provider.Issuer()},
+		"code": {"code"}, "state": {parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")},
+		"iss": {x.provider.Issuer()},
 	}
 	callback := "/signin-oidc/" + string(x.connection) + "?" + query.Encode()
-	if a := w.serveOnNode(node, http.MethodGet, callback, "", http.Header{}, started.Result().Cookies()...); a.Code != http.StatusForbidden {
+	if a := w.serveOnNode(node, http.MethodGet, callback, "", http.Header{},
+		started.Result().Cookies()...); a.Code != http.StatusForbidden {
 		t.Errorf("sign-in: callback status %d, start status %d", a.Code, started.Code)
 	}
 	logout := url.Values{"logout_token": {newForgedJWT("logout+jwt", claims())}}.Encode()
-	if a := w.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(x.connection), logout, http.Header{}); a.Code != http.StatusBadRequest {
+	if a := w.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(x.connection), logout,
+		http.Header{}); a.Code != http.StatusBadRequest {
 		t.Errorf("a logout token: %d %s", a.Code, a.Body)
 	}
-	bearer := http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + newForgedJWT("global-token-revocation+jwt", claims())}}
+	bearer := http.Header{
+		"Content-Type":  {"application/json"},
+		"Authorization": {"Bearer " + newForgedJWT("global-token-revocation+jwt", claims())},
+	}
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
-	if a := w.serveOnNode(node, http.MethodPost, "/revoke/"+string(x.connection), body, bearer); a.Code != http.StatusUnauthorized {
+	if a := w.serveOnNode(node, http.MethodPost, "/revoke/"+string(x.connection), body,
+		bearer); a.Code != http.StatusUnauthorized {
 		t.Errorf("a revocation: %d %s", a.Code, a.Body)
 	}
 }

@@ -39,7 +39,8 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 			}
 		}
 		for message := range w.ledger.FSM.View().Messages() {
-			if message.Kind == directory.MessageBreakGlass && message.Organization == p.id && message.Subject == breakGlassEmail {
+			if message.Kind == directory.MessageBreakGlass && message.Organization == p.id &&
+				message.Subject == breakGlassEmail {
 				notified++
 			}
 		}
@@ -49,10 +50,14 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 
 	// Neither a guessed recovery code nor the first factor alone opens a session.
 	b := p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"}}), "/login/emergency/code")
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+		"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},
+	}), "/login/emergency/code")
 	p.wantSignedOut(b)
 	b = p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[0]}}), "/login/emergency/code")
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+		"email": {breakGlassEmail}, "recovery": {codes[0]},
+	}), "/login/emergency/code")
 	p.extractFromEmail(breakGlassEmail, emailCodePattern)
 	p.wantSignedOut(b)
 	if rows, notified := evidence(); len(rows) != 0 || notified != 0 {
@@ -67,7 +72,9 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	} {
 		b = p.browser()
 		p.wantRedirect(firstFactor(), "/login/emergency/code")
-		p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)}}), "/")
+		p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{
+			"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)},
+		}), "/")
 		session := p.sessionOf(b)
 		if session == nil || session.Kind != directory.SessionBreakGlass || session.Email != breakGlassEmail {
 			t.Fatalf("session %+v", session)
@@ -76,7 +83,8 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 		if len(rows) != n+1 || notified != n+1 {
 			t.Fatalf("after %d sign-ins: %d audit entries, %d notifications", n+1, len(rows), notified)
 		}
-		if row := rows[0]; row.Subject != breakGlassEmail || row.Detail != string(session.ID) || row.At == 0 || row.Actor == "" {
+		if row := rows[0]; row.Subject != breakGlassEmail || row.Detail != string(session.ID) || row.At == 0 ||
+			row.Actor == "" {
 			t.Errorf("audit row %+v", row)
 		}
 	}
@@ -102,12 +110,15 @@ func (p *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 		p.testEnv.t.Fatal("no session cookie")
 	}
 	for what, want := range map[string]int{
-		"GET " + base + "/connections": http.StatusOK, "GET " + base + "/users": http.StatusForbidden, "GET " + base + "/scim-tokens": http.StatusForbidden,
+		"GET " + base + "/connections": http.StatusOK, "GET " + base + "/users": http.StatusForbidden,
+		"GET " + base + "/scim-tokens":               http.StatusForbidden,
 		"GET /api/v1/organizations/acme/connections": http.StatusNotFound, "GET /account/keys": http.StatusForbidden,
 		"POST " + base + "/scim-tokens": http.StatusForbidden,
 	} {
 		method, path, _ := strings.Cut(what, " ")
-		a := p.serveOnNode(0, method, path, "{}", http.Header{"Sec-Fetch-Site": {"same-origin"}, "Content-Type": {"application/json"}}, cookies[i])
+		a := p.serveOnNode(0, method, path, "{}", http.Header{
+			"Sec-Fetch-Site": {"same-origin"}, "Content-Type": {"application/json"},
+		}, cookies[i])
 		if a.Code != want {
 			p.testEnv.t.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
 		}

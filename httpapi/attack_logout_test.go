@@ -16,7 +16,8 @@ import (
 func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
-	address, body := acme.connectionURL("/revoke/"), `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
+	address := acme.connectionURL("/revoke/")
+	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
 	idToken := func(faults ...oidctest.Fault) string {
 		acme.provider.Script(oidctest.Faults{Lasting: faults})
 		defer acme.provider.Script(oidctest.Faults{})
@@ -76,11 +77,13 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 	evil := w.addTenant("evil", "evil.example")
 	evil.addProvisionedUser("sub-alice", "alice@evil.example") // same subject at a different identity provider
 	acme.provider.AddUser(oidctest.User{Subject: "unused"})
-	alice, mallory := acme.signInWithNewBrowser("alice@acme.example"), evil.signInWithNewBrowser("alice@evil.example")
+	alice := acme.signInWithNewBrowser("alice@acme.example")
+	mallory := evil.signInWithNewBrowser("alice@evil.example")
 	sid := acme.providerSIDs()[0]
 
 	for _, fault := range []oidctest.Fault{
-		oidctest.LogoutAlgNone, oidctest.LogoutWrongAlg, oidctest.LogoutSigBad, oidctest.LogoutWrongAud, oidctest.LogoutWrongIss,
+		oidctest.LogoutAlgNone, oidctest.LogoutWrongAlg, oidctest.LogoutSigBad, oidctest.LogoutWrongAud,
+		oidctest.LogoutWrongIss,
 		oidctest.LogoutWrongEvent, oidctest.LogoutNoEvent, oidctest.LogoutEventText, oidctest.LogoutNonce, oidctest.LogoutOld,
 		oidctest.LogoutNoJTI, oidctest.LogoutNoSubject, oidctest.LogoutWrongTyp,
 		oidctest.IssSlash, oidctest.IssCase, oidctest.AudArray, oidctest.AudMissing, oidctest.IatMissing, oidctest.IatFuture,
@@ -141,7 +144,8 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 		w.wantSignedIn(alice, false)
 		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
 		w.activeNode.Store(1)
-		if a := acme.postLogoutToken(token); a.status != http.StatusOK { // the token names an IdP session that has already ended here
+		if a := acme.postLogoutToken(token); a.status != http.StatusOK {
+			// the token names an IdP session that has already ended here
 			t.Errorf("status %d", a.status)
 		}
 		w.wantSignedIn(newBrowser, true)
@@ -158,19 +162,21 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 		query  url.Values
 		want   int
 	}{
-		"no parameters":      {acme, url.Values{}, http.StatusBadRequest},
-		"no sid":             {acme, url.Values{"iss": {issuer}}, http.StatusBadRequest},
-		"no iss":             {acme, url.Values{"sid": {sid}}, http.StatusBadRequest},
-		"empty sid":          {acme, url.Values{"iss": {issuer}, "sid": {""}}, http.StatusBadRequest},
-		"long sid":           {acme, url.Values{"iss": {issuer}, "sid": {strings.Repeat("s", 256)}}, http.StatusBadRequest},
-		"two sids":           {acme, url.Values{"iss": {issuer}, "sid": {"x", sid}}, http.StatusBadRequest},
-		"two issuers":        {acme, url.Values{"iss": {"https://evil.example", issuer}, "sid": {sid}}, http.StatusBadRequest},
-		"other issuer":       {acme, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusBadRequest},
-		"issuer with slash":  {acme, url.Values{"iss": {issuer + "/"}, "sid": {sid}}, http.StatusBadRequest},
-		"guessed sid":        {acme, url.Values{"iss": {issuer}, "sid": {"guessed"}}, http.StatusOK},
-		"other connection":   {evil, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest},
-		"evil's own":         {evil, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusOK},
-		"unknown connection": {&tenant{env: w, connection: "unknown"}, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest},
+		"no parameters":     {acme, url.Values{}, http.StatusBadRequest},
+		"no sid":            {acme, url.Values{"iss": {issuer}}, http.StatusBadRequest},
+		"no iss":            {acme, url.Values{"sid": {sid}}, http.StatusBadRequest},
+		"empty sid":         {acme, url.Values{"iss": {issuer}, "sid": {""}}, http.StatusBadRequest},
+		"long sid":          {acme, url.Values{"iss": {issuer}, "sid": {strings.Repeat("s", 256)}}, http.StatusBadRequest},
+		"two sids":          {acme, url.Values{"iss": {issuer}, "sid": {"x", sid}}, http.StatusBadRequest},
+		"two issuers":       {acme, url.Values{"iss": {"https://evil.example", issuer}, "sid": {sid}}, http.StatusBadRequest},
+		"other issuer":      {acme, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusBadRequest},
+		"issuer with slash": {acme, url.Values{"iss": {issuer + "/"}, "sid": {sid}}, http.StatusBadRequest},
+		"guessed sid":       {acme, url.Values{"iss": {issuer}, "sid": {"guessed"}}, http.StatusOK},
+		"other connection":  {evil, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest},
+		"evil's own":        {evil, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusOK},
+		"unknown connection": {
+			&tenant{env: w, connection: "unknown"}, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w.t = t
@@ -179,7 +185,8 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 			if a.status != test.want {
 				t.Errorf("status %d, want %d", a.status, test.want)
 			}
-			if framed := strings.Contains(a.header.Get("Content-Security-Policy"), "frame-ancestors 'none'"); framed != (test.want != http.StatusOK) {
+			if framed := strings.Contains(a.header.Get("Content-Security-Policy"),
+				"frame-ancestors 'none'"); framed != (test.want != http.StatusOK) {
 				t.Errorf("policy %q", a.header.Get("Content-Security-Policy"))
 			}
 			if after := w.ledger.FSM.View().Seq(); after != before {
@@ -190,10 +197,12 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 	}
 	w.t = t
 	query := url.Values{"iss": {issuer}, "sid": {sid}}
-	if a := w.send(http.MethodHead, acme.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", ""); a.status != http.StatusMethodNotAllowed {
+	if a := w.send(http.MethodHead, acme.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "",
+		""); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("HEAD: %d", a.status)
 	}
-	if a := w.send(http.MethodPost, acme.connectionURL("/frontchannel-logout/"), formType, query.Encode()); a.status != http.StatusMethodNotAllowed {
+	if a := w.send(http.MethodPost, acme.connectionURL("/frontchannel-logout/"), formType,
+		query.Encode()); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", a.status)
 	}
 	w.wantSignedIn(b, true)
@@ -210,7 +219,8 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 	evil.addUser(directory.SourceSCIM, "eve@evil.example", "shared@evil.example")
 	alice := acme.signInWithNewBrowser("alice@acme.example")
 	revoke := func(x *tenant, token, subject string) reply {
-		return w.send(http.MethodPost, x.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`, "Authorization", "Bearer "+token)
+		return w.send(http.MethodPost, x.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
+			"Authorization", "Bearer "+token)
 	}
 	sign := func(x *tenant, client, endpoint string, faults ...oidctest.Fault) string {
 		t.Helper()
@@ -222,8 +232,10 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 		}
 		return token
 	}
-	acmeURL, evilURL := acme.connectionURL("/revoke/"), evil.connectionURL("/revoke/")
-	byEmail, bySubject := `{"format":"email","email":"alice@acme.example"}`, `{"format":"iss_sub","iss":"`+acme.provider.Issuer()+`","sub":"sub-alice"}`
+	acmeURL := acme.connectionURL("/revoke/")
+	evilURL := evil.connectionURL("/revoke/")
+	byEmail := `{"format":"email","email":"alice@acme.example"}`
+	bySubject := `{"format":"iss_sub","iss":"` + acme.provider.Issuer() + `","sub":"sub-alice"}`
 	for name, test := range map[string]struct {
 		target  *tenant
 		token   string
@@ -231,32 +243,77 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 		want    int
 	}{
 		"other tenant's address at its own endpoint": {evil, sign(evil, "client-evil", evilURL), byEmail, http.StatusNotFound},
-		"other tenant's subject at its own endpoint": {evil, sign(evil, "client-evil", evilURL), bySubject, http.StatusNotFound},
-		"other tenant's token at our endpoint":       {acme, sign(evil, "client-acme", acmeURL), byEmail, http.StatusUnauthorized},
-		"our token at the other's endpoint":          {evil, sign(acme, "client-acme", evilURL), byEmail, http.StatusUnauthorized},
-		"token for the other's endpoint":             {acme, sign(acme, "client-acme", evilURL), byEmail, http.StatusForbidden},
-		"token for our client as audience":           {acme, sign(acme, "client-acme", "client-acme"), byEmail, http.StatusForbidden},
-		"token for the other's client":               {acme, sign(acme, "client-evil", acmeURL), byEmail, http.StatusForbidden},
-		"wrong issuer":                               {acme, sign(acme, "client-acme", acmeURL, oidctest.IssWrong), byEmail, http.StatusForbidden},
-		"two audiences":                              {acme, sign(acme, "client-acme", acmeURL, oidctest.AudArray), byEmail, http.StatusForbidden},
-		"alg none":                                   {acme, sign(acme, "client-acme", acmeURL, oidctest.AlgNone), byEmail, http.StatusUnauthorized},
-		"key that is not published":                  {acme, sign(acme, "client-acme", acmeURL, oidctest.SigOtherKey), byEmail, http.StatusUnauthorized},
-		"payload swapped":                            {acme, sign(acme, "client-acme", acmeURL, oidctest.PayloadSwapped), byEmail, http.StatusUnauthorized},
-		"typ at+jwt":                                 {acme, sign(acme, "client-acme", acmeURL, oidctest.TypAccessToken), byEmail, http.StatusUnauthorized},
-		"unknown crit":                               {acme, sign(acme, "client-acme", acmeURL, oidctest.CritUnknown), byEmail, http.StatusUnauthorized},
-		"nonce":                                      {acme, sign(acme, "client-acme", acmeURL, oidctest.NonceOther), byEmail, http.StatusUnauthorized},
-		"events":                                     {acme, sign(acme, "client-acme", acmeURL, oidctest.EventsClaim), byEmail, http.StatusUnauthorized},
-		"at_hash":                                    {acme, sign(acme, "client-acme", acmeURL, oidctest.AtHashWrong), byEmail, http.StatusUnauthorized},
-		"expired":                                    {acme, sign(acme, "client-acme", acmeURL, oidctest.ExpPast), byEmail, http.StatusUnauthorized},
-		"no exp":                                     {acme, sign(acme, "client-acme", acmeURL, oidctest.ExpMissing), byEmail, http.StatusUnauthorized},
-		"old":                                        {acme, sign(acme, "client-acme", acmeURL, oidctest.LogoutOld), byEmail, http.StatusUnauthorized},
-		"no iat":                                     {acme, sign(acme, "client-acme", acmeURL, oidctest.IatMissing), byEmail, http.StatusUnauthorized},
-		"no jti":                                     {acme, sign(acme, "client-acme", acmeURL, oidctest.LogoutNoJTI), byEmail, http.StatusUnauthorized},
-		"claim twice":                                {acme, sign(acme, "client-acme", acmeURL, oidctest.DuplicateClaims), byEmail, http.StatusUnauthorized},
-		"claims in other letter case":                {acme, sign(acme, "client-acme", acmeURL, oidctest.CaseFoldedClaims), byEmail, http.StatusUnauthorized},
-		"address of the other tenant at ours":        {acme, sign(acme, "client-acme", acmeURL), `{"format":"email","email":"alice@evil.example"}`, http.StatusNotFound},
+		"other tenant's subject at its own endpoint": {
+			evil, sign(evil, "client-evil", evilURL), bySubject, http.StatusNotFound,
+		},
+		"other tenant's token at our endpoint": {
+			acme, sign(evil, "client-acme", acmeURL), byEmail, http.StatusUnauthorized,
+		},
+		"our token at the other's endpoint": {
+			evil, sign(acme, "client-acme", evilURL), byEmail, http.StatusUnauthorized,
+		},
+		"token for the other's endpoint": {acme, sign(acme, "client-acme", evilURL), byEmail, http.StatusForbidden},
+		"token for our client as audience": {
+			acme, sign(acme, "client-acme", "client-acme"), byEmail, http.StatusForbidden,
+		},
+		"token for the other's client": {acme, sign(acme, "client-evil", acmeURL), byEmail, http.StatusForbidden},
+		"wrong issuer": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.IssWrong), byEmail, http.StatusForbidden,
+		},
+		"two audiences": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.AudArray), byEmail, http.StatusForbidden,
+		},
+		"alg none": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.AlgNone), byEmail, http.StatusUnauthorized,
+		},
+		"key that is not published": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.SigOtherKey), byEmail, http.StatusUnauthorized,
+		},
+		"payload swapped": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.PayloadSwapped), byEmail, http.StatusUnauthorized,
+		},
+		"typ at+jwt": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.TypAccessToken), byEmail, http.StatusUnauthorized,
+		},
+		"unknown crit": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.CritUnknown), byEmail, http.StatusUnauthorized,
+		},
+		"nonce": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.NonceOther), byEmail, http.StatusUnauthorized,
+		},
+		"events": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.EventsClaim), byEmail, http.StatusUnauthorized,
+		},
+		"at_hash": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.AtHashWrong), byEmail, http.StatusUnauthorized,
+		},
+		"expired": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.ExpPast), byEmail, http.StatusUnauthorized,
+		},
+		"no exp": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.ExpMissing), byEmail, http.StatusUnauthorized,
+		},
+		"old": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.LogoutOld), byEmail, http.StatusUnauthorized,
+		},
+		"no iat": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.IatMissing), byEmail, http.StatusUnauthorized,
+		},
+		"no jti": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.LogoutNoJTI), byEmail, http.StatusUnauthorized,
+		},
+		"claim twice": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.DuplicateClaims), byEmail, http.StatusUnauthorized,
+		},
+		"claims in other letter case": {
+			acme, sign(acme, "client-acme", acmeURL, oidctest.CaseFoldedClaims), byEmail, http.StatusUnauthorized,
+		},
+		"address of the other tenant at ours": {
+			acme, sign(acme, "client-acme", acmeURL), `{"format":"email","email":"alice@evil.example"}`, http.StatusNotFound,
+		},
 		"issuer of the other tenant at ours": {
-			acme, sign(acme, "client-acme", acmeURL), `{"format":"iss_sub","iss":"` + evil.provider.Issuer() + `","sub":"sub-alice"}`, http.StatusNotFound,
+			acme, sign(acme, "client-acme", acmeURL),
+			`{"format":"iss_sub","iss":"` + evil.provider.Issuer() + `","sub":"sub-alice"}`, http.StatusNotFound,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -270,7 +327,8 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 	w.t = t
 	// The same subject at the other identity provider is a different user.
 	mallory := evil.signInWithNewBrowser("alice@evil.example")
-	if a := revoke(evil, sign(evil, "client-evil", evilURL), `{"format":"opaque","id":"sub-alice"}`); a.status != http.StatusNoContent {
+	if a := revoke(evil, sign(evil, "client-evil", evilURL),
+		`{"format":"opaque","id":"sub-alice"}`); a.status != http.StatusNoContent {
 		t.Errorf("status %d", a.status)
 	}
 	w.wantSignedIn(mallory, false)

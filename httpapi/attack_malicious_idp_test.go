@@ -67,7 +67,10 @@ func newTrapListener(t *testing.T) *trapListener {
 			_ = conn.Close()
 		}
 	}()
-	t.Cleanup(func() { _ = listener.Close(); <-done })
+	t.Cleanup(func() {
+		_ = listener.Close()
+		<-done
+	})
 	conn, err := net.Dial("tcp4", "0.0.0.0:"+b.port) // verify that dialing the unspecified address reaches this listener
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +95,8 @@ func (b *trapListener) checkNoConnections(t *testing.T) {
 func (b *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
-		"0.0.0.0", "[::]", "[::ffff:0.0.0.0]", "[64:ff9b::7f00:1]", "169.254.169.254", "[fd00:ec2::254]", "[fe80::1]", "10.0.0.1", "192.168.0.1",
+		"0.0.0.0", "[::]", "[::ffff:0.0.0.0]", "[64:ff9b::7f00:1]", "169.254.169.254", "[fd00:ec2::254]", "[fe80::1]",
+		"10.0.0.1", "192.168.0.1",
 		"172.16.0.1", "100.64.0.1", "100.100.100.200", "metadata.acme.example", "0", "0x0.0x0",
 	} {
 		hosts = append(hosts, host+":"+b.port)
@@ -152,7 +156,8 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	_, m.port, _ = net.SplitHostPort(server.Listener.Addr().String())
 	m.issuer = "https://" + maliciousIdPHost + ":" + m.port
 	m.validCert = m.ca.issue(t, maliciousIdPHost, time.Now())
-	m.requestCounts, m.certs = make(map[string]int), map[string]tls.Certificate{maliciousIdPHost: m.validCert}
+	m.requestCounts = make(map[string]int)
+	m.certs = map[string]tls.Certificate{maliciousIdPHost: m.validCert}
 
 	secret, err := w.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, m.id, m.connection), seal.NewSecret("hush"))
 	if err != nil {
@@ -173,7 +178,8 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 func (m *maliciousIdP) resetBehavior() {
 	m.mu.Lock()
 	m.document = map[string]any{
-		"issuer": m.issuer, "authorization_endpoint": m.issuer + "/authorize", "token_endpoint": m.issuer + "/token", "jwks_uri": m.issuer + "/keys",
+		"issuer": m.issuer, "authorization_endpoint": m.issuer + "/authorize", "token_endpoint": m.issuer + "/token",
+		"jwks_uri":          m.issuer + "/keys",
 		"userinfo_endpoint": m.issuer + "/userinfo", "id_token_signing_alg_values_supported": []string{"ES256"},
 	}
 	m.redirects, m.after, m.overrides, m.omitProfile = make(map[string]string), make(map[string]func()), nil, false
@@ -219,7 +225,10 @@ func (m *maliciousIdP) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/keys":
 		body = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: m.key.Public(), KeyID: "k", Algorithm: "ES256", Use: "sig"}}}
 	case "/userinfo":
-		body = map[string]any{"sub": "sub-alice", "email": "alice@acme.example", "email_verified": true, "preferred_username": "alice@acme.example"}
+		body = map[string]any{
+			"sub": "sub-alice", "email": "alice@acme.example", "email_verified": true,
+			"preferred_username": "alice@acme.example",
+		}
 	default:
 		http.NotFound(w, r)
 		return
@@ -230,7 +239,9 @@ func (m *maliciousIdP) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // newIDToken returns a valid ID token.
 func (m *maliciousIdP) newIDToken() string {
 	now := m.ledger.Now().Unix()
-	claims := map[string]any{"iss": m.issuer, "aud": "client", "sub": "sub-alice", "iat": now, "exp": now + 300, "nonce": m.nonce}
+	claims := map[string]any{
+		"iss": m.issuer, "aud": "client", "sub": "sub-alice", "iat": now, "exp": now + 300, "nonce": m.nonce,
+	}
 	if !m.omitProfile {
 		claims["email"], claims["email_verified"], claims["preferred_username"] = "alice@acme.example", true, "alice@acme.example"
 	}
@@ -258,7 +269,8 @@ func (m *maliciousIdP) runSignIn(b *oidctest.Browser) reply {
 	}
 	sent := parseURLOrEmpty(idpURL).Query()
 	m.withLock(func() { m.nonce = sent.Get("nonce") })
-	return m.get(b, "/signin-oidc/"+string(m.connection)+"?"+url.Values{"code": {"code"}, "state": {sent.Get("state")}}.Encode())
+	return m.get(b,
+		"/signin-oidc/"+string(m.connection)+"?"+url.Values{"code": {"code"}, "state": {sent.Get("state")}}.Encode())
 }
 
 // testCA is a certificate authority for tests.
@@ -280,7 +292,8 @@ func newTestCA(t *testing.T) *testCA {
 	t.Helper()
 	a := &testCA{key: newECDSAKey(t)}
 	a.certificate = &x509.Certificate{
-		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
+		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageCertSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, a.certificate, a.certificate, a.key.Public(), a.key)
@@ -298,7 +311,8 @@ func (a *testCA) issue(t *testing.T, host string, around time.Time) tls.Certific
 	t.Helper()
 	key := newECDSAKey(t)
 	leaf := &x509.Certificate{
-		SerialNumber: big.NewInt(2), DNSNames: []string{host}, NotBefore: around.Add(-15 * time.Minute), NotAfter: around.Add(15 * time.Minute),
+		SerialNumber: big.NewInt(2), DNSNames: []string{host}, NotBefore: around.Add(-15 * time.Minute),
+		NotAfter:    around.Add(15 * time.Minute),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, leaf, a.certificate, key.Public(), a.key)

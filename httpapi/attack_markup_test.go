@@ -25,7 +25,8 @@ func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 		policy[name] = sources
 	}
 	want := map[string]string{
-		"default-src": "'none'", "style-src": "'self'", "img-src": "'self'", "form-action": "'self' https:", "frame-ancestors": "'none'", "base-uri": "'none'",
+		"default-src": "'none'", "style-src": "'self'", "img-src": "'self'", "form-action": "'self' https:",
+		"frame-ancestors": "'none'", "base-uri": "'none'",
 	}
 	if w.parts.Dev {
 		want["form-action"] += " http:"
@@ -55,7 +56,8 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	acme.settings.JustInTime = true
 	acme.putConnection(true)
 	for i, name := range []string{
-		`<img src=x onerror=alert(1)>`, `</h1><script>alert(1)</script>`, `"><svg/onload=alert(1)>`, `{{.Frame}}`, `<!--`, `&lt;b&gt;`,
+		`<img src=x onerror=alert(1)>`, `</h1><script>alert(1)</script>`, `"><svg/onload=alert(1)>`, `{{.Frame}}`,
+		`<!--`, `&lt;b&gt;`,
 		"<b>\u202e bidi</b>",
 	} {
 		subject := "sub-" + string(rune('a'+i))
@@ -79,7 +81,8 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	markup := url.QueryEscape(`"><script>alert(1)</script>`)
 	anonymous := w.browser()
 	for _, path := range []string{
-		"/login", "/login/acme", "/login/" + markup, "/login?return_to=" + markup, "/login?error=" + markup, "/logout", "/" + markup,
+		"/login", "/login/acme", "/login/" + markup, "/login?return_to=" + markup, "/login?error=" + markup, "/logout",
+		"/" + markup,
 		"/signin-oidc/" + markup + "?state=" + markup + "&error=" + markup, "/signin-oidc?error_description=" + markup,
 	} {
 		page := w.get(anonymous, path)
@@ -95,7 +98,9 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	w.wantRefusal(b, page, oidc.ReasonProviderRefused)
 	w.checkSecurityHeaders(page, "the provider's error", false)
 	if description := mustURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
-		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool { return strings.ContainsRune("<>/", r) }), func(part string) bool {
+		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool {
+			return strings.ContainsRune("<>/", r)
+		}), func(part string) bool {
 			return len(part) > 6 && strings.Contains(page.body, part)
 		}) {
 		t.Errorf("the page must not repeat the identity provider's error description %q:\n%s", description, page.body)

@@ -88,7 +88,8 @@ func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
 		return
 	}
 	if status, who := p.session(b); page.status != http.StatusOK || status != http.StatusOK {
-		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.status, status, who, p.logs.last("sign-in refused"))
+		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.status, status, who,
+			p.logs.last("sign-in refused"))
 	}
 	if m.check != nil {
 		m.check(t, p)
@@ -108,11 +109,23 @@ func basicModules() []oidfModule {
 		{name: "oidcc-client-test-invalid-aud", faults: []oidctest.Fault{oidctest.AudOther}, want: oidc.ReasonTokenAudience},
 		{name: "oidcc-client-test-missing-iat", faults: []oidctest.Fault{oidctest.IatMissing}, want: oidc.ReasonTokenTime},
 		{name: "oidcc-client-test-kid-absent-single-jwks", faults: []oidctest.Fault{oidctest.KidMissing}},
-		{name: "oidcc-client-test-kid-absent-multiple-jwks", faults: []oidctest.Fault{oidctest.KidMissing, oidctest.KeysDecoys}},
+		{
+			name:   "oidcc-client-test-kid-absent-multiple-jwks",
+			faults: []oidctest.Fault{oidctest.KidMissing, oidctest.KeysDecoys},
+		},
 		{name: "oidcc-client-test-idtoken-sig-rs256", algorithm: jose.RS256},
-		{name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone}, want: oidc.ReasonTokenAlgorithm},
-		{name: "oidcc-client-test-invalid-sig-rs256", algorithm: jose.RS256, faults: []oidctest.Fault{oidctest.SigBad}, want: oidc.ReasonTokenSignature},
-		{name: "oidcc-client-test-userinfo-invalid-sub", faults: []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoOtherSub}, want: oidc.ReasonUserinfoSubject},
+		{
+			name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone},
+			want: oidc.ReasonTokenAlgorithm,
+		},
+		{
+			name: "oidcc-client-test-invalid-sig-rs256", algorithm: jose.RS256,
+			faults: []oidctest.Fault{oidctest.SigBad}, want: oidc.ReasonTokenSignature,
+		},
+		{
+			name:   "oidcc-client-test-userinfo-invalid-sub",
+			faults: []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoOtherSub}, want: oidc.ReasonUserinfoSubject,
+		},
 		{name: "oidcc-client-test-nonce-invalid", faults: []oidctest.Fault{oidctest.NonceOther}, want: oidc.ReasonTokenNonce},
 		{name: "oidcc-client-test-scope-userinfo-claims", faults: []oidctest.Fault{oidctest.ThinToken}, check: checkScopes},
 		{name: "oidcc-client-test-client-secret-basic", check: checkBasicAuth},
@@ -154,7 +167,8 @@ func checkBasicAuth(t *testing.T, p *oidfEnv) {
 		t.Fatal(err)
 	}
 	form, err := url.ParseQuery(string(text))
-	if id, secret, ok := request.BasicAuth(); err != nil || !ok || id != "client-acme" || secret != url.QueryEscape("client secret of acme") {
+	if id, secret, ok := request.BasicAuth(); err != nil || !ok || id != "client-acme" ||
+		secret != url.QueryEscape("client secret of acme") {
 		t.Errorf("authenticated as %q: %v, %v", id, ok, err)
 	}
 	if form.Has("client_secret") || form.Has("client_assertion") || request.URL.RawQuery != "" {
@@ -169,16 +183,26 @@ func TestOIDF_basic(t *testing.T) {
 	}
 	for _, m := range []oidfModule{ // additional modules that are not part of the certification
 		{name: "oidcc-client-test-missing-aud", faults: []oidctest.Fault{oidctest.AudMissing}, want: oidc.ReasonTokenAudience},
-		{name: "oidcc-client-test-invalid-sig-es256", algorithm: jose.ES256, faults: []oidctest.Fault{oidctest.SigBad}, want: oidc.ReasonTokenSignature},
-		{name: "oidcc-client-test-invalid-sig-hs256", algorithm: jose.RS256, faults: []oidctest.Fault{oidctest.AlgHS256Public}, want: oidc.ReasonTokenAlgorithm},
+		{
+			name: "oidcc-client-test-invalid-sig-es256", algorithm: jose.ES256,
+			faults: []oidctest.Fault{oidctest.SigBad}, want: oidc.ReasonTokenSignature,
+		},
+		{
+			name: "oidcc-client-test-invalid-sig-hs256", algorithm: jose.RS256,
+			faults: []oidctest.Fault{oidctest.AlgHS256Public}, want: oidc.ReasonTokenAlgorithm,
+		},
 		{name: "oidcc-client-test-invalid-athash", faults: []oidctest.Fault{oidctest.AtHashWrong}, want: oidc.ReasonTokenHash},
 		{name: "oidcc-client-test-invalid-chash", faults: []oidctest.Fault{oidctest.CHashWrong}, want: oidc.ReasonTokenHash},
-		{name: "oidcc-client-test-userinfo-bearer-header", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, p *oidfEnv) {
-			request := p.onlyRequestTo("/userinfo")
-			if request.Method != http.MethodGet || request.URL.RawQuery != "" || !strings.HasPrefix(request.Header.Get("Authorization"), "Bearer ") {
-				t.Errorf("%s %s", request.Method, request.URL)
-			}
-		}},
+		{
+			name: "oidcc-client-test-userinfo-bearer-header", faults: []oidctest.Fault{oidctest.ThinToken},
+			check: func(t *testing.T, p *oidfEnv) {
+				request := p.onlyRequestTo("/userinfo")
+				if request.Method != http.MethodGet || request.URL.RawQuery != "" ||
+					!strings.HasPrefix(request.Header.Get("Authorization"), "Bearer ") {
+					t.Errorf("%s %s", request.Method, request.URL)
+				}
+			},
+		},
 	} {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseQuery) })
 	}
@@ -207,7 +231,8 @@ func TestOIDF_basic(t *testing.T) {
 func (p *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) {
 	t.Helper()
 	claims := map[string]any{
-		"_claim_names": map[string]string{"email": "other", "email_verified": "other", "preferred_username": "other"}, "_claim_sources": map[string]any{"other": source},
+		"_claim_names":   map[string]string{"email": "other", "email_verified": "other", "preferred_username": "other"},
+		"_claim_sources": map[string]any{"other": source},
 	}
 	p.addIdPUser("sub-alice", "alice@acme.example", claims)
 	b := p.browser()
@@ -226,7 +251,8 @@ func (p *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) 
 func TestOIDF_formPost(t *testing.T) {
 	t.Parallel()
 	for _, m := range append(basicModules(), oidfModule{
-		name: "oidcc-client-test-form-post-error", faults: []oidctest.Fault{oidctest.ResponseError}, want: oidc.ReasonProviderRefused,
+		name: "oidcc-client-test-form-post-error", faults: []oidctest.Fault{oidctest.ResponseError},
+		want: oidc.ReasonProviderRefused,
 	}) {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseFormPost) })
 	}
@@ -241,7 +267,10 @@ func TestOIDF_config(t *testing.T) {
 			}
 		}},
 		{name: "oidcc-client-test-discovery-jwks-uri-keys", check: func(t *testing.T, p *oidfEnv) { p.onlyRequestTo("/keys") }},
-		{name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone}, want: oidc.ReasonTokenAlgorithm},
+		{
+			name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone},
+			want: oidc.ReasonTokenAlgorithm,
+		},
 	} {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseQuery) })
 	}
@@ -290,7 +319,8 @@ func TestOIDF_thirdPartyInitiated(t *testing.T) {
 			for _, path := range []string{"/login/initiate/" + string(p.connection), "/login"} {
 				b := p.browser()
 				idpURL := p.initiate(b, method, path, url.Values{
-					"iss": {p.provider.Issuer()}, "login_hint": {"alice@acme.example"}, "target_link_uri": {p.server.URL + "/deep"},
+					"iss": {p.provider.Issuer()}, "login_hint": {"alice@acme.example"},
+					"target_link_uri": {p.server.URL + "/deep"},
 				}).header.Get("Location")
 				if hint := mustURL(t, idpURL).Query().Get("login_hint"); hint != "alice@acme.example" {
 					t.Errorf("%s %s: login_hint %q", method, path, hint)

@@ -29,13 +29,16 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		}
 		return connection
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/secret", session: e.owner, body: `{"client_secret":"newer"}`})
+	o.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: path + "/secret", session: e.owner, body: `{"client_secret":"newer"}`,
+	})
 	before := *stored()
 	if len(before.PreviousSecret) == 0 {
 		t.Fatal("the previous secret was not stored")
 	}
 	for name, masked := range map[string]string{
-		"nothing": "", "empty": `,"client_secret":""`, "redacted": `,"client_secret":"[redacted]"`, "null": `,"client_secret":null`,
+		"nothing": "", "empty": `,"client_secret":""`, "redacted": `,"client_secret":"[redacted]"`,
+		"null": `,"client_secret":null`,
 	} {
 		for _, target := range []string{
 			fmt.Sprintf(`"issuer":%q,"client_id":%q`, thief.URL, before.ClientID),
@@ -48,19 +51,28 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		}
 	}
 	// If a new secret is supplied, the new identity provider gets only that secret and neither of the old ones.
-	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID)})
+	o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: path,
+		body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID),
+	})
 	after := stored()
 	if after.Issuer != thief.URL || len(after.PreviousSecret) != 0 || slices.Equal(after.ClientSecret, before.ClientSecret) ||
 		slices.Equal(after.ClientSecret, before.PreviousSecret) {
 		t.Errorf("the connection kept a secret of the previous identity provider: %+v", after)
 	}
 	// A connection request cannot bypass this rule either.
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/connection-requests", session: e.owner, body: fmt.Sprintf(
-		`{"connection":%q,"issuer":%q,"client_id":%q}`, e.params["connection"], before.Issuer, before.ClientID)})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/connection-requests",
+		session: e.owner, body: fmt.Sprintf(
+			`{"connection":%q,"issuer":%q,"client_id":%q}`, e.params["connection"], before.Issuer, before.ClientID),
+	})
 	if created["client_secret_state"] != "missing" {
 		t.Errorf("the request has a secret: %v", created["client_secret_state"])
 	}
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/connection-requests/" + created["id"].(string) + "/submit", session: e.owner, body: `{}`},
+	o.wantProblem(adminRequest{
+		method: "POST", path: e.path + "/connection-requests/" + created["id"].(string) + "/submit", session: e.owner,
+		body: `{}`,
+	},
 		http.StatusBadRequest, "client_secret")
 }
 
@@ -88,12 +100,17 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 		a := w.do(w.browser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
 		return a.status, a.body
 	}
-	for _, name := range []string{"domicile_session", "__Secure-domicile_session", "__host-domicile_session", "__HOST-domicile_session", "Host-domicile_session", "__Host-domicile-session"} {
+	for _, name := range []string{
+		"domicile_session", "__Secure-domicile_session", "__host-domicile_session", "__HOST-domicile_session",
+		"Host-domicile_session", "__Host-domicile-session",
+	} {
 		tossed := name + "=" + planted.Value
 		if status, _ := getSession(tossed); status != http.StatusUnauthorized {
 			t.Errorf("%s alone: status %d", name, status)
 		}
-		for _, cookies := range []string{tossed + "; " + own.Name + "=" + own.Value, own.Name + "=" + own.Value + "; " + tossed} {
+		for _, cookies := range []string{
+			tossed + "; " + own.Name + "=" + own.Value, own.Name + "=" + own.Value + "; " + tossed,
+		} {
 			if status, body := getSession(cookies); status != http.StatusOK || !strings.Contains(body, "alice@acme.example") {
 				t.Errorf("%s together with the victim's cookie: %d %s", name, status, body)
 			}
@@ -114,7 +131,8 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	}
 	fresh := w.browser()
 	for _, name := range []string{bare, "__Secure-" + bare, "__host-" + bare} {
-		w.wantRefusal(fresh, w.do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value), oidc.ReasonTransactionMissing)
+		w.wantRefusal(fresh, w.do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value),
+			oidc.ReasonTransactionMissing)
 	}
 }
 
@@ -126,18 +144,25 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	for _, target := range []string{
-		"https://evil.example/", "//evil.example", `/\evil.example`, "/%2f%2fevil.example", "javascript:alert(1)", "data:text/html,x",
-		w.server.URL + "@evil.example", w.server.URL + ".evil.example", w.server.URL + "//evil.example", w.server.URL + `\evil.example`,
-		"http://" + strings.TrimPrefix(w.server.URL, "https://"), "/\t/evil.example", "/x\r\nSet-Cookie: a=b", " https://evil.example",
+		"https://evil.example/", "//evil.example", `/\evil.example`, "/%2f%2fevil.example", "javascript:alert(1)",
+		"data:text/html,x",
+		w.server.URL + "@evil.example", w.server.URL + ".evil.example", w.server.URL + "//evil.example",
+		w.server.URL + `\evil.example`,
+		"http://" + strings.TrimPrefix(w.server.URL, "https://"), "/\t/evil.example", "/x\r\nSet-Cookie: a=b",
+		" https://evil.example",
 		"/login/../..//evil.example", strings.Repeat("/x", 2100),
 	} {
 		for _, path := range []string{"/login", "/login/initiate/" + string(acme.connection)} {
-			started := w.initiate(b, http.MethodGet, path, url.Values{"iss": {acme.provider.Issuer()}, "target_link_uri": {target}})
+			started := w.initiate(b, http.MethodGet, path, url.Values{
+				"iss": {acme.provider.Issuer()}, "target_link_uri": {target},
+			})
 			idpURL := started.header.Get("Location")
 			if !strings.HasPrefix(idpURL, acme.provider.Issuer()+"/") || strings.Contains(idpURL, "evil") {
 				t.Fatalf("%q: %d to %q", target, started.status, idpURL)
 			}
-			if done := w.get(b, w.authenticateAtIdP(b, idpURL, "alice@acme.example")); done.status != http.StatusSeeOther || done.header.Get("Location") != "/" {
+			if done := w.get(b,
+				w.authenticateAtIdP(b, idpURL, "alice@acme.example")); done.status != http.StatusSeeOther ||
+				done.header.Get("Location") != "/" {
 				t.Errorf("%q: %d to %q", target, done.status, done.header.Get("Location"))
 			}
 		}
@@ -146,7 +171,8 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	for _, issuer := range []string{acme.provider.Issuer(), "https://evil.example"} {
 		query := url.Values{"iss": {issuer}, "code": {"code"}, "state": {"state"}, "target_link_uri": {"https://evil.example"}}
 		fresh := w.browser()
-		w.wantRefusal(fresh, w.get(fresh, "/signin-oidc/"+string(acme.connection)+"?"+query.Encode()), oidc.ReasonTransactionMissing)
+		w.wantRefusal(fresh, w.get(fresh, "/signin-oidc/"+string(acme.connection)+"?"+query.Encode()),
+			oidc.ReasonTransactionMissing)
 	}
 }
 
@@ -193,10 +219,12 @@ func parseURLOrEmpty(address string) *url.URL {
 // provider requests that it caused. If two probes cause the same work, their timing differs only by noise.
 func (w *testEnv) probe(x *tenant, try func() reply) string {
 	w.t.Helper()
-	seq, idpRequests := w.ledger.FSM.View().Seq(), len(x.provider.Requests())
+	seq := w.ledger.FSM.View().Seq()
+	idpRequests := len(x.provider.Requests())
 	a := try()
 	w.waitForEmails()
-	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), w.ledger.FSM.View().Seq()-seq, len(x.provider.Requests())-idpRequests)
+	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), w.ledger.FSM.View().Seq()-seq,
+		len(x.provider.Requests())-idpRequests)
 }
 
 // newEnumerationEnv creates an organization with active, deactivated, deleted, invited and break-glass users.
@@ -205,13 +233,16 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	bob, carol := acme.addProvisionedUser("sub-bob", "bob@acme.example"), acme.addProvisionedUser("sub-carol", "carol@acme.example")
+	bob := acme.addProvisionedUser("sub-bob", "bob@acme.example")
+	carol := acme.addProvisionedUser("sub-carol", "carol@acme.example")
 	acme.propose(&command.ReplaceUser{ID: bob, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example")})
 	acme.propose(&command.DeleteUser{ID: carol})
 	acme.addIdPUser("sub-nobody", "nobody@acme.example", nil)
 	acme.addUser(directory.SourceInvited, "guest@acme.example", "guest@acme.example")
 	formerGuest := acme.addUser(directory.SourceInvited, "gone@acme.example", "gone@acme.example")
-	acme.propose(&command.ReplaceUser{ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example")})
+	acme.propose(&command.ReplaceUser{
+		ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example"),
+	})
 	acme.setBreakGlass("spare@acme.example")
 	w.signIn(w.browser(), "alice@acme.example") // cache the identity provider's discovery document and keys
 	return w, acme
@@ -220,7 +251,8 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 // enumerationEmails returns the email addresses of current, former and nonexistent users.
 func enumerationEmails() []string {
 	return []string{
-		"never@acme.example", "alice@acme.example", "bob@acme.example", "carol@acme.example", "nobody@acme.example", "guest@acme.example",
+		"never@acme.example", "alice@acme.example", "bob@acme.example", "carol@acme.example", "nobody@acme.example",
+		"guest@acme.example",
 		"gone@acme.example", "root@acme.example", "spare@acme.example", "ALICE@acme.example",
 	}
 }
@@ -240,16 +272,22 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	add := func(name string, try func() reply) { groups[name] = append(groups[name], try) }
 	for _, address := range enumerationEmails() {
 		add("email in a domain with SSO", post("/login/start", url.Values{"email": {address}}))
-		add("email on the organization's sign-in page", post("/login/start", url.Values{"organization": {"acme"}, "email": {address}}))
+		add("email on the organization's sign-in page",
+			post("/login/start", url.Values{"organization": {"acme"}, "email": {address}}))
 		add("emailed code", post("/login/local/mail", url.Values{"email": {address}, "organization": {"acme"}}))
 		add("emailed code without an organization", post("/login/local/mail", url.Values{"email": {address}}))
-		add("recovery code", post("/login/emergency/recovery", url.Values{"email": {address}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"}}))
+		add("recovery code", post("/login/emergency/recovery", url.Values{
+			"email": {address}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},
+		}))
 	}
-	for _, address := range []string{"never@nowhere.example", "x@dormant.example", "never@dormant.example", "root@dormant.example"} {
+	for _, address := range []string{
+		"never@nowhere.example", "x@dormant.example", "never@dormant.example", "root@dormant.example",
+	} {
 		try := post("/login/start", url.Values{"email": {address}})
 		add("email in a domain without SSO", func() reply {
 			page := try()
-			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1) // the form repeats the address so that the user can correct it
+			// the form repeats the address so that the user can correct it
+			page.body = strings.Replace(page.body, `value="`+address+`"`, "", 1)
 			return page
 		})
 	}
@@ -257,10 +295,14 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 		add("organization's sign-in page", get("/login/"+slug))
 		add("organization in the form", post("/login/start", url.Values{"organization": {slug}}))
 	}
-	for _, path := range []string{"/login/local", "/login/local?email=alice@acme.example", "/login/local?email=never@acme.example"} {
+	for _, path := range []string{
+		"/login/local", "/login/local?email=alice@acme.example", "/login/local?email=never@acme.example",
+	} {
 		add("local page", get(path))
 	}
-	for _, path := range []string{"/login/emergency", "/login/emergency?email=root@acme.example", "/login/emergency?email=never@acme.example"} {
+	for _, path := range []string{
+		"/login/emergency", "/login/emergency?email=root@acme.example", "/login/emergency?email=never@acme.example",
+	} {
 		add("break-glass page", get(path))
 	}
 	for name, tries := range groups {

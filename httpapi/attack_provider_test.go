@@ -40,19 +40,24 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 // URI.
 func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme := w.addTenant("acme", "acme.example")
+	evil := w.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.IssNotSupported)
-	evil.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign, oidctest.IssNotSupported}, Foreign: acme.provider.Issuer()})
+	evil.provider.Script(oidctest.Faults{
+		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign, oidctest.IssNotSupported}, Foreign: acme.provider.Issuer(),
+	})
 	victim, attacker := w.browser(), w.browser()
 	w.signIn(victim, "alice@acme.example") // so that acme's provider asks for no password
 	acme.provider.ResetRequests()
 	own, attackerQuery := w.startOrgSignIn(attacker, "acme")
 	lured, victimQuery := w.startOrgSignIn(victim, "evil")
 	for name, address := range map[string]string{
-		"evil's redirect URI": rewriteQuery(lured, "client_id", "client-acme", "code_challenge", attackerQuery.Get("code_challenge"), "nonce", attackerQuery.Get("nonce")),
-		"unchanged":           lured.String(),
-		"shared redirect URI": rewriteQuery(own, "redirect_uri", w.server.URL+"/signin-oidc", "state", victimQuery.Get("state")),
+		"evil's redirect URI": rewriteQuery(lured, "client_id", "client-acme", "code_challenge",
+			attackerQuery.Get("code_challenge"), "nonce", attackerQuery.Get("nonce")),
+		"unchanged": lured.String(),
+		"shared redirect URI": rewriteQuery(own, "redirect_uri", w.server.URL+"/signin-oidc", "state",
+			victimQuery.Get("state")),
 	} {
 		if page := w.get(victim, address); page.status < 400 || page.header.Get("Location") != "" {
 			t.Errorf("%s: the honest identity provider returned %d to %q", name, page.status, page.header.Get("Location"))
@@ -78,7 +83,9 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 // activated.
 func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	o := newAdminEnv(t)
-	e, withoutIss, withIss := o.newOrgFixture("acme"), admintest.NewIssuer(t), admintest.NewIssuer(t)
+	e := o.newOrgFixture("acme")
+	withoutIss := admintest.NewIssuer(t)
+	withIss := admintest.NewIssuer(t)
 	withIss.Set("authorization_response_iss_parameter_supported", true)
 	hasWarning := func(doc map[string]any) bool {
 		return strings.Contains(fmt.Sprint(doc["discovery"]), "shared_redirect_without_iss")
@@ -86,7 +93,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	createRequest := func(issuer *admintest.Issuer, shared bool) map[string]any {
 		return o.mustDo(http.StatusCreated, adminRequest{
 			method: "POST", path: e.path + "/connection-requests", session: e.owner,
-			body: fmt.Sprintf(`{"issuer":%q,"client_id":"second","client_secret":"hush","shared_redirect":%t}`, issuer.URL, shared),
+			body: fmt.Sprintf(`{"issuer":%q,"client_id":"second","client_secret":"hush","shared_redirect":%t}`,
+				issuer.URL, shared),
 		})
 	}
 	if hasWarning(createRequest(withIss, true)) || hasWarning(createRequest(withoutIss, false)) {
@@ -98,27 +106,41 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 		t.Errorf("no warning for the owner: %v", created["discovery"])
 	}
 	for _, step := range []string{"approve", "enable"} {
-		o.wantProblem(adminRequest{method: "POST", path: path + "/" + step, session: e.owner, body: `{}`}, http.StatusUnauthorized, "")
+		o.wantProblem(adminRequest{method: "POST", path: path + "/" + step, session: e.owner, body: `{}`},
+			http.StatusUnauthorized, "")
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/submit", session: e.owner, body: `{}`})
-	o.wantProblem(adminRequest{method: "POST", path: path + "/activate", session: e.owner, body: `{}`}, http.StatusConflict, "state")
-	if checked := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/discovery"}); !strings.Contains(fmt.Sprint(checked), "shared_redirect_without_iss") {
+	o.wantProblem(adminRequest{method: "POST", path: path + "/activate", session: e.owner, body: `{}`},
+		http.StatusConflict, "state")
+	if checked := o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: path + "/discovery"}); !strings.Contains(fmt.Sprint(checked),
+		"shared_redirect_without_iss") {
 		t.Errorf("no warning for the operator: %v", checked)
 	}
 	approval := func(extraFields string) adminRequest {
 		version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["version"]
-		return adminRequest{method: "POST", path: path + "/approve", body: fmt.Sprintf(`{"version":%.0f%s}`, version, extraFields)}
+		return adminRequest{
+			method: "POST", path: path + "/approve", body: fmt.Sprintf(`{"version":%.0f%s}`, version, extraFields),
+		}
 	}
 	o.wantProblem(approval(""), http.StatusConflict, "trust_shared_callback")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/submit", session: e.owner, body: `{"trust_shared_callback":true}`}, http.StatusBadRequest, "trust_shared_callback")
-	if approved := o.mustDo(http.StatusOK, approval(`,"trust_shared_callback":true`)); !strings.HasPrefix(approved["note"].(string), "Trusted at the shared redirect address") {
+	o.wantProblem(adminRequest{
+		method: "POST", path: path + "/submit", session: e.owner, body: `{"trust_shared_callback":true}`,
+	}, http.StatusBadRequest, "trust_shared_callback")
+	if approved := o.mustDo(http.StatusOK,
+		approval(`,"trust_shared_callback":true`)); !strings.HasPrefix(approved["note"].(string),
+		"Trusted at the shared redirect address") {
 		t.Errorf("approved with the note %q", approved["note"])
 	}
-	put := adminRequest{method: "POST", path: e.path + "/connections", body: fmt.Sprintf(`{"issuer":%q,"client_id":"third","client_secret":"hush","shared_redirect":true}`, withoutIss.URL)}
+	put := adminRequest{
+		method: "POST", path: e.path + "/connections",
+		body: fmt.Sprintf(`{"issuer":%q,"client_id":"third","client_secret":"hush","shared_redirect":true}`, withoutIss.URL),
+	}
 	o.wantProblem(put, http.StatusConflict, "trust_shared_callback")
 	put.body = strings.TrimSuffix(put.body, "}") + `,"trust_shared_callback":true}`
 	o.mustDo(http.StatusCreated, put)
-	if log := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body; !strings.Contains(log, "created, shared_callback_trusted") {
+	if log := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body; !strings.Contains(log,
+		"created, shared_callback_trusted") {
 		t.Errorf("the audit log does not record the trust decision: %s", log)
 	}
 }
@@ -155,8 +177,14 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 		want   oidc.Reason
 	}{
 		{"ignored", []oidctest.Fault{oidctest.PKCEIgnored}, oidc.ReasonTokenNonce},
-		{"ignored, and not announced", []oidctest.Fault{oidctest.PKCEIgnored, oidctest.PKCENotAnnounced}, oidc.ReasonTokenNonce},
-		{"ignored, and the nonce is left out", []oidctest.Fault{oidctest.PKCEIgnored, oidctest.NonceMissing}, oidc.ReasonTokenNonce},
+		{
+			"ignored, and not announced", []oidctest.Fault{oidctest.PKCEIgnored, oidctest.PKCENotAnnounced},
+			oidc.ReasonTokenNonce,
+		},
+		{
+			"ignored, and the nonce is left out", []oidctest.Fault{oidctest.PKCEIgnored, oidctest.NonceMissing},
+			oidc.ReasonTokenNonce,
+		},
 		{"verified", nil, oidc.ReasonExchange},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -218,7 +246,9 @@ func TestAttack25_otherEntraTenant(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.testEnv.t = t
-			c.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssWrong, oidctest.IssNotSupported}, Foreign: foreign})
+			c.provider.Script(oidctest.Faults{
+				Lasting: []oidctest.Fault{oidctest.IssWrong, oidctest.IssNotSupported}, Foreign: foreign,
+			})
 			b := c.browser()
 			c.wantRefusal(b, c.signInViaOrgLink(b, "mallory@evil.example"), oidc.ReasonTokenIssuer)
 		})
@@ -269,10 +299,12 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 		}
 	}
 	for _, tenant := range []string{
-		"common", "organizations", "consumers", "Common", "%63ommon", "9188040d-6c67-4c5b-b112-36a304b66dad", "{tenantid}", "%7Btenantid%7D", "/common",
+		"common", "organizations", "consumers", "Common", "%63ommon", "9188040d-6c67-4c5b-b112-36a304b66dad",
+		"{tenantid}", "%7Btenantid%7D", "/common",
 	} {
 		for _, form := range []string{
-			"https://login.microsoftonline.com/%s/v2.0", "https://login.microsoftonline.com/%s", "https://LOGIN.microsoftonline.com/%s/",
+			"https://login.microsoftonline.com/%s/v2.0", "https://login.microsoftonline.com/%s",
+			"https://LOGIN.microsoftonline.com/%s/",
 			"https://login.microsoftonline.com/%s/v2.0/.well-known/openid-configuration", "https://sts.windows.net/%s/",
 			"https://login.microsoftonline.us/%s/v2.0",
 		} {
@@ -281,7 +313,9 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	}
 	wantRejected(t, "https://login.microsoftonline.com")
 	wantRejected(t, "https://login.microsoftonline.com/")
-	for _, advertised := range []string{entraIssuer("{tenantid}"), entraIssuer("common"), "https://sts.windows.net/{tenantid}/"} {
+	for _, advertised := range []string{
+		entraIssuer("{tenantid}"), entraIssuer("common"), "https://sts.windows.net/{tenantid}/",
+	} {
 		issuer.Set("issuer", advertised)
 		wantRejected(t, issuer.URL)
 	}

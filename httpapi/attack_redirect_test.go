@@ -18,10 +18,11 @@ import (
 
 // returnURLInput is one place where the server accepts a return URL.
 type returnURLInput struct {
-	name         string
-	submit       func(b *oidctest.Browser, target string) string // returns the final redirect target, or the one that a page carries forward
-	stripsOrigin bool                                            // absolute URLs of our own origin are reduced to their path
-	maxLen       int                                             // maximum URL length in bytes; 0 means unlimited
+	name string
+	// returns the final redirect target, or the one that a page carries forward
+	submit       func(b *oidctest.Browser, target string) string
+	stripsOrigin bool // absolute URLs of our own origin are reduced to their path
+	maxLen       int  // maximum URL length in bytes; 0 means unlimited
 }
 
 // The test submits more than a thousand return URLs to every place that accepts one, at both the start and the end of a
@@ -102,7 +103,8 @@ func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 		return location
 	}
 	query := func(path, name, target string) string { return path + "?" + url.Values{name: {target}}.Encode() }
-	returnURLOf := func(page reply) string { // decodes the return_to parameter, in which absolute URLs are wrapped in a local path
+	returnURLOf := func(page reply) string {
+		// decodes the return_to parameter, in which absolute URLs are wrapped in a local path
 		returnTo := parseURLOrEmpty(page.header.Get("Location")).Query().Get("return_to")
 		if wrapped, ok := strings.CutPrefix(returnTo, "/auth/start?to="); ok {
 			text, _ := base64.RawURLEncoding.DecodeString(wrapped)
@@ -116,13 +118,17 @@ func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 			return finish(b, page)
 		}},
 		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
-			return finish(b, w.initiate(b, http.MethodGet, "/login/initiate/"+string(x.connection), url.Values{"target_link_uri": {target}}))
+			return finish(b,
+				w.initiate(b, http.MethodGet, "/login/initiate/"+string(x.connection), url.Values{"target_link_uri": {target}}))
 		}},
-		{name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10, submit: func(b *oidctest.Browser, target string) string {
-			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-			w.overwriteReturnURL(b, target)
-			return w.get(b, callback).header.Get("Location")
-		}},
+		{
+			name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10,
+			submit: func(b *oidctest.Browser, target string) string {
+				callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+				w.overwriteReturnURL(b, target)
+				return w.get(b, callback).header.Get("Location")
+			},
+		},
 		{name: "page", submit: func(b *oidctest.Browser, target string) string {
 			return returnToInPage(w.get(b, query("/login", "return_to", target)))
 		}},
@@ -200,13 +206,15 @@ func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 		}
 		return location
 	}
-	if got := externalRedirect(s.get(b, apps.PathLogout+"?client_id=shop&post_logout_redirect_uri="+url.QueryEscape(shopLogoutURI))); got != shopLogoutURI {
+	if got := externalRedirect(s.get(b,
+		apps.PathLogout+"?client_id=shop&post_logout_redirect_uri="+url.QueryEscape(shopLogoutURI))); got != shopLogoutURI {
 		t.Fatalf("the registered address leads to %q", got)
 	}
 	for _, target := range redirect.Targets("https://shop.example") {
 		form := url.Values{"client_id": {"shop"}, "post_logout_redirect_uri": {target}}
 		for name, a := range map[string]reply{
-			"logout": s.get(b, apps.PathLogout+"?"+form.Encode()), "confirmed logout": s.do(b, http.MethodPost, apps.PathLogout, withOverrides(form, "confirm", "yes")),
+			"logout":           s.get(b, apps.PathLogout+"?"+form.Encode()),
+			"confirmed logout": s.do(b, http.MethodPost, apps.PathLogout, withOverrides(form, "confirm", "yes")),
 		} {
 			if got := externalRedirect(a); got != "" && !(got == target && slices.Contains(registered, got)) {
 				t.Errorf("%s: %.200q leads to %q", name, target, got)

@@ -151,7 +151,8 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 }
 
 const (
-	maxWaitingSignIns, excessSignIns = 64, 8 // limit of waiting sign-ins per identity provider and node, and how many more the test starts
+	// limit of waiting sign-ins per identity provider and node, and how many more the test starts
+	maxWaitingSignIns, excessSignIns = 64, 8
 	hangTimeout                      = 10 * time.Second
 )
 
@@ -162,9 +163,13 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 	for name, fault := range map[string]oidctest.Fault{"code": oidctest.TokenHang, "keys": oidctest.KeysHang} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t, false)
-			w.parts.Providers = egress.New(egress.Config{AllowLoopback: true, RootCAs: w.roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout, BeforeConnect: egresstest.LoopbackOnly(t)})
+			w.parts.Providers = egress.New(egress.Config{
+				AllowLoopback: true, RootCAs: w.roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout,
+				BeforeConnect: egresstest.LoopbackOnly(t),
+			})
 			w.useHostRewriter(new(hostRewriter))
-			acme, globex := w.addTenant("acme", "acme.example"), w.addTenant("globex", "globex.example")
+			acme := w.addTenant("acme", "acme.example")
+			globex := w.addTenant("globex", "globex.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			globex.addProvisionedUser("sub-bob", "bob@globex.example")
 			code := mustURL(t, w.signInUntilCallback(w.browser(), "alice@acme.example", "/")).Query().Get("code")
@@ -194,7 +199,8 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 				t.Errorf("sign-in to the other organization: %d %v", done.status, w.logs.last("sign-in refused"))
 			}
 			if len(finished) != 0 || acme.provider.Count(oidctest.EndpointToken) > maxWaitingSignIns {
-				t.Errorf("%d more sign-ins finished; the identity provider received %v", len(finished), acme.provider.Requests())
+				t.Errorf("%d more sign-ins finished; the identity provider received %v", len(finished),
+					acme.provider.Requests())
 			}
 			cancel()
 			wg.Wait()
@@ -215,7 +221,8 @@ func (x *tenant) newCallbackRequests(ctx context.Context, n int, code string) []
 		started := x.env.serveOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
 		state := parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")
 		query := url.Values{"code": {code}, "iss": {x.provider.Issuer()}, "state": {state}}
-		callbacks[i] = httptest.NewRequestWithContext(ctx, http.MethodGet, "/signin-oidc/"+string(x.connection)+"?"+query.Encode(), nil)
+		callbacks[i] = httptest.NewRequestWithContext(ctx, http.MethodGet,
+			"/signin-oidc/"+string(x.connection)+"?"+query.Encode(), nil)
 		for _, cookie := range started.Result().Cookies() {
 			callbacks[i].AddCookie(cookie)
 		}

@@ -28,7 +28,10 @@ func (e *orgFixture) issuerRequests(issuer string) []adminRequest {
 	body := fmt.Sprintf(`{"issuer":%q,"client_id":"x","client_secret":"y"}`, issuer)
 	return []adminRequest{
 		{method: "POST", path: e.path + "/connection-requests", session: e.owner, site: "same-origin", body: body},
-		{method: "PUT", path: e.path + "/connection-requests/" + e.params["request"], session: e.breakGlass, site: "same-origin", body: body},
+		{
+			method: "PUT", path: e.path + "/connection-requests/" + e.params["request"], session: e.breakGlass,
+			site: "same-origin", body: body,
+		},
 		{method: "POST", path: e.path + "/connections", body: body},
 		{method: "PUT", path: e.path + "/connections/" + e.params["connection"], body: body},
 	}
@@ -61,8 +64,10 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 		return detail
 	}
 	for _, internalIP := range []string{
-		"127.0.0.1", "127.8.8.8", "::1", "0.0.0.0", "::", "10.0.0.1", "172.16.0.1", "192.168.0.1", "100.64.0.1", "169.254.169.254", "100.100.100.200",
-		"fd00:ec2::254", "fc00::1", "fe80::1", "::ffff:127.0.0.1", "64:ff9b::7f00:1", "2002:7f00:1::", "224.0.0.1", "255.255.255.255",
+		"127.0.0.1", "127.8.8.8", "::1", "0.0.0.0", "::", "10.0.0.1", "172.16.0.1", "192.168.0.1", "100.64.0.1",
+		"169.254.169.254", "100.100.100.200",
+		"fd00:ec2::254", "fc00::1", "fe80::1", "::ffff:127.0.0.1", "64:ff9b::7f00:1", "2002:7f00:1::", "224.0.0.1",
+		"255.255.255.255",
 	} {
 		t.Run(internalIP, func(t *testing.T) {
 			o.dns.SetAddresses(host, mustParseAddrs(internalIP))
@@ -73,7 +78,10 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 			}
 		})
 	}
-	first := []string{addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time"} // acceptable errors while the name still resolves to the public address
+	// acceptable errors while the name still resolves to the public address
+	first := []string{
+		addressNotAllowedError, discoveryErrorPrefix + "host cannot be reached", discoveryErrorPrefix + "no answer in time",
+	}
 	for _, internalIP := range []string{"127.0.0.1", "::1", "0.0.0.0", "169.254.169.254"} {
 		for name, answers := range map[string][][]netip.Addr{
 			"after a public one":         {mustParseAddrs(unallocatedIP), mustParseAddrs(internalIP)},
@@ -102,14 +110,18 @@ func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 	o.dns.SetAddresses("localhost", mustParseAddrs("127.0.0.1"))
 	o.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	for name, cfg := range map[string]egress.Config{
-		"production": {}, "with a port": {AllowPorts: []uint16{trap.portNumber}}, "in development": {AllowPorts: []uint16{trap.portNumber}, AllowLoopback: true, AllowHTTP: true},
+		"production": {}, "with a port": {AllowPorts: []uint16{trap.portNumber}},
+		"in development": {AllowPorts: []uint16{trap.portNumber}, AllowLoopback: true, AllowHTTP: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o.t = t
 			o.setEgress(cfg)
 			hosts := trap.internalHosts()
 			if !cfg.AllowLoopback {
-				for _, loopback := range []string{"127.0.0.1", "localhost", "[::1]", "127.1", "2130706433", "0x7f000001", "017700000001", "[::ffff:127.0.0.1]", "127.0.0.1."} {
+				for _, loopback := range []string{
+					"127.0.0.1", "localhost", "[::1]", "127.1", "2130706433", "0x7f000001", "017700000001",
+					"[::ffff:127.0.0.1]", "127.0.0.1.",
+				} {
 					hosts = append(hosts, loopback+":"+trap.port, loopback)
 				}
 			}
@@ -118,7 +130,8 @@ func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 					for _, path := range []string{"", "/latest/meta-data", "/.well-known/openid-configuration"} {
 						a := e.issuerRequests(scheme + host + path)[0]
 						detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
-						if strings.Contains(detail, trap.port) || strings.Contains(detail, "169.254") || strings.Contains(detail, "refused") {
+						if strings.Contains(detail, trap.port) || strings.Contains(detail, "169.254") ||
+							strings.Contains(detail, "refused") {
 							t.Errorf("%s%s%s: %q", scheme, host, path, detail)
 						}
 					}

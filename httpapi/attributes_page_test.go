@@ -24,20 +24,30 @@ func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
 	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
 	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {urn + ":x"}})
 	wantList("custom", "title")
-	if page := e.openPage("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") || strings.Contains(page, `value="`+urn+`:x"`) {
+	if page := e.openPage("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") ||
+		strings.Contains(page, `value="`+urn+`:x"`) {
 		t.Errorf("the page does not show that all custom attributes are withheld:\n%s", page)
 	}
 
-	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: e.path + "/schemas/" + urn, body: `{"resource":"User","id":"` + urn +
-		`","name":"X","attributes":[{"name":"x","type":"string"},{"name":"salary","type":"string"}]}`})
-	user := e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+`":{"salary":"1"}}`)
-	read := adminRequest{method: "GET", path: e.path + "/users/" + user["id"].(string), token: o.newRegionKeyHeader(`"rights":["people:read"],"attributes":["custom"]`)}
+	o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: e.path + "/schemas/" + urn,
+		body: `{"resource":"User","id":"` + urn +
+			`","name":"X","attributes":[{"name":"x","type":"string"},{"name":"salary","type":"string"}]}`,
+	})
+	user := e.mustSCIM("POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+
+			`":{"salary":"1"}}`)
+	read := adminRequest{
+		method: "GET", path: e.path + "/users/" + user["id"].(string),
+		token: o.newRegionKeyHeader(`"rights":["people:read"],"attributes":["custom"]`),
+	}
 	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 0 {
 		t.Errorf("the API key can read withheld attributes: %s", got)
 	}
 
 	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
-	if page := e.openPage("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") || !strings.Contains(page, `value="`+urn+`:salary"`) {
+	if page := e.openPage("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") ||
+		!strings.Contains(page, `value="`+urn+`:salary"`) {
 		t.Errorf("the page does not offer to withhold the salary alone:\n%s", page)
 	}
 	wantList("title")

@@ -15,14 +15,18 @@ import (
 // provisionEmployee provisions a user with a title and a department, and returns the user's ID.
 func (e *orgFixture) provisionEmployee() string {
 	const enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
-	return e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+enterprise+`"],"userName":"ada@acme.example",
-		"emails":[{"value":"ada@acme.example"}],"name":{"givenName":"Ada"},"title":"<Analyst>","`+enterprise+`":{"department":"Sums"}}`)["id"].(string)
+	return e.mustSCIM("POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+enterprise+`"],"userName":"ada@acme.example",
+		"emails":[{"value":"ada@acme.example"}],"name":{"givenName":"Ada"},"title":"<Analyst>","`+enterprise+
+			`":{"department":"Sums"}}`)["id"].(string)
 }
 
 // newRegionKeyHeader creates a region-wide API key with the given JSON fields, and returns it as an Authorization
 // header value.
 func (o *adminEnv) newRegionKeyHeader(jsonFields string) string {
-	return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"Mirror",` + jsonFields + `}`})["key"].(string)
+	return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/keys", body: `{"name":"Mirror",` + jsonFields + `}`,
+	})["key"].(string)
 }
 
 func fetchJSON[T any](o *adminEnv, a adminRequest) (result T) {
@@ -35,7 +39,9 @@ func fetchJSON[T any](o *adminEnv, a adminRequest) (result T) {
 
 // lastUserEvent returns the most recent user.* event for the given user.
 func (e *orgFixture) lastUserEvent(user, key string) (last api.Event) {
-	for _, event := range fetchJSON[api.Events](e.env, adminRequest{method: "GET", path: e.path + "/events?after=oldest", token: key}).Events {
+	for _, event := range fetchJSON[api.Events](e.env, adminRequest{
+		method: "GET", path: e.path + "/events?after=oldest", token: key,
+	}).Events {
 		if strings.HasPrefix(event.Type, "user.") && event.User.ID == user {
 			last = event
 		}
@@ -47,13 +53,16 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
 	ada := e.provisionEmployee()
-	listing, plain := o.newRegionKeyHeader(`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`), o.newRegionKeyHeader(`"rights":["events:read","people:read"]`)
+	listing := o.newRegionKeyHeader(`"rights":["events:write","people:read","keys:write"],"attributes":["title","department"]`)
+	plain := o.newRegionKeyHeader(`"rights":["events:read","people:read"]`)
 	checkAttributes := func(key, want string) {
 		t.Helper()
 		for what, got := range map[string]map[string]json.RawMessage{
 			"event": e.lastUserEvent(ada, key).User.Attributes,
 			"user":  fetchJSON[api.User](o, adminRequest{method: "GET", path: e.path + "/users/" + ada, token: key}).Attributes,
-			"list":  fetchJSON[api.Users](o, adminRequest{method: "GET", path: e.path + "/users?named=ada@acme.example", token: key}).Users[0].Attributes,
+			"list": fetchJSON[api.Users](o, adminRequest{
+				method: "GET", path: e.path + "/users?named=ada@acme.example", token: key,
+			}).Users[0].Attributes,
 		} {
 			if text, _ := json.Marshal(got); string(text) != want {
 				t.Errorf("the %s has %s, want %s", what, text, want)
@@ -78,7 +87,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	}
 	before = e.lastUserEvent(ada, listing).ID
 	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
-	if checkAttributes(listing, `{"department":"Sums"}`); e.lastUserEvent(ada, listing).Type != "user.updated" || e.lastUserEvent(ada, listing).ID == before {
+	if checkAttributes(listing, `{"department":"Sums"}`); e.lastUserEvent(ada, listing).Type != "user.updated" ||
+		e.lastUserEvent(ada, listing).ID == before {
 		t.Error("no event removes the withheld title from existing copies")
 	}
 	for wantCount, a := range map[string]adminRequest{"3": {session: e.owner}, "1": {}, "0": {token: plain}} {
@@ -87,7 +97,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 			t.Errorf("got %d attributes, want %s", len(got), wantCount)
 		}
 	}
-	if page := e.openPage("/people/" + ada).body; !strings.Contains(page, `<bdi>&lt;Analyst&gt;</bdi> <span class="chip warn">Withheld`) {
+	if page := e.openPage("/people/" + ada).body; !strings.Contains(page,
+		`<bdi>&lt;Analyst&gt;</bdi> <span class="chip warn">Withheld`) {
 		t.Errorf("the user's page does not mark the title as withheld:\n%s", page)
 	}
 	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"title"}})
@@ -95,18 +106,27 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 
 	// An API key can grant access only to attributes that it can read itself. This also applies to changing a webhook's
 	// URL.
-	hook := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/webhooks", body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["manager"]}`})
+	hook := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/webhooks",
+		body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["manager"]}`,
+	})
 	for _, a := range []adminRequest{
 		{method: "POST", path: "/api/v1/keys", body: `{"name":"x","rights":["people:read"],"attributes":["manager"]}`},
-		{method: "POST", path: "/api/v1/webhooks", body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["custom"]}`},
+		{
+			method: "POST", path: "/api/v1/webhooks",
+			body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["custom"]}`,
+		},
 		{method: "PATCH", path: "/api/v1/webhooks/" + hook["id"].(string), body: `{"url":"https://127.0.0.1:2/"}`},
 	} {
 		a.token = listing
 		o.wantProblem(a, http.StatusForbidden, "attributes")
 	}
-	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"x","rights":["people:read"],"attributes":["shoe_size"]}`}, http.StatusBadRequest, "attributes")
+	o.wantProblem(adminRequest{
+		method: "POST", path: "/api/v1/keys", body: `{"name":"x","rights":["people:read"],"attributes":["shoe_size"]}`,
+	}, http.StatusBadRequest, "attributes")
 	for _, unknown := range []string{"shoe_size", "urn:acme:hr:levl"} {
-		o.wantProblem(adminRequest{method: "PATCH", path: e.path, body: `{"withheld_attributes":["` + unknown + `"]}`}, http.StatusBadRequest, "withheld_attributes")
+		o.wantProblem(adminRequest{method: "PATCH", path: e.path, body: `{"withheld_attributes":["` + unknown + `"]}`},
+			http.StatusBadRequest, "withheld_attributes")
 	}
 }
 
@@ -132,9 +152,15 @@ func TestReferenceIDs(t *testing.T) {
 	e, other := o.newOrgFixture("acme"), o.newOrgFixture("globex")
 	ada, team := e.provisionEmployee(), e.params["team"]
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"reference_id":" c1 "}`})
-	o.wantProblem(adminRequest{method: "PATCH", path: other.path, body: `{"reference_id":"c1"}`}, http.StatusConflict, "reference_id")
-	o.wantProblem(adminRequest{method: "PATCH", path: e.path, body: `{"reference_id":"c2"}`, session: e.owner, site: "same-origin"}, http.StatusForbidden, "reference_id")
-	put := adminRequest{method: "PUT", path: e.path + "/reference-ids", body: fmt.Sprintf(`{"users":[{"id":%q,"reference_id":"7"}],"teams":[{"id":%q,"reference_id":"7"}]}`, ada, team)}
+	o.wantProblem(adminRequest{method: "PATCH", path: other.path, body: `{"reference_id":"c1"}`}, http.StatusConflict,
+		"reference_id")
+	o.wantProblem(adminRequest{
+		method: "PATCH", path: e.path, body: `{"reference_id":"c2"}`, session: e.owner, site: "same-origin",
+	}, http.StatusForbidden, "reference_id")
+	put := adminRequest{
+		method: "PUT", path: e.path + "/reference-ids",
+		body: fmt.Sprintf(`{"users":[{"id":%q,"reference_id":"7"}],"teams":[{"id":%q,"reference_id":"7"}]}`, ada, team),
+	}
 	for range 2 {
 		if got := o.do(put); got.status != http.StatusNoContent {
 			t.Fatalf("%d %s", got.status, got.body)
@@ -145,22 +171,29 @@ func TestReferenceIDs(t *testing.T) {
 
 	for value, want := range map[string]int{"7": 1, "8": 0, "": 0} {
 		query := "?reference_id=" + value
-		users, teams := fetchJSON[api.Users](o, adminRequest{method: "GET", path: e.path + "/users" + query}), fetchJSON[api.Teams](o, adminRequest{method: "GET", path: e.path + "/teams" + query})
-		if len(users.Users) != want || len(teams.Teams) != want || want == 1 && (users.Users[0].ID != ada || teams.Teams[0].ReferenceID != value) {
+		users := fetchJSON[api.Users](o, adminRequest{method: "GET", path: e.path + "/users" + query})
+		teams := fetchJSON[api.Teams](o, adminRequest{method: "GET", path: e.path + "/teams" + query})
+		if len(users.Users) != want || len(teams.Teams) != want ||
+			want == 1 && (users.Users[0].ID != ada || teams.Teams[0].ReferenceID != value) {
 			t.Errorf("%s finds %+v and %+v", value, users, teams)
 		}
 	}
-	if found := fetchJSON[api.Organizations](o, adminRequest{method: "GET", path: "/api/v1/organizations?reference_id=c1"}).Organizations; len(found) != 1 || found[0].Slug != "acme" {
+	if found := fetchJSON[api.Organizations](o, adminRequest{
+		method: "GET", path: "/api/v1/organizations?reference_id=c1",
+	}).Organizations; len(found) != 1 || found[0].Slug != "acme" {
 		t.Errorf("c1 finds %+v", found)
 	}
 
-	if found := fetchJSON[api.Organizations](o, adminRequest{method: "GET", path: "/api/v1/organizations?reference_id="}).Organizations; len(found) != 0 {
+	if found := fetchJSON[api.Organizations](o, adminRequest{
+		method: "GET", path: "/api/v1/organizations?reference_id=",
+	}).Organizations; len(found) != 0 {
 		t.Errorf("an empty reference ID finds %+v", found)
 	}
 
 	from := o.listEvents("/api/v1/events?after=latest").Next
 	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: e.path + "/teams/" + team + "/members/" + ada, body: `{}`})
-	if joined := o.listEvents("/api/v1/events?after=" + from).Events[0]; joined.ReferenceID != "c1" || joined.User.ReferenceID != "7" || joined.Team.ReferenceID != "7" {
+	if joined := o.listEvents("/api/v1/events?after=" + from).Events[0]; joined.ReferenceID != "c1" ||
+		joined.User.ReferenceID != "7" || joined.Team.ReferenceID != "7" {
 		t.Errorf("%+v, %+v, %+v", joined, joined.User, joined.Team)
 	}
 	o.do(adminRequest{method: "DELETE", path: e.path})

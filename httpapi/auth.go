@@ -35,7 +35,8 @@ func (a *server) authorizeRequest(c *gin.Context, permission api.Permission) err
 	if err != nil {
 		return err
 	}
-	if isUser := caller.Authority != api.Operator && len(caller.Rights) == 0; isUser && !api.Owner.AtLeast(permission.MinAuthority) {
+	if isUser := caller.Authority != api.Operator && len(caller.Rights) == 0; isUser &&
+		!api.Owner.AtLeast(permission.MinAuthority) {
 		return missingTokenError()
 	}
 	if err := a.checkCSRF(c.Request); err != nil {
@@ -55,12 +56,14 @@ func (a *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller)
 	if token, ok := bearerToken(c.Request); ok {
 		return a.authenticateToken(c, token)
 	}
-	linkCookie, session := cookieValue(c.Request, a.linkCookieName()), a.sessionToken(c.Request)
+	linkCookie := cookieValue(c.Request, a.linkCookieName())
+	session := a.sessionToken(c.Request)
 	if linkCookie == "" && session == "" {
 		return api.Caller{}, missingTokenError()
 	}
 	linkCaller, err := a.Console.CallerByCookie(c.Request.Context(), linkCookie, c.ClientIP())
-	if err == nil && linkApplies(linkCaller) || session == "" || err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
+	if err == nil && linkApplies(linkCaller) || session == "" ||
+		err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
 		return linkCaller, err
 	}
 	principal, sessionErr := a.currentUser(c)
@@ -81,13 +84,15 @@ func (a *server) authenticateToken(c *gin.Context, token string) (api.Caller, er
 	}
 	caller, err := a.Console.CallerByKey(c.Request.Context(), token, c.ClientIP())
 	if directory.KindOf(err) == directory.KindUnauthenticated {
-		err = directory.Errorf(directory.KindUnauthenticated, "", "the token is not a valid operator token or API key for region %s", a.Region.ID)
+		err = directory.Errorf(directory.KindUnauthenticated, "",
+			"the token is not a valid operator token or API key for region %s", a.Region.ID)
 	}
 	return caller, err
 }
 
 func missingTokenError() error {
-	return directory.Errorf(directory.KindUnauthenticated, "", "an operator token or API key is required; send it as Authorization: Bearer <token>")
+	return directory.Errorf(directory.KindUnauthenticated, "",
+		"an operator token or API key is required; send it as Authorization: Bearer <token>")
 }
 
 // checkCSRF protects against cross-site request forgery. A write request that is authenticated by a cookie must come
@@ -100,7 +105,10 @@ func (a *server) checkCSRF(r *http.Request) error {
 		return directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}
 	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {
-		return &openapi.StatusError{Status: http.StatusUnsupportedMediaType, Detail: "write requests that use a session cookie must have Content-Type: application/json"}
+		return &openapi.StatusError{
+			Status: http.StatusUnsupportedMediaType,
+			Detail: "write requests that use a session cookie must have Content-Type: application/json",
+		}
 	}
 	return nil
 }

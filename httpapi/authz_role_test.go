@@ -22,7 +22,9 @@ func TestAuthz_enforcesRoles(t *testing.T) {
 	}
 	asAnn("GET", team+"/members", "", http.StatusForbidden)
 
-	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: team + "/members/" + e.params["user"], body: `{"role":"administrator"}`})
+	o.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: team + "/members/" + e.params["user"], body: `{"role":"administrator"}`,
+	})
 	asAnn("GET", team+"/members", "", http.StatusOK)
 	asAnn("PATCH", team, `{"name":"Billing"}`, http.StatusOK)
 	asAnn("GET", other+"/members", "", http.StatusForbidden)
@@ -43,14 +45,19 @@ func TestAuthz_enforcesRoles(t *testing.T) {
 // The last owner cannot be removed, because only the operator could assign a new one.
 func TestAuthz_protectsLastOwner(t *testing.T) {
 	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"solo","name":"Solo"}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: organizationsPath, body: `{"slug":"solo","name":"Solo"}`,
+	})
 	e := &orgFixture{env: o, id: directory.OrganizationID(created["id"].(string)), slug: "solo"}
 	e.path = organizationsPath + "/" + string(e.id)
-	ann, bob := e.create("/users", `{"email":"ann@solo.example","role":"owner"}`), e.create("/users", `{"email":"bob@solo.example"}`)
+	ann := e.create("/users", `{"email":"ann@solo.example","role":"owner"}`)
+	bob := e.create("/users", `{"email":"bob@solo.example"}`)
 	session, _ := e.signInLocal("ann@solo.example", directory.ResourceID(ann))
 	asAnn := func(method, path, body string, want int) {
 		t.Helper()
-		if got := o.do(adminRequest{method: method, path: e.path + "/users/" + path, session: session, body: body}); got.status != want {
+		if got := o.do(adminRequest{
+			method: method, path: e.path + "/users/" + path, session: session, body: body,
+		}); got.status != want {
 			t.Errorf("%s %s: status %d, want %d: %s", method, path, got.status, want, got.body)
 		}
 	}
@@ -58,5 +65,6 @@ func TestAuthz_protectsLastOwner(t *testing.T) {
 	asAnn("DELETE", ann, `{}`, http.StatusConflict)
 	asAnn("PUT", bob+"/roles/owner", `{}`, http.StatusOK)
 	asAnn("DELETE", ann+"/roles/owner", `{}`, http.StatusNoContent)
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + bob + "/roles/owner"}) // the operator is allowed to remove the last owner
+	// the operator is allowed to remove the last owner
+	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + bob + "/roles/owner"})
 }

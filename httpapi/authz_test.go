@@ -34,8 +34,11 @@ type orgFixture struct {
 func (o *adminEnv) newOrgFixture(slug string) *orgFixture {
 	o.t.Helper()
 	domain := slug + ".example"
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
-		`"domains":["` + domain + `"],"root":{"email":"root@` + domain + `"},"break_glass":["help@` + domain + `"]}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: organizationsPath,
+		body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
+			`"domains":["` + domain + `"],"root":{"email":"root@` + domain + `"},"break_glass":["help@` + domain + `"]}`,
+	})
 	e := &orgFixture{env: o, slug: slug, id: directory.OrganizationID(created["id"].(string))}
 	e.path = organizationsPath + "/" + string(e.id)
 	issuer := admintest.NewIssuer(o.t)
@@ -55,11 +58,17 @@ func (o *adminEnv) newOrgFixture(slug string) *orgFixture {
 		"link":       e.create("/setup-links", `{"steps":["domains"]}`),
 		"key":        e.create("/keys", `{"name":"x","rights":["people:read"]}`),
 		"webhook":    e.create("/webhooks", `{"name":"x","url":"https://x.example/"}`),
-		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1", "organization": "none",
+		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
+		"organization": "none",
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "POST", path: e.path + "/connection-requests/" + e.params["request"] + "/submit", body: `{}`})
-	o.mustDo(http.StatusCreated, adminRequest{method: "PUT", path: e.path + "/schemas/" + e.params["urn"], body: `{"resource":"User","id":"` + e.params["urn"] +
-		`","name":"X","attributes":[{"name":"x","type":"string"}]}`})
+	o.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: e.path + "/connection-requests/" + e.params["request"] + "/submit", body: `{}`,
+	})
+	o.mustDo(http.StatusCreated, adminRequest{
+		method: "PUT", path: e.path + "/schemas/" + e.params["urn"],
+		body: `{"resource":"User","id":"` + e.params["urn"] +
+			`","name":"X","attributes":[{"name":"x","type":"string"}]}`,
+	})
 	e.owner, e.params["session"] = e.signInLocal("root@"+domain, "")
 	e.breakGlass, _ = e.signInLocal("help@"+domain, "")
 	e.member, _ = e.signInLocal("ann@"+domain, directory.ResourceID(e.params["user"]))
@@ -214,8 +223,13 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 				"sibling site":   {adminRequest{site: "same-site"}, http.StatusForbidden},
 				"another origin": {adminRequest{origin: "https://evil.example"}, http.StatusForbidden},
 				"null origin":    {adminRequest{origin: "null"}, http.StatusForbidden},
-				"a form":         {adminRequest{site: "same-origin", contentType: "application/x-www-form-urlencoded"}, http.StatusUnsupportedMediaType},
-				"plain text":     {adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType},
+				"a form": {
+					adminRequest{site: "same-origin", contentType: "application/x-www-form-urlencoded"},
+					http.StatusUnsupportedMediaType,
+				},
+				"plain text": {
+					adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType,
+				},
 			} {
 				test.method, test.path, test.session, test.body = r.Method, e.expandPath(r.Path), e.owner, bodyFor(r)
 				if got := o.do(test.adminRequest); got.status != test.want {
@@ -243,7 +257,9 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 			if r.ID == api.Do.ExplainUserAccess.ID {
 				path += "?of=member"
 			}
-			if got := o.do(adminRequest{method: r.Method, path: path, session: mine.owner, body: bodyFor(r)}); got.status != http.StatusNotFound {
+			if got := o.do(adminRequest{
+				method: r.Method, path: path, session: mine.owner, body: bodyFor(r),
+			}); got.status != http.StatusNotFound {
 				t.Errorf("status %d: %s", got.status, got.body)
 			}
 			if after := o.snapshotOrg(theirs); !sameJSON(before, after) {
@@ -274,7 +290,8 @@ func (o *adminEnv) snapshotOrg(e *orgFixture) map[string]any {
 	o.t.Helper()
 	all := make(map[string]any)
 	for _, list := range []string{
-		"", "/scim-tokens", "/scim-clients", "/schemas", "/users", "/connections", "/connection-requests", "/domains", "/links", "/sessions",
+		"", "/scim-tokens", "/scim-clients", "/schemas", "/users", "/connections", "/connection-requests", "/domains",
+		"/links", "/sessions",
 	} {
 		all[list] = o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + list})
 	}
@@ -285,13 +302,21 @@ func (o *adminEnv) snapshotOrg(e *orgFixture) map[string]any {
 func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	root := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
-	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"one.example"}`, session: e.owner, site: "same-origin"})
-	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"two.example"}`, session: e.breakGlass, origin: "https://us.example.com"})
+	root := o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: e.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
+	o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/domains", body: `{"name":"one.example"}`, session: e.owner, site: "same-origin",
+	})
+	o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/domains", body: `{"name":"two.example"}`, session: e.breakGlass,
+		origin: "https://us.example.com",
+	})
 	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"three.example"}`})
-	rows := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/audit?page_size=3", session: e.owner})["audit"].([]any)
+	rows := o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: e.path + "/audit?page_size=3", session: e.owner})["audit"].([]any)
 	var breakGlassID string // ID of the break-glass session
-	for _, session := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sessions"})["sessions"].([]any) {
+	for _, session := range o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: e.path + "/sessions"})["sessions"].([]any) {
 		if session := session.(map[string]any); session["kind"] == "break_glass" {
 			breakGlassID = session["id"].(string)
 		}
@@ -311,11 +336,16 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
 	ownerFields := map[string]string{
-		"name": `"Acme 2"`, "sign_in": `{"session_idle":600}`, "break_glass": `["a@it.acme.example"]`, "phone": `{"may_change":true}`,
-		"scim_profile": `"strict"`, "scim_paused": `true`, "scim_principal": `"x"`, "scim_token_mode": `"single"`, "delete_policy": `"deactivate"`,
+		"name": `"Acme 2"`, "sign_in": `{"session_idle":600}`, "break_glass": `["a@it.acme.example"]`,
+		"phone":        `{"may_change":true}`,
+		"scim_profile": `"strict"`, "scim_paused": `true`, "scim_principal": `"x"`, "scim_token_mode": `"single"`,
+		"delete_policy":       `"deactivate"`,
 		"withheld_attributes": `["manager"]`,
 	}
-	operatorFields := map[string]string{"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`, "suspended": `true`, "reference_id": `"7"`}
+	operatorFields := map[string]string{
+		"domains": `["evil.example"]`, "root": `{"email":"x@evil.example"}`, "scim": `"off"`, "plan": `""`,
+		"suspended": `true`, "reference_id": `"7"`,
+	}
 	change := func(session, field, value string) reply {
 		return o.do(adminRequest{method: "PATCH", path: e.path, session: session, body: `{"` + field + `":` + value + `}`})
 	}
@@ -353,7 +383,8 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		t.Errorf("session of a removed break-glass address: status %d, want 401", got.status)
 	}
 	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path, session: e.owner})
-	if got["name"] != "Acme 2" || !sameJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
+	if got["name"] != "Acme 2" ||
+		!sameJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
 		t.Fatalf("changed to %v", got)
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"root":{"email":"new@acme.example"}}`})

@@ -42,7 +42,8 @@ var brandAssetPattern = regexp.MustCompile(`/static/brands/[^"]+`)
 func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	t.Parallel()
 	w := newTestEnv(t, true)
-	acme, other := w.addTenant("acme", "acme.example"), w.addTenant("other", "other.example")
+	acme := w.addTenant("acme", "acme.example")
+	other := w.addTenant("other", "other.example")
 	acme.addProvisionedUser("ann", "ann@acme.example")
 	acme.addIdPUser("stranger", "stranger@acme.example", nil)
 	other.addProvisionedUser("bob", "bob@other.example")
@@ -57,7 +58,8 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	for _, address := range brandAssetPattern.FindAllString(page.body, -1) {
 		got := w.get(b, address)
 		if got.status != http.StatusOK || !strings.Contains(got.header.Get("Cache-Control"), "immutable") ||
-			strings.HasSuffix(address, ".svg") && (got.body != brandLogo || !strings.HasSuffix(got.header.Get("Content-Security-Policy"), "; sandbox")) {
+			strings.HasSuffix(address, ".svg") &&
+				(got.body != brandLogo || !strings.HasSuffix(got.header.Get("Content-Security-Policy"), "; sandbox")) {
 			t.Errorf("%s: %d %v\n%s", address, got.status, got.header, got.body)
 		}
 		if got := w.get(b, strings.Replace(address, string(acme.id), string(other.id), 1)); got.status != http.StatusNotFound {
@@ -68,7 +70,9 @@ func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 
 	b = w.browser()
 	w.signIn(b, "ann@acme.example")
-	for path, want := range map[string]bool{"/": true, "/account": true, "/logout": true, "/login": false, "/login/other": false, "/login/local": false} {
+	for path, want := range map[string]bool{
+		"/": true, "/account": true, "/logout": true, "/login": false, "/login/other": false, "/login/local": false,
+	} {
 		wantBrand(t, path, w.get(b, path), want)
 	}
 	w.do(b, http.MethodPost, "/logout", url.Values{})
@@ -96,7 +100,8 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 		wantBrand(t, path, p.getPage(b, path), want)
 	}
 	refused := p.post(b, "/login/local/passkey", url.Values{"response": {"{}"}, "organization": {"acme"}})
-	if wantBrand(t, "a refused passkey", refused, true); !strings.Contains(refused.body, `href="/login/local?organization=acme"`) {
+	if wantBrand(t, "a refused passkey", refused, true); !strings.Contains(refused.body,
+		`href="/login/local?organization=acme"`) {
 		t.Errorf("the retry link does not name the organization:\n%s", refused.body)
 	}
 	p.post(b, link+"/mail", nil)
@@ -104,16 +109,22 @@ func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 	if emails := p.takeEmails(); len(emails) != 1 || emails[0].Organization != p.id {
 		t.Errorf("want one email for the organization, got %+v", emails)
 	}
-	for _, c := range []struct{ email, organization string }{{invitedEmail, "acme"}, {invitedEmail, ""}, {"nobody@contractor.org", "acme"}} {
-		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}}) // the brand must not reveal which organization invited the user
+	for _, c := range []struct{ email, organization string }{
+		{invitedEmail, "acme"}, {invitedEmail, ""}, {"nobody@contractor.org", "acme"},
+	} {
+		// the brand must not reveal which organization invited the user
+		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}})
 		wantBrand(t, fmt.Sprint("the code for ", c), p.getPage(b, "/login/local/code"), c.organization != "")
-		wantBrand(t, fmt.Sprint("a wrong code for ", c), p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
+		wantBrand(t, fmt.Sprint("a wrong code for ", c),
+			p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
 	}
 	p.takeEmails()
-	if _, err := p.nodes[0].services().Local.MailSetup(t.Context(), api.Call{Organization: string(p.id)}, api.SetupMail{Email: rootEmail}); err != nil {
+	if _, err := p.nodes[0].services().Local.MailSetup(t.Context(), api.Call{Organization: string(p.id)},
+		api.SetupMail{Email: rootEmail}); err != nil {
 		t.Fatal(err)
 	}
-	if emails := p.takeEmails(); len(emails) != 1 || !strings.Contains(emails[0].String(), "/login/emergency?organization=acme") {
+	if emails := p.takeEmails(); len(emails) != 1 ||
+		!strings.Contains(emails[0].String(), "/login/emergency?organization=acme") {
 		t.Errorf("the break-glass link in the email does not name the organization: %v", emails)
 	}
 	p.sendEnrollmentLink(invitedEmail)
@@ -127,20 +138,27 @@ func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
 	path, logo := e.path+"/brand", base64.StdEncoding.EncodeToString([]byte(brandLogo))
 	patch := func(body string) adminRequest { return adminRequest{method: "PATCH", path: path, body: body} }
 	var wg sync.WaitGroup
-	for _, body := range []string{`{"name":" Harbour "}`, `{"color":"FC0"}`, `{"support_url":"it@harbour.example"}`, `{"logo":"data:image/png;base64,` + logo + `"}`} {
+	for _, body := range []string{
+		`{"name":" Harbour "}`, `{"color":"FC0"}`, `{"support_url":"it@harbour.example"}`,
+		`{"logo":"data:image/png;base64,` + logo + `"}`,
+	} {
 		wg.Go(func() { o.do(patch(body)) })
 	}
 	wg.Wait()
-	want := api.BrandFields{Name: "Harbour", Color: "#ffcc00", Support: "mailto:it@harbour.example", Logo: "data:image/svg+xml;base64," + logo}
+	want := api.BrandFields{
+		Name: "Harbour", Color: "#ffcc00", Support: "mailto:it@harbour.example", Logo: "data:image/svg+xml;base64," + logo,
+	}
 	for body, field := range map[string]string{
 		`{"name":"` + strings.Repeat("x", 61) + `"}`: "name", `{"name":"a\r\nb"}`: "name", `{"color":"#12"}`: "color",
-		`{"support_url":"http://harbour.example"}`: "support_url", `{"logo":"https://harbour.example/logo.png"}`: "logo", `{"logo":"R0lGODlh"}`: "logo",
+		`{"support_url":"http://harbour.example"}`:    "support_url",
+		`{"logo":"https://harbour.example/logo.png"}`: "logo", `{"logo":"R0lGODlh"}`: "logo",
 		`{"logo":"` + strings.Repeat("A", 400_000) + `"}`: "logo",
 	} {
 		o.wantProblem(patch(body), http.StatusBadRequest, field)
 	}
 	var got api.Brand
-	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: path, session: e.owner}).body), &got); err != nil || got.BrandFields != want {
+	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: path, session: e.owner}).body),
+		&got); err != nil || got.BrandFields != want {
 		t.Errorf("the owner reads %+v: %v", got, err)
 	}
 	o.mustDo(http.StatusOK, patch(`{"logo":"`+logo+`"}`)) // no change
@@ -148,7 +166,8 @@ func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
 		o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
 	}
 	audit := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body
-	if strings.Count(audit, "brand.changed") != 4 || strings.Count(audit, "brand.deleted") != 1 || strings.Count(audit, "sha256:") != 2 || strings.Count(audit, "#ffcc00") != 2 {
+	if strings.Count(audit, "brand.changed") != 4 || strings.Count(audit, "brand.deleted") != 1 ||
+		strings.Count(audit, "sha256:") != 2 || strings.Count(audit, "#ffcc00") != 2 {
 		t.Errorf("the audit log has %s", audit)
 	}
 }
@@ -160,12 +179,14 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 	const page = "/console/acme/brand"
 	save := func(file string, typed ...string) reply {
 		var body bytes.Buffer
-		parts, form := multipart.NewWriter(&body), withFormValues(defaultFormValues(t, o.do(adminRequest{method: "GET", path: page}), "save"), typed...)
+		parts := multipart.NewWriter(&body)
+		form := withFormValues(defaultFormValues(t, o.do(adminRequest{method: "GET", path: page}), "save"), typed...)
 		form.Del("logo")
 		for name := range form {
 			_ = parts.WriteField(name, form.Get(name))
 		}
-		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1))) // if no file is selected, browsers send a part with an empty file name
+		// if no file is selected, browsers send a part with an empty file name
+		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1)))
 		_, _ = to.Write([]byte(file))
 		_ = parts.Close()
 		return o.do(adminRequest{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
@@ -178,7 +199,8 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 	wantBrand(t, "the region's console", o.do(adminRequest{method: "GET", path: "/region"}), false)
 	for file, reason := range map[string]string{"GIF89a": "is not a PNG", strings.Repeat("x", 300<<10): "larger than 256 KiB"} {
 		got := save(file, "name", "Typed")
-		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) || defaultFormValues(t, got, "save").Get("name") != "Typed" || len(got.body) > 50_000 {
+		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) ||
+			defaultFormValues(t, got, "save").Get("name") != "Typed" || len(got.body) > 50_000 {
 			t.Errorf("%s: %d\n%.50000s", reason, got.status, got.body)
 		}
 	}

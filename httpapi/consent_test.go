@@ -12,15 +12,23 @@ import (
 func TestConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	e.propose(&command.StepMove{To: directory.MoveRequested, Destination: directory.Cluster{Region: directory.Region{ID: "eu", Name: "Europe"}, ID: "two"}})
+	e.propose(&command.StepMove{
+		To:          directory.MoveRequested,
+		Destination: directory.Cluster{Region: directory.Region{ID: "eu", Name: "Europe"}, ID: "two"},
+	})
 	newKey := func(path string, by adminRequest) (adminRequest, string) {
-		by.method, by.path, by.site = "POST", path, "same-origin"
+		by.method = "POST"
+		by.path = path
+		by.site = "same-origin"
 		by.body = `{"name":"x","rights":["keys:write","organizations:write"]}`
 		created := o.mustDo(http.StatusCreated, by)
 		return adminRequest{token: "Bearer " + created["key"].(string)}, created["id"].(string)
 	}
 	consent := func(by adminRequest) int {
-		by.method, by.path, by.site, by.body = "POST", e.path+"/move/consent", "same-origin", `{"region":"eu"}`
+		by.method = "POST"
+		by.path = e.path + "/move/consent"
+		by.site = "same-origin"
+		by.body = `{"region":"eu"}`
 		return o.do(by).status
 	}
 	keys, browser := e.path+"/keys", adminRequest{linkCookie: o.signInAsOperator()}
@@ -29,11 +37,15 @@ func TestConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
 	browserKey, _ := newKey(keys, browser)
 	regionKey, _ := newKey(keysPath, adminRequest{})
 	regionChildKey, _ := newKey(keys, regionKey)
-	link := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"steps":["sign-in"]}`, session: e.owner, site: "same-origin"})
+	link := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/setup-links", body: `{"steps":["sign-in"]}`, session: e.owner, site: "same-origin",
+	})
 	for name, by := range map[string]adminRequest{
-		"the operator": {}, "the operator's browser": browser, "a key that the operator created": operatorKey, "a key created by that key": operatorChildKey,
-		"a key from the operator's browser": browserKey, "a key of the region": regionKey, "a key created by a key of the region": regionChildKey,
-		"an owner's setup link": {linkCookie: o.followLink("GET", linkPath(t, link), "/console/acme/sign-in")},
+		"the operator": {}, "the operator's browser": browser, "a key that the operator created": operatorKey,
+		"a key created by that key":         operatorChildKey,
+		"a key from the operator's browser": browserKey, "a key of the region": regionKey,
+		"a key created by a key of the region": regionChildKey,
+		"an owner's setup link":                {linkCookie: o.followLink("GET", linkPath(t, link), "/console/acme/sign-in")},
 	} {
 		if status := consent(by); status != http.StatusForbidden {
 			t.Errorf("%s gets %d", name, status)
@@ -49,7 +61,9 @@ func TestConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
 	stored, _ := e.view().Organization(e.id)
 	root, _ := stored.RootUser()
 	row := o.do(adminRequest{method: "GET", path: e.path + "/audit?page_size=1"}).body
-	for _, want := range []string{"move.consented", `"key:` + second, "key_created_by", `"user:` + string(root.ID), `"kind":"user"`} {
+	for _, want := range []string{
+		"move.consented", `"key:` + second, "key_created_by", `"user:` + string(root.ID), `"kind":"user"`,
+	} {
 		if !strings.Contains(row, want) {
 			t.Errorf("the audit row lacks %s: %s", want, row)
 		}

@@ -38,7 +38,8 @@ func (a *server) consoleRoutes() []route {
 		{http.MethodGet, pathConsole, classSignIn, a.openConsole, nil},
 		{http.MethodPost, "/language", classSignIn, a.setLanguage, nil},
 	}
-	return slices.Concat(routes, a.pageRoutes(pathConsole+"/:organization", pages.OrganizationPages), a.pageRoutes(pages.Root(""), pages.OfRegion))
+	return slices.Concat(routes, a.pageRoutes(pathConsole+"/:organization", pages.OrganizationPages),
+		a.pageRoutes(pages.Root(""), pages.OfRegion))
 }
 
 func (a *server) pageRoutes(root string, all []pages.Page) []route {
@@ -68,7 +69,9 @@ func (a *server) managementLinks(ctx context.Context, principal oidc.Principal) 
 	teams, err := a.Console.AdministeredTeams(ctx, principal.User, principal.Session)
 	var links []ui.Destination
 	for _, team := range teams {
-		links = append(links, ui.Destination{Name: team.Name, URL: pages.Root(principal.Organization.Slug) + "/teams/" + string(team.ID)})
+		links = append(links, ui.Destination{
+			Name: team.Name, URL: pages.Root(principal.Organization.Slug) + "/teams/" + string(team.ID),
+		})
 	}
 	return links, err
 }
@@ -129,7 +132,8 @@ func (a *server) authorizePage(c *gin.Context, page *pages.Page) (v *pages.Reque
 	}
 	setBrandOrganization(c, o.ID)
 	if !page.Requires.Allows(caller) {
-		return nil, false, directory.Errorf(directory.KindForbidden, "", "your role in %s does not have access to this page", o.Name)
+		return nil, false, directory.Errorf(directory.KindForbidden, "",
+			"your role in %s does not have access to this page", o.Name)
 	}
 	return &pages.Request{
 		Context: c.Request.Context(), Console: a.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
@@ -142,7 +146,8 @@ func (a *server) authorizePage(c *gin.Context, page *pages.Page) (v *pages.Reque
 func (a *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (pages.Organization, error) {
 	if slug == "" {
 		if caller.Authority != api.Operator {
-			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "", "only the operator of the service can do this")
+			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "",
+				"only the operator of the service can do this")
 		}
 		return pages.Organization{}, nil
 	}
@@ -188,7 +193,8 @@ func (a *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 			return err
 		}
 		flash, undo := a.popFlash(c)
-		if created := a.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) { // from now on, submitting the same form is a new request, not a reload
+		if created := a.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
+			// from now on, submitting the same form is a new request, not a reload
 			a.deleteCookie(c, a.cookieName(createdCookie))
 		}
 		v.Context = ledger.WithSharedView(v.Context)
@@ -200,7 +206,9 @@ func (a *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 		if err != nil {
 			return err
 		}
-		return a.render(c, http.StatusOK, a.withLayout(c, all, page, v, ui.Console{File: page.File, Done: flash, Undo: undo, Data: data}))
+		return a.render(c, http.StatusOK, a.withLayout(c, all, page, v, ui.Console{
+			File: page.File, Done: flash, Undo: undo, Data: data,
+		}))
 	}
 }
 
@@ -236,7 +244,9 @@ func (a *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 		}
 		form := shortHash(c.Request.URL.Path) + shortHash(v.Form.Encode())
 		if a.lastCreateForm(c) == form {
-			return a.redirectWithFlash(c, v, page, pages.Result{Text: "This was already created. Its secret cannot be shown again."})
+			return a.redirectWithFlash(c, v, page, pages.Result{
+				Text: "This was already created. Its secret cannot be shown again.",
+			})
 		}
 		a.restoreFormSecrets(c, v)
 		if err := a.mergeConcurrentEdits(c, all, page, v); err != nil {
@@ -249,7 +259,8 @@ func (a *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 			if done.Created {
 				a.setCookie(c, a.cookieName(createdCookie), form, createdMaxAge)
 			}
-			return a.render(c, http.StatusOK, a.withLayout(c, all, page, v, ui.Console{File: done.File, Typed: v.Form, Data: done.Data}))
+			return a.render(c, http.StatusOK,
+				a.withLayout(c, all, page, v, ui.Console{File: done.File, Typed: v.Form, Data: done.Data}))
 		case err == nil && done.TestSignIn != nil:
 			return a.startTestSignIn(c, v, done.TestSignIn)
 		case err == nil:
@@ -275,14 +286,20 @@ func shortHash(text string) string {
 // correctableKinds are the kinds of errors that are shown on the form's own page, so that the user can correct the
 // input and try again.
 var correctableKinds = []directory.Kind{
-	directory.KindInvalid, directory.KindNotFound, directory.KindConflict, directory.KindForbidden, directory.KindStale, directory.KindTooLarge,
+	directory.KindInvalid, directory.KindNotFound, directory.KindConflict, directory.KindForbidden, directory.KindStale,
+	directory.KindTooLarge,
 }
 
 // withLayout adds the console's layout, such as the title, menu and caller, to the content of a page.
-func (a *server) withLayout(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, content ui.Console) ui.Console {
-	content.Frame, content.Home, content.Organization = a.frame(page.Title), pages.Home(all, v.Caller, v.Organization.Slug), v.Organization.Name
+func (a *server) withLayout(
+	c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, content ui.Console,
+) ui.Console {
+	content.Frame, content.Home, content.Organization = a.frame(page.Title), pages.Home(all, v.Caller,
+		v.Organization.Slug), v.Organization.Name
 	content.Person, content.Menu, content.Self = v.Caller.Name, v.Menu(all, page), c.Request.URL.RequestURI()
-	content.Operator, content.Guest, content.Suspended = v.Caller.Authority == api.Operator, v.Caller.Guest, v.Organization.Suspended
+	content.Operator = v.Caller.Authority == api.Operator
+	content.Guest = v.Caller.Guest
+	content.Suspended = v.Organization.Suspended
 	content.Call, content.Closed = v.APIEndpoint(page, a.Region.URL), pages.ForbiddenFunc(all, v.Caller, v.Organization.Slug)
 	return content
 }

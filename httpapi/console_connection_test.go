@@ -19,7 +19,9 @@ func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	t.Helper()
 	w := newTestEnv(t, false)
 	x := w.addTenant("acme", "acme.example")
-	x.propose(&command.ChangeGrants{Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
+	x.propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	})
 	b := w.browser()
 	w.signIn(b, "ada@acme.example")
 	return w, x, b
@@ -66,7 +68,9 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	if got := w.get(b, request); strings.Contains(got.body, "Changes") {
 		t.Errorf("an unedited form would change something\n%s", got.body)
 	}
-	service, operator := w.nodes[0].services().Console, api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(x.id)}
+	service, operator := w.nodes[0].services().Console, api.Call{
+		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(x.id),
+	}
 	var patch api.Patch[api.OrganizationChange]
 	if err := patch.UnmarshalJSON([]byte(`{"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`)); err != nil {
 		t.Fatal(err)
@@ -80,10 +84,13 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err = api.Run(t.Context(), service, api.Do.ApproveConnectionRequest, operator, api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}); err != nil {
+	if _, err = api.Run(t.Context(), service, api.Do.ApproveConnectionRequest, operator, api.ConnectionRequestApproval{
+		ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version},
+	}); err != nil {
 		t.Fatal(err)
 	}
-	if got := x.submitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body, "Single sign-on is enabled. People now sign in through your identity provider.") {
+	if got := x.submitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body,
+		"Single sign-on is enabled. People now sign in through your identity provider.") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 	if o := x.record(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
@@ -97,8 +104,12 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, x, b := newTenantWithOwner(t)
 	x.checkConsolePage(b, "/sign-in", nil, []string{"Nobody has signed in through this connection yet"})
 	other := x.addSubsidiary("new.example")
-	x.checkConsolePage(b, "/sign-in", []string{"Nobody has signed in through this connection yet", "when these domains are verified: new.example"}, nil)
-	x.checkConsolePage(b, "", []string{"Nobody has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://")}, nil)
+	x.checkConsolePage(b, "/sign-in", []string{
+		"Nobody has signed in through this connection yet", "when these domains are verified: new.example",
+	}, nil)
+	x.checkConsolePage(b, "", []string{
+		"Nobody has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
+	}, nil)
 }
 
 // The log and the test sign-in both report the specific reason for a refusal, for example that the email address is a
@@ -123,12 +134,15 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		b := w.browser()
 		w.signIn(b, "ada@acme.example")
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(sub.provider.Issuer(), u.Scheme+"://"+u.Host) }
-		started := w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"test"}, "connection": {string(sub.connection)}})
+		started := w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
+			"do": {"test"}, "connection": {string(sub.connection)},
+		})
 		b.StopAt = nil
 		if started.status != http.StatusSeeOther {
 			t.Fatalf("the test sign-in did not start: %d\n%s", started.status, started.body)
 		}
-		if got := w.get(b, w.authenticateAtIdP(b, started.header.Get("Location"), email)); !strings.Contains(got.body, want.text) {
+		if got := w.get(b, w.authenticateAtIdP(b, started.header.Get("Location"), email)); !strings.Contains(got.body,
+			want.text) {
 			t.Errorf("test sign-in of %s: %d\n%s", email, got.status, got.body)
 		}
 	}
@@ -156,30 +170,39 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	w, x, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
-	w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{"do": {"replace-secret"}, "connection": {string(x.connection)}, "client_secret": {"wrong"}, "replace_newest": {"true"}})
+	w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
+		"do": {"replace-secret"}, "connection": {string(x.connection)}, "client_secret": {"wrong"}, "replace_newest": {"true"},
+	})
 	for range 2 {
 		x.checkConsolePage(b, "/sign-in", []string{secretWarning}, nil)
 		x.checkConsolePage(b, "", []string{secretWarning}, []string{red})
 	}
 	w.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-		"do": {"replace-secret"}, "connection": {string(x.connection)}, "client_secret": {"client secret of acme"}, "replace_newest": {"true"},
+		"do": {"replace-secret"}, "connection": {string(x.connection)}, "client_secret": {"client secret of acme"},
+		"replace_newest": {"true"},
 	})
 	x.checkConsolePage(b, "/sign-in", nil, []string{secretWarning})
 	x.checkConsolePage(b, "", nil, []string{secretWarning})
 
 	x.propose(&command.RecordRefusals{Rows: []directory.SignIn{{
-		At: directory.Time(w.ledger.Now().UnixMicro()), Method: directory.SignInProvider, Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: x.connection,
+		At: directory.Time(w.ledger.Now().UnixMicro()), Method: directory.SignInProvider,
+		Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: x.connection,
 	}}})
 	x.checkConsolePage(b, "", []string{red, "No person here matches this account."}, nil)
 	w.signIn(w.browser(), "ada@acme.example")
 	x.checkConsolePage(b, "", nil, []string{red, "No person here matches this account."})
 
-	x.propose(&command.PutConnectionRequest{ID: "r", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
-		Issuer: "https://idp.example", ClientID: "new", ClientSecret: seal.Sealed("x"),
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},
-	}})
+	x.propose(&command.PutConnectionRequest{
+		ID: "r", Connection: "new",
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://idp.example", ClientID: "new", ClientSecret: seal.Sealed("x"),
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},
+		},
+	})
 	x.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestSubmitted})
-	x.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestReturned, Note: "Please use another client."})
+	x.propose(&command.StepConnectionRequest{
+		ID: "r", To: directory.ConnectionRequestReturned, Note: "Please use another client.",
+	})
 	x.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
 }
 
@@ -191,7 +214,8 @@ func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	page := x.checkConsolePage(b, "/sign-in", []string{"Test sign-in"}, nil)
 	form := defaultFormValues(t, reply{body: page.body}, "disable")
 	confirmPage := w.do(b, http.MethodPost, "/console/acme/sign-in", form)
-	if !strings.Contains(confirmPage.body, "2 people could no longer sign in.") || !strings.Contains(confirmPage.body, "bob@acme.example") {
+	if !strings.Contains(confirmPage.body, "2 people could no longer sign in.") ||
+		!strings.Contains(confirmPage.body, "bob@acme.example") {
 		t.Fatalf("%d\n%s", confirmPage.status, confirmPage.body)
 	}
 	if c := x.storedConnection(); !c.Enabled {
@@ -240,12 +264,14 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	form["issuer"], form["client_id"], form["client_secret"] = []string{x.provider.Issuer()}, []string{"second"}, []string{"hush hush"}
 	form["domains"], form["scopes"], form["break_glass"] = []string{"gmail.com"}, []string{`a"b`}, []string{"it@else.example"}
 	got := w.do(b, http.MethodPost, page, form)
-	if n := strings.Count(got.body, `class="fault"`); got.status != http.StatusBadRequest || n != 3 || strings.Contains(got.body, "hush hush") {
+	if n := strings.Count(got.body, `class="fault"`); got.status != http.StatusBadRequest || n != 3 ||
+		strings.Contains(got.body, "hush hush") {
 		t.Fatalf("status %d with %d field errors\n%s", got.status, n, got.body)
 	}
 	retry := defaultFormValues(t, reply{body: got.body}, "create")
 	retry["domains"], retry["scopes"], retry["break_glass"] = nil, nil, nil
-	if got := x.submitConsoleForm(b, page, retry); got.status != http.StatusOK || !strings.Contains(got.body, "Submit for review") {
+	if got := x.submitConsoleForm(b, page, retry); got.status != http.StatusOK ||
+		!strings.Contains(got.body, "Submit for review") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 	var secret seal.Sealed
@@ -269,7 +295,8 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	}
 	x.propose(&command.PutConnection{ID: "second", Issuer: x.provider.Issuer(), ClientID: "second", Enabled: true})
 	body := x.env.get(b, "/console/acme/sign-in").body
-	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") || strings.Count(body, "all verified domains") != 1 {
+	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") ||
+		strings.Count(body, "all verified domains") != 1 {
 		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}
 	x.addSubsidiary("new.example")
@@ -286,7 +313,9 @@ func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	link := `href="` + strings.TrimPrefix(request, "/console/acme/") + `"`
 	x.checkConsolePage(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
 	resubmitted := x.submitConsoleForm(b, "/console/acme"+page, form)
-	if resubmitted.status != http.StatusConflict || !strings.Contains(resubmitted.body, `<a href="`+request+`">Open</a>`) || strings.Contains(resubmitted.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
+	if resubmitted.status != http.StatusConflict ||
+		!strings.Contains(resubmitted.body, `<a href="`+request+`">Open</a>`) ||
+		strings.Contains(resubmitted.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {
 		t.Errorf("status %d, want a conflict page that links to %s\n%s", resubmitted.status, request, resubmitted.body)
 	}
 }

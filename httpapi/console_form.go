@@ -35,9 +35,13 @@ func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pa
 		var errs []error
 		for _, field := range conflicts {
 			if value := form.DisplayValue(field); value != "" {
-				errs = append(errs, directory.Errorf(directory.KindConflict, field, "someone else changed this value to “%s” while you were editing; submit the form again to overwrite it", value))
+				errs = append(errs,
+					directory.Errorf(directory.KindConflict, field,
+						"someone else changed this value to “%s” while you were editing; submit the form again to overwrite it", value))
 			} else {
-				errs = append(errs, directory.Errorf(directory.KindConflict, field, "someone else removed this value while you were editing; submit the form again to save your value"))
+				errs = append(errs,
+					directory.Errorf(directory.KindConflict, field,
+						"someone else removed this value while you were editing; submit the form again to save your value"))
 			}
 		}
 		return directory.JoinErrors(errs...)
@@ -47,7 +51,9 @@ func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pa
 
 // renderPageWithErrors renders a page with the errors of a rejected form or search. If conflictLink is not empty, it is
 // the path of the resource that caused the conflict.
-func (a *server) renderPageWithErrors(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, err error, conflictLink string) error {
+func (a *server) renderPageWithErrors(
+	c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, err error, conflictLink string,
+) error {
 	data, loadErr := page.Show(v)
 	if loadErr != nil {
 		return err
@@ -58,7 +64,9 @@ func (a *server) renderPageWithErrors(c *gin.Context, all []pages.Page, page *pa
 	r := toHTTPError(err)
 	fieldErrors := []ui.FormError{{Field: r.field, Text: r.translate(v.Language)}}
 	for _, other := range r.also {
-		fieldErrors = append(fieldErrors, ui.FormError{Field: other.Field, Text: ui.ToSentence(v.Language.Translate(other.Message()))})
+		fieldErrors = append(fieldErrors, ui.FormError{
+			Field: other.Field, Text: ui.ToSentence(v.Language.Translate(other.Message())),
+		})
 	}
 	return a.render(c, r.status, a.withLayout(c, all, page, v, ui.Console{
 		File: page.File, Faults: fieldErrors, There: conflictLink, Typed: v.Form, Data: data,
@@ -83,7 +91,8 @@ func (a *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pag
 func (a *server) restoreFormSecrets(c *gin.Context, v *pages.Request) {
 	for _, entry := range v.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")
-		if secret := a.Console.OpenFormSecret(sealed, formSecretScope(c, v, field)...); secret != "" && v.Form.Get(field) == "" {
+		if secret := a.Console.OpenFormSecret(sealed, formSecretScope(c, v, field)...); secret != "" &&
+			v.Form.Get(field) == "" {
 			v.Form.Set(field, secret)
 		}
 	}

@@ -19,7 +19,9 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	sam := e.provisionUser("sam")
 	e.putSCIMGroup("Sales", sam)
 	deletedTeam := e.create("/teams", `{"name":"Short-lived"}`)
-	e.submitAsOwner("/teams/"+e.params["team"], url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"}})
+	e.submitAsOwner("/teams/"+e.params["team"], url.Values{
+		"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"},
+	})
 	e.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
 	e.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
 	hook := e.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
@@ -39,7 +41,8 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	}
 	page, text := read("/audit")
 	for _, want := range []string{
-		`Roles of a person changed ann@acme.example · + Administrator, Payments`, "+ Member, Short-lived", "Team deleted Short-lived", "Webhook changed Archive", "Webhook changed Past", "Webhook deleted Past",
+		`Roles of a person changed ann@acme.example · + Administrator, Payments`, "+ Member, Short-lived",
+		"Team deleted Short-lived", "Webhook changed Archive", "Webhook changed Past", "Webhook deleted Past",
 		"Settings changed acme · New tokens replace all others",
 		"Key created x · Rights: people:read",
 	} {
@@ -57,7 +60,8 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 			t.Errorf("the audit log does not link to %s\n%s", target, page)
 		}
 	}
-	if strings.Contains(text, deletedTeam) || strings.Contains(text, deletedHook) || strings.Contains(page, "/teams/"+deletedTeam) {
+	if strings.Contains(text, deletedTeam) || strings.Contains(text, deletedHook) ||
+		strings.Contains(page, "/teams/"+deletedTeam) {
 		t.Errorf("the audit log shows the ID of a deleted resource or links to it\n%s", page)
 	}
 	page, text = read("/sync-log")
@@ -72,12 +76,16 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 		t.Errorf("the row does not link to sam\n%s", page)
 	}
 	_, text = read("/events")
-	for _, want := range []string{"role.changed ann@acme.example Member", "team.member.added sam Sales Member", "group.member.added sam Sales"} {
+	for _, want := range []string{
+		"role.changed ann@acme.example Member", "team.member.added sam Sales Member", "group.member.added sam Sales",
+	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the events do not contain %q\n%s", want, text)
 		}
 	}
-	if all := o.do(adminRequest{method: "GET", path: "/region/events", linkCookie: o.signInAsOperator()}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
+	if all := o.do(adminRequest{
+		method: "GET", path: "/region/events", linkCookie: o.signInAsOperator(),
+	}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
 		t.Errorf("the region's events do not link to sam\n%s", all)
 	}
 }

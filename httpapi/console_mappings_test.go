@@ -52,45 +52,58 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	wantPage := func(got reply, status int, texts ...string) {
 		t.Helper()
 		for _, text := range texts {
-			if got.status != status || !strings.Contains(got.body, html.EscapeString(text)) || strings.Contains(got.body, "<b>") {
+			if got.status != status || !strings.Contains(got.body, html.EscapeString(text)) ||
+				strings.Contains(got.body, "<b>") {
 				t.Fatalf("%d, want %d with %q\n%s", got.status, status, text, got.body)
 			}
 		}
 	}
 	form := url.Values{
 		"mode": {"manual"}, "manual.teams.group": {"sales", "Gone soon", ""}, "manual.teams.team": {name, teamID, ""},
-		"manual.teams.role": {"administrator", "member", "member"}, "manual.roles.group": {"Sales", ""}, "manual.roles.role": {"administrator", ""},
-		"drop": {"manual.teams 1"},
+		"manual.teams.role": {"administrator", "member", "member"}, "manual.roles.group": {"Sales", ""},
+		"manual.roles.role": {"administrator", ""},
+		"drop":              {"manual.teams 1"},
 	}
-	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")), http.StatusBadRequest, `here is no group "Nobody"`)
+	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")),
+		http.StatusBadRequest, `here is no group "Nobody"`)
 	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
 
 	review := e.submitAsOwner("/rules", withFormValues(form, "do", "review"))
 	wantPage(review, http.StatusOK, "Changes", name, "sam", "Enter 2")
 	draft := hiddenFields(review.body)
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest, "Enter 2 to confirm")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")), http.StatusConflict, "Groups or mappings have changed since the preview")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest,
+		"Enter 2 to confirm")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")),
+		http.StatusConflict, "Groups or mappings have changed since the preview")
 	e.putSCIMGroup("Sales", sam)
 	outdated := e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2"))
-	wantPage(outdated, http.StatusConflict, "Groups or mappings have changed since your last preview. Previously, 2 people gained")
+	wantPage(outdated, http.StatusConflict,
+		"Groups or mappings have changed since your last preview. Previously, 2 people gained")
 	if strings.Contains(teams(), "Süd") {
 		t.Fatal("mappings were applied without a review")
 	}
 	draft = hiddenFields(outdated.body)
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest, "does not support this action")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest,
+		"does not support this action")
 	wantPage(e.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK,
+		"Previous versions")
 	if !strings.Contains(teams(), "Süd") {
 		t.Fatalf("the reviewed mappings were not applied: %s", teams())
 	}
 
-	defaultRoleReview := e.submitAsOwner("/rules", url.Values{"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"}})
+	defaultRoleReview := e.submitAsOwner("/rules", url.Values{
+		"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"},
+	})
 	wantPage(defaultRoleReview, http.StatusOK, "Enter administrator to confirm")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest, "everybody a higher role")
+	wantPage(e.submitAsOwner("/rules/review",
+		withFormValues(hiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest,
+		"everybody a higher role")
 
 	before := o.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: e.owner})
 	wantPage(before, http.StatusOK, "Enter 1 ")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")), http.StatusOK, "Previous versions")
+	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")),
+		http.StatusOK, "Previous versions")
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
 		t.Errorf("the previous mappings were not restored: %s", teams())
 	}
@@ -150,20 +163,27 @@ func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
 	long := strings.Repeat("a long name ", 12)
 	for i := range 1000 {
 		name := fmt.Sprintf("%s%04d", long, i)
-		e.propose(&command.CreateGroup{ID: directory.ResourceID(fmt.Sprintf("group-%04d", i)), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
-			DisplayName: name, DisplayNameKey: directory.Fold(name),
-		}})
+		e.propose(&command.CreateGroup{
+			ID:     directory.ResourceID(fmt.Sprintf("group-%04d", i)),
+			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+				DisplayName: name, DisplayNameKey: directory.Fold(name),
+			},
+		})
 	}
 	for i := range 100 {
 		name := fmt.Sprintf("%steam %04d", long, i)
-		e.propose(&command.PutTeam{ID: directory.TeamID(fmt.Sprintf("team-%04d", i)), TeamFields: directory.TeamFields{Name: name}, NameKey: directory.Fold(name)})
+		e.propose(&command.PutTeam{
+			ID: directory.TeamID(fmt.Sprintf("team-%04d", i)), TeamFields: directory.TeamFields{Name: name},
+			NameKey: directory.Fold(name),
+		})
 	}
 	got := o.do(adminRequest{method: "GET", path: "/console/acme/rules", session: e.owner})
 	if got.status != http.StatusOK || len(got.body) > 100_000 || !strings.Contains(got.body, "1,000 groups match") {
 		t.Errorf("%d with %d bytes", got.status, len(got.body))
 	}
 	review := e.submitAsOwner("/rules", url.Values{
-		"do": {"review"}, "mode": {"manual"}, "manual.teams.group": {long + "0999"}, "manual.teams.team": {long + "team 0099"}, "manual.teams.role": {"member"},
+		"do": {"review"}, "mode": {"manual"}, "manual.teams.group": {long + "0999"},
+		"manual.teams.team": {long + "team 0099"}, "manual.teams.role": {"member"},
 	})
 	if review.status != http.StatusOK || len(review.body) > 100_000 || !strings.Contains(review.body, "Changes") {
 		t.Errorf("mapping the last group: status %d with %d bytes", review.status, len(review.body))

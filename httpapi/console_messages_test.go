@@ -14,7 +14,8 @@ import (
 func TestConsole_showsHelpfulMessages(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"e.yilmaz","displayName":"Emre Yılmaz"}`)
+	e.mustSCIM("POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"e.yilmaz","displayName":"Emre Yılmaz"}`)
 	for _, c := range []struct {
 		path, language string
 		status         int
@@ -23,7 +24,10 @@ func TestConsole_showsHelpfulMessages(t *testing.T) {
 		{"/console/acme/", "", http.StatusOK, []string{"<h1>"}},
 		{"/console/acme/nowhere", "de", http.StatusNotFound, []string{"Nicht gefunden", "Diese Seite gibt es nicht."}},
 		{"/region", "de", http.StatusForbidden, []string{"Nicht erlaubt"}},
-		{"/console/acme/people?search=" + strings.Repeat("x", 300), "de", http.StatusBadRequest, []string{`role="alert"`, `class="menu"`, "höchstens"}},
+		{
+			"/console/acme/people?search=" + strings.Repeat("x", 300), "de", http.StatusBadRequest,
+			[]string{`role="alert"`, `class="menu"`, "höchstens"},
+		},
 		{"/console/acme/sync-log?user=emre", "", http.StatusOK, []string{"e.yilmaz", "your identity provider"}},
 		{"/console/acme/sync-log?user=nobody", "", http.StatusOK, []string{"No matching entries."}},
 		{"/console/acme/sign-ins?user=ANN", "", http.StatusOK, []string{"ann@acme.example"}},
@@ -46,9 +50,12 @@ func TestConsole_showsHelpfulMessages(t *testing.T) {
 func TestConsole_normalizesDomainInput(t *testing.T) {
 	e := newAdminEnv(t).newOrgFixture("acme")
 	for typed, domain := range map[string]string{
-		"Bücher.example": "xn--bcher-kva.example", "https://www.shop.example/about": "www.shop.example", "ada@mail.example": "mail.example",
+		"Bücher.example": "xn--bcher-kva.example", "https://www.shop.example/about": "www.shop.example",
+		"ada@mail.example": "mail.example",
 	} {
-		if got := e.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {typed}}); got.status != http.StatusOK || !strings.Contains(got.body, `id="`+domain+`"`) {
+		if got := e.submitAsOwner("/domains",
+			url.Values{"do": {"claim"}, "name": {typed}}); got.status != http.StatusOK ||
+			!strings.Contains(got.body, `id="`+domain+`"`) {
 			t.Errorf("%s: %d\n%s", typed, got.status, got.body)
 		}
 	}
@@ -68,7 +75,8 @@ func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 		text string
 		keys int
 	}{{"shown only once", 1}, {"was already created", 1}, {"shown only once", 2}} {
-		if got := e.submitAsOwner("/keys", form); got.status != http.StatusOK || !strings.Contains(got.body, want.text) || keys() != want.keys {
+		if got := e.submitAsOwner("/keys", form); got.status != http.StatusOK ||
+			!strings.Contains(got.body, want.text) || keys() != want.keys {
 			t.Errorf("submission %d: status %d and %d API keys\n%s", i+1, got.status, keys(), got.body)
 		}
 	}
@@ -87,7 +95,8 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 		{url.Values{"do": {"delete"}}, "Delete the webhook?"},
 		{url.Values{"do": {"delete"}, "sure": {"true"}}, "The webhook was deleted."},
 	} {
-		if got := e.submitAsOwner("/webhooks/"+id, step.form); got.status != http.StatusOK || !strings.Contains(got.body, step.wantText) {
+		if got := e.submitAsOwner("/webhooks/"+id, step.form); got.status != http.StatusOK ||
+			!strings.Contains(got.body, step.wantText) {
 			t.Errorf("%v: %d, want %q\n%s", step.form, got.status, step.wantText, got.body)
 		}
 	}

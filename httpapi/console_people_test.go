@@ -21,12 +21,16 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	}
 	put := func(user string) reply {
 		form := url.Values{"do": {"put"}, "user": {user}, "role": {"member"}}
-		return o.do(adminRequest{method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded", session: e.member, site: "same-origin"})
+		return o.do(adminRequest{
+			method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
+			session: e.member, site: "same-origin",
+		})
 	}
 	if got := put(" BOB@acme.example "); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
 		t.Errorf("bob is not in the team: %d\n%s", got.status, got.body)
 	}
-	if got := put("nobody@acme.example"); got.status != http.StatusNotFound || !strings.Contains(got.body, `value="nobody@acme.example"`) {
+	if got := put("nobody@acme.example"); got.status != http.StatusNotFound ||
+		!strings.Contains(got.body, `value="nobody@acme.example"`) {
 		t.Errorf("adding an unknown user: %d\n%s", got.status, got.body)
 	}
 	if got := get("/console/acme/teams"); got.status != http.StatusForbidden {
@@ -61,8 +65,13 @@ func TestConsole_managesUsers(t *testing.T) {
 			t.Errorf("%s does not contain %q\n%s", path, text, got)
 		}
 	}
-	for name, text := range map[string]string{"Inhaber": "Keine Gruppe ist dafür zugeordnet", "mitglied": "Die Person hat sie bereits", "administrator": "Keine Gruppe ist dafür zugeordnet"} {
-		got := o.do(adminRequest{method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: e.owner, language: "de"}).body
+	for name, text := range map[string]string{
+		"Inhaber": "Keine Gruppe ist dafür zugeordnet", "mitglied": "Die Person hat sie bereits",
+		"administrator": "Keine Gruppe ist dafür zugeordnet",
+	} {
+		got := o.do(adminRequest{
+			method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: e.owner, language: "de",
+		}).body
 		if !strings.Contains(got, text) {
 			t.Errorf("%s is not explained by %q\n%s", name, text, got)
 		}
@@ -72,7 +81,9 @@ func TestConsole_managesUsers(t *testing.T) {
 		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users/" + sam})["source"].(string)
 	}
 	for _, step := range []struct{ do, source string }{{"take", "invited"}, {"hand-over", "scim"}, {"take", "invited"}} {
-		if got := e.submitAsOwner("/people", url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK || source() != step.source {
+		if got := e.submitAsOwner("/people",
+			url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK ||
+			source() != step.source {
 			t.Errorf("%s: status %d, source is now %s", step.do, got.status, source())
 		}
 	}
@@ -83,7 +94,8 @@ func TestConsole_managesUsers(t *testing.T) {
 	if got := get("/restore"); !strings.Contains(got, "sam") {
 		t.Errorf("the deleted user is not listed on the restore page\n%s", got)
 	}
-	if got := e.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK || source() != "invited" {
+	if got := e.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK ||
+		source() != "invited" {
 		t.Errorf("restored: %d", got.status)
 	}
 }
@@ -98,10 +110,13 @@ func TestConsole_changesUserEmail(t *testing.T) {
 	setEmail := func(address string) reply {
 		return e.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
 	}
-	if got := setEmail("lee@acme.example"); got.status != http.StatusOK || !strings.Contains(got.body, `value="lee@acme.example"`) || strings.Contains(got.body, "le@acme.example<") {
+	if got := setEmail("lee@acme.example"); got.status != http.StatusOK ||
+		!strings.Contains(got.body, `value="lee@acme.example"`) || strings.Contains(got.body, "le@acme.example<") {
 		t.Errorf("changing the email address: %d\n%s", got.status, got.body)
 	}
-	if got := setEmail("bob@acme.example"); got.status != http.StatusConflict || !strings.Contains(got.body, "is somebody’s") && !strings.Contains(got.body, "is somebody&#39;s") || !strings.Contains(got.body, `value="bob@acme.example"`) {
+	if got := setEmail("bob@acme.example"); got.status != http.StatusConflict ||
+		!strings.Contains(got.body, "is somebody’s") && !strings.Contains(got.body, "is somebody&#39;s") ||
+		!strings.Contains(got.body, `value="bob@acme.example"`) {
 		t.Errorf("email address already in use: %d\n%s", got.status, got.body)
 	}
 	for body, status := range map[string]int{
@@ -111,7 +126,9 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		`{"email":"` + strings.Repeat("a", 300) + `@b.example"}`: http.StatusBadRequest,
 		`{"email":"lee@acme.example"}`:                           http.StatusOK, // unchanged address
 	} {
-		if got := o.do(adminRequest{method: "PATCH", path: e.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body}); got.status != status {
+		if got := o.do(adminRequest{
+			method: "PATCH", path: e.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body,
+		}); got.status != status {
 			t.Errorf("%.60s: %d, want %d\n%s", body, got.status, status, got.body)
 		}
 	}
@@ -123,15 +140,19 @@ func TestConsole_invitesUserToTeam(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	e.create("/teams", `{"name":"Shipping"}`)
 	invite := func(address, team string) reply {
-		return e.submitAsOwner("/people", url.Values{"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"}})
+		return e.submitAsOwner("/people", url.Values{
+			"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"},
+		})
 	}
-	if got := invite("kim@acme.example", "shipping"); got.status != http.StatusOK || !strings.Contains(got.body, `Shipping</a></td><td data-label="Role">Administrator`) {
+	if got := invite("kim@acme.example", "shipping"); got.status != http.StatusOK ||
+		!strings.Contains(got.body, `Shipping</a></td><td data-label="Role">Administrator`) {
 		t.Errorf("inviting with a team: %d\n%s", got.status, got.body)
 	}
 	if got := invite("lou@acme.example", " "); got.status != http.StatusOK || !strings.Contains(got.body, "Not in any team") {
 		t.Errorf("inviting without a team: %d\n%s", got.status, got.body)
 	}
-	if got := invite("max@acme.example", "Nowhere"); got.status != http.StatusBadRequest || !strings.Contains(got.body, `value="Nowhere"`) {
+	if got := invite("max@acme.example", "Nowhere"); got.status != http.StatusBadRequest ||
+		!strings.Contains(got.body, `value="Nowhere"`) {
 		t.Errorf("inviting with an unknown team: %d\n%s", got.status, got.body)
 	}
 	list := o.do(adminRequest{method: "GET", path: "/console/acme/people?search=kim%40", session: e.owner}).body

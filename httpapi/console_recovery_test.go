@@ -20,13 +20,17 @@ func TestConsole_restoreShowsFieldsAndChoices(t *testing.T) {
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: acme, body: `{"name":"Emca","withheld_attributes":["title"]}`})
 	operator := o.signInAsOperator()
 	page := o.do(adminRequest{method: "GET", path: "/console/acme/recovery?backup=" + name, linkCookie: operator}).body
-	for _, text := range []string{"<bdi>Emca</bdi> → <bdi>Acme</bdi>", "widens access", `name="also" value="withheld_attributes:title"`} {
+	for _, text := range []string{
+		"<bdi>Emca</bdi> → <bdi>Acme</bdi>", "widens access", `name="also" value="withheld_attributes:title"`,
+	} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page lacks %q", text)
 		}
 	}
-	o.postFormWithLinkCookie("/console/acme/recovery", operator, "do=recover", "backup="+name, "parts=settings", "also=withheld_attributes:title")
-	if got := o.do(adminRequest{method: "GET", path: acme}).body; strings.Contains(got, "Emca") || strings.Contains(got, "title") {
+	o.postFormWithLinkCookie("/console/acme/recovery", operator, "do=recover", "backup="+name, "parts=settings",
+		"also=withheld_attributes:title")
+	if got := o.do(adminRequest{method: "GET", path: acme}).body; strings.Contains(got, "Emca") ||
+		strings.Contains(got, "title") {
 		t.Errorf("the organization is %s", got)
 	}
 }
@@ -35,15 +39,21 @@ func TestRecovery_regionAPIKeyCanRestoreOwner(t *testing.T) {
 	o := newAdminEnv(t)
 	o.enableBackups()
 	acme := o.createOrganization("acme")
-	id, address := directory.OrganizationID(path.Base(acme)), "ann@acme.example"
+	id := directory.OrganizationID(path.Base(acme))
+	address := "ann@acme.example"
 	o.ledger.MustApply(id, &command.CreateUser{
-		ID: "ann", Source: directory.SourceInvited, Invitation: command.Invitation{Grants: []command.Grant{{Role: directory.RoleOwner}}},
+		ID: "ann", Source: directory.SourceInvited,
+		Invitation: command.Invitation{Grants: []command.Grant{{Role: directory.RoleOwner}}},
 		UserFields: command.UserFields{Active: true, UserName: address, UserNameKey: address, Attributes: "{}"},
 	})
 	name := parseBackupName(t, o.do(createBackupRequest))
 	o.ledger.MustApply(id, &command.DeleteUser{ID: "ann"})
-	key := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/keys", body: `{"name":"Backups","rights":["region:write"]}`})
-	got := o.do(adminRequest{method: "POST", path: acme + "/recovery", body: `{"backup":"` + name + `"}`, token: "Bearer " + key["key"].(string)})
+	key := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/keys", body: `{"name":"Backups","rights":["region:write"]}`,
+	})
+	got := o.do(adminRequest{
+		method: "POST", path: acme + "/recovery", body: `{"backup":"` + name + `"}`, token: "Bearer " + key["key"].(string),
+	})
 	if !strings.Contains(got.body, `"done":1`) || !strings.Contains(got.body, `"new":"owner"`) {
 		t.Errorf("status %d: %s", got.status, got.body)
 	}
@@ -67,15 +77,21 @@ func TestConsole_restoreListsChangesDespiteManyDeletedUsers(t *testing.T) {
 	for i := range deletedUsers {
 		name := strconv.Itoa(i)
 		fields := command.UserFields{Active: true, UserName: name, UserNameKey: name, Attributes: "{}"}
-		o.ledger.MustApply(id, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields})
+		o.ledger.MustApply(id, &command.CreateUser{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields,
+		})
 	}
-	o.ledger.MustApply(id, &command.PutTeam{ID: "support", TeamFields: directory.TeamFields{Name: "Night shift"}, NameKey: "night shift"})
+	o.ledger.MustApply(id, &command.PutTeam{
+		ID: "support", TeamFields: directory.TeamFields{Name: "Night shift"}, NameKey: "night shift",
+	})
 	name := parseBackupName(t, o.do(createBackupRequest))
 	for i := range deletedUsers {
 		o.ledger.MustApply(id, &command.DeleteUser{ID: directory.ResourceID(strconv.Itoa(i))})
 	}
 	o.ledger.MustApply(id, &command.DeleteTeam{ID: "support"})
-	page := o.do(adminRequest{method: "GET", path: "/console/acme/recovery?backup=" + name, linkCookie: o.signInAsOperator()}).body
+	page := o.do(adminRequest{
+		method: "GET", path: "/console/acme/recovery?backup=" + name, linkCookie: o.signInAsOperator(),
+	}).body
 	for _, text := range []string{"Night shift", "1 more change"} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page lacks %q", text)

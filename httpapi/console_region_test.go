@@ -14,7 +14,8 @@ import (
 // signInAsOperator opens the console through the operator's link and returns the cookie that the link sets.
 func (o *adminEnv) signInAsOperator() string {
 	o.t.Helper()
-	return o.followLink(http.MethodPost, linkPath(o.t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
+	return o.followLink(http.MethodPost,
+		linkPath(o.t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
 }
 
 // The region's pages require the operator's console link, which also gives access to the pages of every organization.
@@ -23,9 +24,15 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	e.putSCIMGroup("Sales", e.provisionUser("sam"))
 	e.putSCIMGroup("Sales") // removing the member records a loss
-	application := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`})
-	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`})
-	webhook := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`})
+	application := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`,
+	})
+	o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`,
+	})
+	webhook := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`,
+	})
 	o.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // the region's page reports this backup
 	operator := o.signInAsOperator()
 	for i := range pages.OfRegion {
@@ -43,13 +50,16 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 			"an anonymous user": {adminRequest{token: "-"}, http.StatusUnauthorized},
 		} {
 			c.ask.method, c.ask.path = "GET", address
-			if got := o.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") || strings.Contains(got.body, "<b>") {
+			if got := o.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") ||
+				strings.Contains(got.body, "<b>") {
 				t.Errorf("%s opens %s: %d, want %d\n%s", who, address, got.status, c.want, got.body)
 			}
 		}
 	}
 	for i := range pages.OrganizationPages {
-		if got := o.do(adminRequest{method: "GET", path: e.consolePagePath(&pages.OrganizationPages[i]), linkCookie: operator}); got.status != http.StatusOK {
+		if got := o.do(adminRequest{
+			method: "GET", path: e.consolePagePath(&pages.OrganizationPages[i]), linkCookie: operator,
+		}); got.status != http.StatusOK {
 			t.Errorf("the operator opens %s: %d\n%s", e.consolePagePath(&pages.OrganizationPages[i]), got.status, got.body)
 		}
 	}
@@ -60,9 +70,13 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 func TestConsole_reviewUsesFormLabels(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	got := o.do(adminRequest{method: "GET", path: "/console/acme/requests/" + e.params["request"], linkCookie: o.signInAsOperator()}).body
+	got := o.do(adminRequest{
+		method: "GET", path: "/console/acme/requests/" + e.params["request"], linkCookie: o.signInAsOperator(),
+	}).body
 	changes := regexp.MustCompile(`(?s)<table>.*?</table>`).FindString(got)
-	for _, want := range []string{"<td>Client ID</td>", ">next-acme<", "<td>Client secret</td>", ">claimed.acme.example<", ">yes<"} {
+	for _, want := range []string{
+		"<td>Client ID</td>", ">next-acme<", "<td>Client secret</td>", ">claimed.acme.example<", ">yes<",
+	} {
 		if !strings.Contains(changes, want) {
 			t.Errorf("the review has no %s\n%s", want, got)
 		}
@@ -77,7 +91,8 @@ func TestConsole_reviewUsesFormLabels(t *testing.T) {
 func (o *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
 	o.t.Helper()
 	return o.do(adminRequest{
-		method: "POST", path: path, body: strings.Join(fields, "&"), contentType: formContentType, linkCookie: linkCookie, site: "same-origin",
+		method: "POST", path: path, body: strings.Join(fields, "&"), contentType: formContentType,
+		linkCookie: linkCookie, site: "same-origin",
 	})
 }
 
@@ -92,18 +107,37 @@ func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
 		status   int
 		wantText string
 	}{
-		{"/region/organizations", []string{"do=create", "name=Acme", "slug=acme", "root.email=root%40acme.example", "domains=acme.example%0D%0Aacme.org"}, http.StatusOK, "acme.example, acme.org"},
-		{"/region/organizations", []string{"do=create", "name=Other", "slug=acme", "root.email=root%40other.example"}, http.StatusConflict, `value="Other"`},
-		{"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=https%3A%2F%2Fshop.example%2F"}, http.StatusOK, "shown only once"},
-		{"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=ftp%3A%2F%2Fshop.example%2F"}, http.StatusBadRequest, `role="alert"`},
+		{
+			"/region/organizations",
+			[]string{
+				"do=create", "name=Acme", "slug=acme", "root.email=root%40acme.example", "domains=acme.example%0D%0Aacme.org",
+			}, http.StatusOK, "acme.example, acme.org",
+		},
+		{
+			"/region/organizations",
+			[]string{"do=create", "name=Other", "slug=acme", "root.email=root%40other.example"}, http.StatusConflict,
+			`value="Other"`,
+		},
+		{
+			"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=https%3A%2F%2Fshop.example%2F"},
+			http.StatusOK, "shown only once",
+		},
+		{
+			"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=ftp%3A%2F%2Fshop.example%2F"},
+			http.StatusBadRequest, `role="alert"`,
+		},
 		{"/region/roles", []string{"do=create", "id=billing", "name=Billing"}, http.StatusOK, "Billing"},
 		{"/region/roles", []string{"do=delete", "id=nothing"}, http.StatusNotFound, `role="alert"`},
 		{"/region/keys", []string{"do=create", "name=Robot", "rights=", "rights=people%3Aread"}, http.StatusOK, "dom_us_key_"},
 		{"/region/keys", []string{"do=create", "name=Robot", "rights="}, http.StatusBadRequest, `role="alert"`},
 		{"/region/settings", []string{"do=save", "request_rate=50"}, http.StatusOK, `value="50"`},
-		{"/console/acme/keys", []string{"do=link", "steps=sign-in", "steps=domains", "name=Consultant"}, http.StatusOK, "/enter/"},
+		{
+			"/console/acme/keys", []string{"do=link", "steps=sign-in", "steps=domains", "name=Consultant"},
+			http.StatusOK, "/enter/",
+		},
 	} {
-		if got := o.postFormWithLinkCookie(c.path, operator, c.fields...); got.status != c.status || !strings.Contains(got.body, c.wantText) {
+		if got := o.postFormWithLinkCookie(c.path, operator, c.fields...); got.status != c.status ||
+			!strings.Contains(got.body, c.wantText) {
 			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.status, c.status, c.wantText, got.body)
 		}
 	}
@@ -120,7 +154,9 @@ func TestConsole_regionMarksDivergedNodes(t *testing.T) {
 	} {
 		o.cluster.SetDivergence("us-2", divergence)
 		page := o.do(adminRequest{method: "GET", path: "/region", linkCookie: operator}).body
-		for _, text := range []string{">excluded<", "move its data directory aside", ">data differs<", "domicile member keep", "Writes are stopped"} {
+		for _, text := range []string{
+			">excluded<", "move its data directory aside", ">data differs<", "domicile member keep", "Writes are stopped",
+		} {
 			if strings.Contains(page, text) != slices.Contains(want, text) {
 				t.Errorf("with divergence %q, the page is wrong about %q", divergence, text)
 			}

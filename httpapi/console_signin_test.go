@@ -18,27 +18,36 @@ import (
 func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	w := newTestEnv(t, false)
 	x := w.addTenant("acme", "acme.example")
-	x.propose(&command.ChangeGrants{Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
+	x.propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	})
 	owner := func() *oidctest.Browser {
 		b := w.browser()
 		w.signIn(b, "ada@acme.example")
 		return b
 	}
 	b := owner()
-	address := regexp.MustCompile(`https://[^"<]*/signin-oidc/[0-9a-f-]+`).FindString(w.get(b, "/console/acme/connect/okta").body)
-	other, err := oidctest.New(oidctest.Config{TLS: w.tls, Now: w.ledger.Now, Outbound: w.parts.Providers.HTTP(), Clients: []oidctest.Client{{
-		ID: "new", Secret: "new secret", RedirectURIs: []string{address},
-	}}})
+	address := regexp.MustCompile(`https://[^"<]*/signin-oidc/[0-9a-f-]+`).FindString(w.get(b,
+		"/console/acme/connect/okta").body)
+	other, err := oidctest.New(oidctest.Config{
+		TLS: w.tls, Now: w.ledger.Now, Outbound: w.parts.Providers.HTTP(),
+		Clients: []oidctest.Client{{
+			ID: "new", Secret: "new secret", RedirectURIs: []string{address},
+		}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(other.Close)
 	for _, name := range []string{"ada", "eve"} {
-		other.AddUser(oidctest.User{Subject: "new-" + name, Email: name + "@acme.example", EmailVerified: true, Password: password})
+		other.AddUser(oidctest.User{
+			Subject: "new-" + name, Email: name + "@acme.example", EmailVerified: true, Password: password,
+		})
 	}
 	b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(u.Path, "/console/acme/requests/") }
 	page := w.do(b, http.MethodPost, "/console/acme/connect/okta", url.Values{
-		"do": {"create"}, "issuer": {other.Issuer()}, "client_id": {"new"}, "client_secret": {"new secret"}, "domains": {"acme.example"},
+		"do": {"create"}, "issuer": {other.Issuer()}, "client_id": {"new"}, "client_secret": {"new secret"},
+		"domains": {"acme.example"},
 	}).header.Get("Location")
 
 	for email, wantText := range map[string]string{
@@ -57,7 +66,8 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 		if stranger := w.get(w.browser(), callback); strings.Contains(stranger.body, email) {
 			t.Errorf("another browser can see the test sign-in of %s", email)
 		}
-		if got := w.get(b, callback); !strings.Contains(got.body, wantText) || !strings.Contains(got.body, "new-"+email[:3]) || strings.Contains(got.body, "new secret") {
+		if got := w.get(b, callback); !strings.Contains(got.body, wantText) ||
+			!strings.Contains(got.body, "new-"+email[:3]) || strings.Contains(got.body, "new secret") {
 			t.Errorf("%s: %d\n%s", email, got.status, got.body)
 		}
 		if after := w.ledgerSeq(); after != before {
@@ -87,7 +97,8 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	send := func(path string, form url.Values) reply {
 		return o.do(adminRequest{
-			method: "POST", path: "/console/acme" + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded", session: e.owner, site: "same-origin",
+			method: "POST", path: "/console/acme" + path, body: form.Encode(),
+			contentType: "application/x-www-form-urlencoded", session: e.owner, site: "same-origin",
 		})
 	}
 	created := send("/directory-sync", url.Values{"do": {"create-token"}, "name": {"Entra ID"}})
@@ -127,8 +138,12 @@ func TestConsole_showsBreakGlassReadiness(t *testing.T) {
 		t.Errorf("an address with recovery codes is not shown as ready\n%s", page)
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"sign_in":{"require_sso":true}}`})
-	got := o.do(adminRequest{method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring"})
-	if got.status != http.StatusOK || o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})["sign_in"].(map[string]any)["require_sso"] != false {
+	got := o.do(adminRequest{
+		method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin",
+		contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring",
+	})
+	if got.status != http.StatusOK ||
+		o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})["sign_in"].(map[string]any)["require_sso"] != false {
 		t.Errorf("a break-glass session could not turn off the SSO requirement: %d\n%s", got.status, got.body)
 	}
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"break_glass":["new@acme.example"]}`})

@@ -28,7 +28,8 @@ func (e *orgFixture) setUpConsoleUsers() []consoleUser {
 	admin := e.create("/users", `{"email":"admin@`+e.slug+`.example","role":"administrator"}`)
 	session, _ := e.signInLocal("admin@"+e.slug+".example", directory.ResourceID(admin))
 	e.env.mustDo(http.StatusOK, adminRequest{ // make the member a team administrator
-		method: "PUT", path: e.path + "/teams/" + e.params["team"] + "/members/" + e.params["user"], body: `{"role":"administrator"}`,
+		method: "PUT", path: e.path + "/teams/" + e.params["team"] + "/members/" + e.params["user"],
+		body: `{"role":"administrator"}`,
 	})
 	all := []consoleUser{
 		{"owner", api.Caller{Authority: api.Owner}, e.owner},
@@ -47,11 +48,16 @@ func (e *orgFixture) setUpConsoleUsers() []consoleUser {
 func (e *orgFixture) consolePagePath(page *pages.Page) string {
 	path := pages.Root(e.slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
-		e.propose(&command.AppendSyncLog{Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}}})
+		e.propose(&command.AppendSyncLog{
+			Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}},
+		})
 		rows := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sync-log"})["sync_log"].([]any)
 		e.params["row"] = rows[0].(map[string]any)["id"].(string)
 	}
-	for segment, name := range map[string]string{"/people/": "user", "/teams/": "team", "/requests/": "request", "/connect/": "user", "/sync-log/": "row", "/restore/": "loss", "/webhooks/": "webhook"} {
+	for segment, name := range map[string]string{
+		"/people/": "user", "/teams/": "team", "/requests/": "request", "/connect/": "user", "/sync-log/": "row",
+		"/restore/": "loss", "/webhooks/": "webhook",
+	} {
 		if strings.Contains(path, segment) {
 			path = strings.Replace(path, ":id", e.params[name], 1)
 		}
@@ -78,11 +84,16 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 			if got.status != want || strings.Contains(got.body, "ZgotmplZ") {
 				t.Errorf("%s opens %s: %d, want %d\n%s", who.role, address, got.status, want, got.body)
 			}
-			if got := o.do(adminRequest{method: "GET", path: other.consolePagePath(page), session: who.session}); got.status != http.StatusNotFound {
+			if got := o.do(adminRequest{
+				method: "GET", path: other.consolePagePath(page), session: who.session,
+			}); got.status != http.StatusNotFound {
 				t.Errorf("%s opens %s: %d, want 404", who.role, other.consolePagePath(page), got.status)
 			}
 			for do := range page.Actions {
-				form := adminRequest{method: "POST", path: address, body: url.Values{"do": {do}}.Encode(), contentType: "application/x-www-form-urlencoded", session: who.session}
+				form := adminRequest{
+					method: "POST", path: address, body: url.Values{"do": {do}}.Encode(),
+					contentType: "application/x-www-form-urlencoded", session: who.session,
+				}
 				form.site = "cross-site"
 				if got := o.do(form); got.status != http.StatusForbidden {
 					t.Errorf("%s sends %q to %s from another site: %d, want 403", who.role, do, address, got.status)
@@ -100,18 +111,22 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 func (e *orgFixture) mustSCIM(method, path, body string) map[string]any {
 	e.env.t.Helper()
 	if e.params["bearer"] == "" {
-		created := e.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/scim-tokens", body: `{"name":"x"}`})
+		created := e.env.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: e.path + "/scim-tokens", body: `{"name":"x"}`,
+		})
 		e.params["bearer"] = "Bearer " + created["token"].(string)
 	}
 	return e.env.mustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], adminRequest{
-		method: method, path: "/scim/v2/" + string(e.id) + path, body: body, token: e.params["bearer"], contentType: "application/scim+json",
+		method: method, path: "/scim/v2/" + string(e.id) + path, body: body, token: e.params["bearer"],
+		contentType: "application/scim+json",
 	})
 }
 
 // provisionUser creates a user through SCIM and returns the user's ID.
 func (e *orgFixture) provisionUser(name string) string {
 	e.env.t.Helper()
-	return e.mustSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
+	return e.mustSCIM("POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
 // putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If replacing the group
@@ -122,13 +137,16 @@ func (e *orgFixture) putSCIMGroup(name string, members ...string) {
 	for _, id := range members {
 		list = append(list, map[string]string{"value": id})
 	}
-	body, _ := json.Marshal(map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": list})
+	body, _ := json.Marshal(map[string]any{
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": list,
+	})
 	if e.params["group "+name] == "" {
 		e.params["group "+name] = e.mustSCIM("POST", "/Groups", string(body))["id"].(string)
 		return
 	}
 	e.mustSCIM("PUT", "/Groups/"+e.params["group "+name], string(body))
-	if losses := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/losses"})["losses"].([]any); len(losses) > 0 {
+	if losses := e.env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: e.path + "/losses"})["losses"].([]any); len(losses) > 0 {
 		e.params["loss"] = losses[0].(map[string]any)["id"].(string)
 	}
 }
@@ -152,12 +170,18 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 		wantText string
 	}{
 		{url.Values{"do": {"invite"}, "email": {`"><script>`}}, http.StatusBadRequest, `value="&#34;&gt;&lt;script&gt;"`},
-		{url.Values{"do": {"invite"}, "email": {"ann@acme.example"}}, http.StatusConflict, `ann@acme.example is here already.</a> <a href="/console/acme/people/` + e.params["user"]},
+		{
+			url.Values{"do": {"invite"}, "email": {"ann@acme.example"}},
+			http.StatusConflict,
+			`ann@acme.example is here already.</a> <a href="/console/acme/people/` + e.params["user"],
+		},
 		{url.Values{"do": {"invite"}}, http.StatusBadRequest, `role="alert"`},
 		{url.Values{"do": {"something else"}}, http.StatusBadRequest, "this page does not support"},
 		{url.Values{"do": {"invite"}, "email": {"bob@acme.example"}}, http.StatusOK, "bob@acme.example"},
 	} {
-		if got := e.submitAsOwner("/people", c.form); got.status != c.status || !strings.Contains(strings.ToLower(got.body), strings.ToLower(c.wantText)) || strings.Contains(got.body, "<script>") {
+		if got := e.submitAsOwner("/people", c.form); got.status != c.status ||
+			!strings.Contains(strings.ToLower(got.body), strings.ToLower(c.wantText)) ||
+			strings.Contains(got.body, "<script>") {
 			t.Errorf("%v: %d, want %d with %q\n%s", c.form, got.status, c.status, c.wantText, got.body)
 		}
 	}
@@ -175,12 +199,19 @@ func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 		{"/teams", `heißt schon "Sales"`, url.Values{"do": {"create"}, "name": {"Sales"}}},
 		{"/teams", "„Name“ ist zu lang: höchstens", url.Values{"do": {"create"}, "name": {strings.Repeat("x", 5000)}}},
 		{"/people", "Wählen Sie zuerst Personen aus", url.Values{"do": {"take"}}},
-		{"/keys", "„Ablaufdatum“ muss in der Zukunft liegen", url.Values{"do": {"create"}, "name": {"x"}, "rights": {"people:read"}, "expires_at": {"2001-01-01"}}},
-		{"/webhooks", "Die Adresse muss mit https beginnen", url.Values{"do": {"create"}, "name": {"x"}, "url": {"ftp://x.example"}}},
+		{
+			"/keys", "„Ablaufdatum“ muss in der Zukunft liegen",
+			url.Values{"do": {"create"}, "name": {"x"}, "rights": {"people:read"}, "expires_at": {"2001-01-01"}},
+		},
+		{
+			"/webhooks", "Die Adresse muss mit https beginnen",
+			url.Values{"do": {"create"}, "name": {"x"}, "url": {"ftp://x.example"}},
+		},
 	} {
 		got := o.do(adminRequest{
-			method: "POST", path: "/console/acme" + c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded",
-			session: e.owner, site: "same-origin", language: "de",
+			method: "POST", path: "/console/acme" + c.path, body: c.form.Encode(),
+			contentType: "application/x-www-form-urlencoded",
+			session:     e.owner, site: "same-origin", language: "de",
 		})
 		_, alert, _ := strings.Cut(html.UnescapeString(got.body), `role="alert"`)
 		if alert, _, _ = strings.Cut(alert, "</p>"); !strings.Contains(alert, c.wantText) {
@@ -214,14 +245,22 @@ func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 		wantTexts  []string
 	}{
 		{"/console/acme/people?search=x", "same-origin", form, http.StatusUnauthorized, []string{
-			escaped, `name="do" value="invite"`, `name="client_secret" type="password"`, "Send again", `href="/login?return_to=%2Fconsole%2Facme%2Fpeople%3Fsearch%3Dx" target="_blank"`,
+			escaped, `name="do" value="invite"`, `name="client_secret" type="password"`, "Send again",
+			`href="/login?return_to=%2Fconsole%2Facme%2Fpeople%3Fsearch%3Dx" target="_blank"`,
 		}},
-		{"/region/organizations", "same-origin", form, http.StatusUnauthorized, []string{escaped, "“domicile console”", "Send again"}},
+		{
+			"/region/organizations", "same-origin", form, http.StatusUnauthorized,
+			[]string{escaped, "“domicile console”", "Send again"},
+		},
 		{"/console/acme/people", "cross-site", form, http.StatusForbidden, nil},
 		{"/console/acme/people", "same-origin", large, http.StatusRequestEntityTooLarge, nil},
 	} {
-		got := o.do(adminRequest{method: "POST", path: c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded", token: "-", site: c.site})
-		if got.status != c.status || strings.Contains(got.body, secret) || strings.Contains(got.body, "<script>") || strings.Contains(got.body, escaped) != (c.wantTexts != nil) {
+		got := o.do(adminRequest{
+			method: "POST", path: c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded",
+			token: "-", site: c.site,
+		})
+		if got.status != c.status || strings.Contains(got.body, secret) || strings.Contains(got.body, "<script>") ||
+			strings.Contains(got.body, escaped) != (c.wantTexts != nil) {
 			t.Errorf("%s from %s: %d, want %d\n%s", c.path, c.site, got.status, c.status, got.body)
 		}
 		for _, text := range c.wantTexts {

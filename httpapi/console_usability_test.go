@@ -23,13 +23,15 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 	ann := "/people/" + e.params["user"]
 	role := func(path string) string {
 		t.Helper()
-		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users/" + path + "/access"})["role"].(string)
+		return o.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: e.path + "/users/" + path + "/access"})["role"].(string)
 	}
 	roleForm := defaultFormValues(t, e.openPage(ann), "give")
 	if roleForm.Get("role") != "" {
 		t.Errorf("role %q is preselected", roleForm.Get("role"))
 	}
-	if got := e.submitAsOwner(ann, roleForm); got.status != http.StatusBadRequest || !strings.Contains(got.body, "Choose a role.") {
+	if got := e.submitAsOwner(ann, roleForm); got.status != http.StatusBadRequest ||
+		!strings.Contains(got.body, "Choose a role.") {
 		t.Errorf("no role: %d\n%s", got.status, got.body)
 	}
 	confirmPage := e.submitAsOwner(ann, withFormValues(roleForm, "role", "owner"))
@@ -39,8 +41,10 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 	if e.submitAsOwner(ann, defaultFormValues(t, confirmPage, "give")); role(e.params["user"]) != "owner" {
 		t.Errorf("role after the confirmation = %s", role(e.params["user"]))
 	}
-	invite := withFormValues(defaultFormValues(t, e.openPage("/people"), "invite"), "email", "kim@acme.example", "role", "owner")
-	if confirmPage := e.submitAsOwner("/people", invite); !strings.Contains(confirmPage.body, "Make kim@acme.example an owner?") || strings.Contains(e.openPage("/people").body, "kim@") {
+	invite := withFormValues(defaultFormValues(t, e.openPage("/people"), "invite"), "email", "kim@acme.example", "role",
+		"owner")
+	if confirmPage := e.submitAsOwner("/people", invite); !strings.Contains(confirmPage.body,
+		"Make kim@acme.example an owner?") || strings.Contains(e.openPage("/people").body, "kim@") {
 		t.Errorf("an owner was invited without confirmation\n%s", confirmPage.body)
 	}
 }
@@ -50,12 +54,16 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	empty := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/organizations", body: `{"name":"Empty","slug":"empty"}`})["id"].(string)
+	empty := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: "/api/v1/organizations", body: `{"name":"Empty","slug":"empty"}`,
+	})["id"].(string)
 	got := o.do(adminRequest{
-		method: "POST", path: "/region/organizations", body: url.Values{"do": {"suspend"}, "id": {empty}, "name": {"Empty"}}.Encode(),
+		method: "POST", path: "/region/organizations",
+		body:        url.Values{"do": {"suspend"}, "id": {empty}, "name": {"Empty"}}.Encode(),
 		contentType: "application/x-www-form-urlencoded", site: "same-origin",
 	})
-	if got.status != http.StatusOK || !strings.Contains(got.body, "Suspend Empty?") || !strings.Contains(got.body, "This currently affects nobody") || strings.Contains(got.body, "nobody is signed out") {
+	if got.status != http.StatusOK || !strings.Contains(got.body, "Suspend Empty?") ||
+		!strings.Contains(got.body, "This currently affects nobody") || strings.Contains(got.body, "nobody is signed out") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 
@@ -80,7 +88,9 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 	list := func(query string) (found []string, total any) {
 		t.Helper()
 		for token := ""; ; {
-			page := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users?order=name&page_size=2&page_token=" + token + query})
+			page := o.mustDo(http.StatusOK, adminRequest{
+				method: "GET", path: e.path + "/users?order=name&page_size=2&page_token=" + token + query,
+			})
 			for _, user := range page["users"].([]any) {
 				found = append(found, user.(map[string]any)["display_name"].(string))
 			}
@@ -89,23 +99,31 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 			}
 		}
 	}
-	want := []string{"Ágnes Nagy", "Ann Able", "ann@acme.example", "anna b", "Jürgen Müller", "Øystein", "Root user", "zoe Young", "李小龍"}
+	want := []string{
+		"Ágnes Nagy", "Ann Able", "ann@acme.example", "anna b", "Jürgen Müller", "Øystein", "Root user", "zoe Young", "李小龍",
+	}
 	if got, total := list(""); !slices.Equal(got, want) || total != float64(len(want)) {
 		t.Errorf("%v %q, want %q", total, got, want)
 	}
-	for typed, name := range map[string]string{"muller": "Jürgen Müller", "Mueller": "Jürgen Müller", "agnes": "Ágnes Nagy", "oystein": "Øystein", "MÜLL": "Jürgen Müller"} {
+	for typed, name := range map[string]string{
+		"muller": "Jürgen Müller", "Mueller": "Jürgen Müller", "agnes": "Ágnes Nagy", "oystein": "Øystein",
+		"MÜLL": "Jürgen Müller",
+	} {
 		if got, total := list("&search=" + url.QueryEscape(typed)); !slices.Equal(got, []string{name}) || total != 1.0 {
 			t.Errorf("%s finds %v %v", typed, total, got)
 		}
 	}
-	if got, total := list("&role=member&search=ann"); !slices.Equal(got, []string{"Ann Able", "ann@acme.example", "anna b"}) || total != 3.0 {
+	if got, total := list("&role=member&search=ann"); !slices.Equal(got,
+		[]string{"Ann Able", "ann@acme.example", "anna b"}) || total != 3.0 {
 		t.Errorf("with a role: %v %v", total, got)
 	}
 	page := e.openPage("/people").body
 	if !strings.Contains(page, "9 people") || strings.Index(page, "Ágnes Nagy") > strings.Index(page, "zoe Young") {
 		t.Errorf("the page has the wrong order or no count\n%s", page)
 	}
-	for query, status := range map[string]int{"?order=age": http.StatusBadRequest, "?order=name&page_token=eA": http.StatusBadRequest} {
+	for query, status := range map[string]int{
+		"?order=age": http.StatusBadRequest, "?order=name&page_token=eA": http.StatusBadRequest,
+	} {
 		if got := o.do(adminRequest{method: "GET", path: e.path + "/users" + query}); got.status != status {
 			t.Errorf("%s: %d", query, got.status)
 		}
@@ -118,22 +136,28 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	for i := range 500 {
 		name := fmt.Sprintf("A group with quite a long name %03d", i)
-		e.propose(&command.CreateGroup{ID: directory.ResourceID(fmt.Sprintf("group-%03d", i)), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
-			DisplayName: name, DisplayNameKey: directory.Fold(name),
-		}})
+		e.propose(&command.CreateGroup{
+			ID:     directory.ResourceID(fmt.Sprintf("group-%03d", i)),
+			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+				DisplayName: name, DisplayNameKey: directory.Fold(name),
+			},
+		})
 	}
 	e.putSCIMGroup("Büro Süd")
 	e.create("/teams", `{"name":"Café Nord"}`)
 	for path, name := range map[string]string{
-		"/groups?search=sud": "Büro Süd", "/groups?search=name+499": "name 499", "/teams?search=cafe": "Café Nord", "/teams?search=nord": "Café Nord", "/teams?search=buro": "Büro Süd",
+		"/groups?search=sud": "Büro Süd", "/groups?search=name+499": "name 499", "/teams?search=cafe": "Café Nord",
+		"/teams?search=nord": "Café Nord", "/teams?search=buro": "Büro Süd",
 		"/groups?prefix=b%C3%BC": "Büro Süd", // old URLs must keep working
 	} {
-		if page := e.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") || !regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
+		if page := e.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") ||
+			!regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
 			t.Errorf("%s should find only %s\n%s", path, name, page)
 		}
 	}
 	for _, path := range []string{"/rules", "/people"} {
-		if page := e.openPage(path).body; !regexp.MustCompile(`>\d+ of 50\d shown; type to search</option></datalist>`).MatchString(page) {
+		if page := e.openPage(path).body; !regexp.MustCompile(
+			`>\d+ of 50\d shown; type to search</option></datalist>`).MatchString(page) {
 			t.Errorf("%s: the suggestions do not show the total count\n%s", path, page)
 		}
 	}
@@ -145,10 +169,14 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
 	e.putSCIMGroup("Sales", e.provisionUser("sam")) // simulate a first sync by the identity provider
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`,
+	})
 	linkCookie := o.followLink("GET", linkPath(t, created), "/console/acme/sign-in")
 	getAsGuest := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, linkCookie: linkCookie}) }
-	for _, path := range []string{"/sign-in", "/domains", "/directory-sync", "/requests/" + e.params["request"], "/connect/okta"} {
+	for _, path := range []string{
+		"/sign-in", "/domains", "/directory-sync", "/requests/" + e.params["request"], "/connect/okta",
+	} {
 		path = "/console/acme" + path
 		page := getAsGuest(path)
 		if page.status != http.StatusOK {
@@ -166,14 +194,23 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	}
 	e.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {"new.example"}})
 	e.create("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
-	for path, forbidden := range map[string][]string{"/requests/" + e.params["request"]: {"delete"}, "/directory-sync": {"create-client", "approve-client", "delete-client", "revoke-token", "pause"}, "/domains": {"remove"}} {
+	for path, forbidden := range map[string][]string{
+		"/requests/" + e.params["request"]: {"delete"},
+		"/directory-sync": {
+			"create-client", "approve-client", "delete-client", "revoke-token", "pause",
+		}, "/domains": {"remove"},
+	} {
 		for _, do := range forbidden {
-			if button := `name="do" value="` + do + `"`; strings.Contains(getAsGuest("/console/acme"+path).body, button) || !strings.Contains(e.openPage(path).body, button) {
+			if button := `name="do" value="` + do + `"`; strings.Contains(getAsGuest("/console/acme"+path).body,
+				button) || !strings.Contains(e.openPage(path).body, button) {
 				t.Errorf("%s: button %s must be shown to the owner but not to the holder of a setup link", path, do)
 			}
 		}
 	}
-	for path, text := range map[string]string{"/people": "You can change these only at your identity provider.", "/teams": "You can change these only at your identity provider."} {
+	for path, text := range map[string]string{
+		"/people": "You can change these only at your identity provider.",
+		"/teams":  "You can change these only at your identity provider.",
+	} {
 		if page := e.openPage(path).body; !strings.Contains(page, text) {
 			t.Errorf("%s does not say what the lock means\n%s", path, page)
 		}
@@ -185,11 +222,13 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	settings := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Mine", "scim_principal", "My own")
+	settings := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Mine", "scim_principal",
+		"My own")
 	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"name":"Theirs","scim_principal":"Their own"}`})
 	got := e.submitAsOwner("/settings", settings)
 	for text, times := range map[string]int{
-		`<a href="#name">`: 1, `<a href="#scim_principal">`: 1, `aria-invalid="true"`: 2, `autofocus`: 1, "“Theirs”": 2, "“Their own”": 2, `role="alert"`: 1,
+		`<a href="#name">`: 1, `<a href="#scim_principal">`: 1, `aria-invalid="true"`: 2, `autofocus`: 1, "“Theirs”": 2,
+		"“Their own”": 2, `role="alert"`: 1,
 	} {
 		if strings.Count(got.body, text) != times {
 			t.Errorf("%q appears %d times, want %d\n%s", text, strings.Count(got.body, text), times, got.body)
@@ -204,19 +243,25 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 	}
 	before := sealedLen()
 	page := "/requests/" + e.params["request"]
-	rejected := e.submitAsOwner(page, withFormValues(defaultFormValues(t, e.openPage(page), "edit"), "issuer", "no address", "client_secret", secret))
+	rejected := e.submitAsOwner(page,
+		withFormValues(defaultFormValues(t, e.openPage(page), "edit"), "issuer", "no address", "client_secret", secret))
 	retry := defaultFormValues(t, rejected, "edit")
-	if rejected.status != http.StatusBadRequest || strings.Contains(rejected.body, secret) || retry.Get("client_secret") != "" || retry.Get("issuer") != "no address" {
+	if rejected.status != http.StatusBadRequest || strings.Contains(rejected.body, secret) ||
+		retry.Get("client_secret") != "" || retry.Get("issuer") != "no address" {
 		t.Fatalf("%d with %v\n%s", rejected.status, retry, rejected.body)
 	}
 	retry.Set("issuer", defaultFormValues(t, e.openPage(page), "edit").Get("issuer"))
 	retry.Set("version", "0") // skip the version check
-	stolen := o.do(adminRequest{method: "POST", path: "/console/acme" + page, body: retry.Encode(), contentType: formContentType, site: "same-origin", session: e.breakGlass})
+	stolen := o.do(adminRequest{
+		method: "POST", path: "/console/acme" + page, body: retry.Encode(), contentType: formContentType,
+		site: "same-origin", session: e.breakGlass,
+	})
 	if stolen.status != http.StatusOK || sealedLen() != before {
 		t.Errorf("a different user submitted the carried-over secret: %d\n%s", stolen.status, stolen.body)
 	}
 	if got := e.submitAsOwner(page, retry); got.status != http.StatusOK || sealedLen() != before+len(secret)-len("hush") {
-		t.Errorf("resubmitted form: status %d, secret has %d bytes and had %d before\n%s", got.status, sealedLen(), before, got.body)
+		t.Errorf("resubmitted form: status %d, secret has %d bytes and had %d before\n%s", got.status, sealedLen(),
+			before, got.body)
 	}
 	if strings.Contains(o.logs.String(), secret) {
 		t.Error("the secret is in the log")

@@ -25,7 +25,9 @@ func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 	}
 	w := webhook()
 	delivery := directory.Delivery{Type: "user.created", Status: 410, At: w.Created}
-	o.ledger.MustApply(w.Organization, &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Tries: []directory.Delivery{delivery}})
+	o.ledger.MustApply(w.Organization, &command.AckWebhook{
+		ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Tries: []directory.Delivery{delivery},
+	})
 	page := e.openPage("/webhooks/" + id).body
 	for _, want := range []string{"responded with 410 Gone", "Start again", "Stopped by the application"} {
 		if !strings.Contains(page, want) {

@@ -62,7 +62,10 @@ func newTestEnv(t testing.TB, dev bool) *testEnv {
 
 func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testEnv {
 	t.Helper()
-	w := &testEnv{t: t, ledger: ledger, cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), dns: dnstest.New(t), logs: &logBuffer{}, roots: x509.NewCertPool()}
+	w := &testEnv{
+		t: t, ledger: ledger, cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), dns: dnstest.New(t),
+		logs: &logBuffer{}, roots: x509.NewCertPool(),
+	}
 	w.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		i := w.activeNode.Load() // must be loaded before w.nodes is read, because w.nodes is written first
 		w.nodes[i].ServeHTTP(rw, r)
@@ -76,8 +79,14 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 	}
 	t.Cleanup(w.server.Close)
 	w.parts = servicestest.Parts(t, ledger, w.dns)
-	w.parts.Providers = egress.New(egress.Config{AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Resolver: w.dns.Resolver(), BeforeConnect: egresstest.LoopbackOnly(t)})
-	w.parts.Operator, w.parts.Dev, w.parts.Mail, w.parts.Phone = w.cluster, dev, w.deliver, &w.phoneSender
+	w.parts.Providers = egress.New(egress.Config{
+		AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Resolver: w.dns.Resolver(),
+		BeforeConnect: egresstest.LoopbackOnly(t),
+	})
+	w.parts.Operator = w.cluster
+	w.parts.Dev = dev
+	w.parts.Mail = w.deliver
+	w.parts.Phone = &w.phoneSender
 	w.parts.Logger = slog.New(slog.NewJSONHandler(w.logs, nil))
 	w.parts.Ready = func() error {
 		if w.notReady.Load() {
@@ -188,7 +197,8 @@ func (w *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r 
 // send sends a request without cookies to the active node, as an API client would.
 func (w *testEnv) send(method, target, contentType, body string, header ...string) reply {
 	w.t.Helper()
-	return w.roundTrip(w.server.Client().Do, w.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
+	return w.roundTrip(w.server.Client().Do,
+		w.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
 }
 
 // logBuffer collects log output. It is safe for concurrent use.

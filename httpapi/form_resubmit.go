@@ -18,7 +18,8 @@ func (a *server) renderResubmitPage(c *gin.Context) error {
 		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
 	}
 	if c.Param("organization") == "" {
-		page.Advice, page.Action = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and submit the form again.", ""
+		page.Advice = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and submit the form again."
+		page.Action = ""
 	}
 	return a.render(c, http.StatusUnauthorized, page)
 }

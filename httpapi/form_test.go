@@ -26,11 +26,26 @@ func newEditCases(e *orgFixture) []editCase {
 	hook := e.create("/webhooks", `{"name":"Hook","url":"https://app.example/events","types":["user."]}`)
 	return []editCase{
 		{"/settings", "save", nil, "name", "Mine", e.path, `{"name":"Theirs"}`, `{"phone":{"may_change":true}}`},
-		{"/settings", "save", nil, "sign_in.session_idle", "28800", e.path, `{"sign_in":{"session_idle":3600}}`, `{"sign_in":{"session_lifetime":3600}}`},
-		{"/settings", "save", nil, "break_glass", "mine@acme.example", e.path, `{"break_glass":["theirs@acme.example"]}`, `{"scim_token_mode":"single"}`},
-		{"/teams/" + e.params["team"], "rename", nil, "name", "Mine", e.path + "/teams/" + e.params["team"], `{"name":"Theirs"}`, `{}`},
-		{"/people/" + userID, "save", nil, "display_name", "Mine", e.path + "/users/" + userID, `{"display_name":"Theirs"}`, `{"email":"rob@acme.example"}`},
-		{"/webhooks/" + hook, "save", nil, "name", "Mine", e.path + "/webhooks/" + hook, `{"name":"Theirs"}`, `{"url":"https://other.example/"}`},
+		{
+			"/settings", "save", nil, "sign_in.session_idle", "28800", e.path, `{"sign_in":{"session_idle":3600}}`,
+			`{"sign_in":{"session_lifetime":3600}}`,
+		},
+		{
+			"/settings", "save", nil, "break_glass", "mine@acme.example", e.path,
+			`{"break_glass":["theirs@acme.example"]}`, `{"scim_token_mode":"single"}`,
+		},
+		{
+			"/teams/" + e.params["team"], "rename", nil, "name", "Mine", e.path + "/teams/" + e.params["team"],
+			`{"name":"Theirs"}`, `{}`,
+		},
+		{
+			"/people/" + userID, "save", nil, "display_name", "Mine", e.path + "/users/" + userID,
+			`{"display_name":"Theirs"}`, `{"email":"rob@acme.example"}`,
+		},
+		{
+			"/webhooks/" + hook, "save", nil, "name", "Mine", e.path + "/webhooks/" + hook, `{"name":"Theirs"}`,
+			`{"url":"https://other.example/"}`,
+		},
 	}
 }
 
@@ -46,7 +61,8 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 	}
 	for _, x := range newEditCases(e) {
 		page := e.openPage(x.page)
-		form, before := defaultFormValues(t, page, x.action, x.hiddenFields...), fetch(x)
+		form := defaultFormValues(t, page, x.action, x.hiddenFields...)
+		before := fetch(x)
 		if got := e.submitAsOwner(x.page, form); got.status != http.StatusOK {
 			t.Errorf("%s, %s: unedited: %d\n%s", x.page, x.field, got.status, got.body)
 		}
@@ -81,8 +97,10 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 			t.Errorf("%s, %s: after a concurrent change to the same field: %d\n%s", x.page, x.field, got.status, got.body)
 			continue
 		}
-		if redisplayed := defaultFormValues(t, got, x.action, x.hiddenFields...); redisplayed.Get(x.field) != form.Get(x.field) {
-			t.Errorf("%s, %s: the redisplayed form has %q, want %q", x.page, x.field, redisplayed.Get(x.field), form.Get(x.field))
+		if redisplayed := defaultFormValues(t, got, x.action,
+			x.hiddenFields...); redisplayed.Get(x.field) != form.Get(x.field) {
+			t.Errorf("%s, %s: the redisplayed form has %q, want %q", x.page, x.field, redisplayed.Get(x.field),
+				form.Get(x.field))
 		} else if retry := e.submitAsOwner(x.page, redisplayed); retry.status != http.StatusOK && x.field != "break_glass" {
 			t.Errorf("%s, %s: resubmitting the form: %d\n%s", x.page, x.field, retry.status, retry.body)
 		}
@@ -94,14 +112,19 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 func TestForms_keepInputAfterError(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	form := withFormValues(defaultFormValues(t, e.openPage("/keys"), "link"), "name", "Kim & \"Co\"", "expires_at", "2001-01-01")
+	form := withFormValues(defaultFormValues(t, e.openPage("/keys"), "link"), "name", "Kim & \"Co\"", "expires_at",
+		"2001-01-01")
 	form["steps"] = []string{"domains"}
 	got := e.submitAsOwner("/keys", form)
 	redisplayed := defaultFormValues(t, got, "link")
-	if got.status != http.StatusBadRequest || !reflect.DeepEqual(redisplayed["steps"], []string{"domains"}) || redisplayed.Get("name") != form.Get("name") || redisplayed.Get("expires_at") != "2001-01-01" {
+	if got.status != http.StatusBadRequest || !reflect.DeepEqual(redisplayed["steps"], []string{"domains"}) ||
+		redisplayed.Get("name") != form.Get("name") || redisplayed.Get("expires_at") != "2001-01-01" {
 		t.Errorf("%d with %v\n%s", got.status, redisplayed, got.body)
 	}
-	for _, text := range []string{`<a href="#until">`, `aria-invalid="true"`, `aria-describedby="fault-1"`, `autofocus`, `<span class="fault" id="fault-1">`} {
+	for _, text := range []string{
+		`<a href="#until">`, `aria-invalid="true"`, `aria-describedby="fault-1"`, `autofocus`,
+		`<span class="fault" id="fault-1">`,
+	} {
 		if strings.Count(got.body, text) != 1 {
 			t.Errorf("%q appears %d times, want once\n%s", text, strings.Count(got.body, text), got.body)
 		}
@@ -134,8 +157,11 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 		return e.submitAsOwner("/rules/review", defaultFormValues(t, review, "apply"))
 	}
 
-	first, second, old := tab("Sales"), tab("Support"), e.submitAsOwner("/rules", tab("Support"))
-	if got := apply(e.submitAsOwner("/rules", first)); got.status != http.StatusOK || !strings.Contains(activeMappings(), "Sales") {
+	first := tab("Sales")
+	second := tab("Support")
+	old := e.submitAsOwner("/rules", tab("Support"))
+	if got := apply(e.submitAsOwner("/rules", first)); got.status != http.StatusOK ||
+		!strings.Contains(activeMappings(), "Sales") {
 		t.Fatalf("the first tab: %d\n%s", got.status, got.body)
 	}
 	got := e.submitAsOwner("/rules", second)
@@ -147,7 +173,8 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	}
 	merged := defaultFormValues(t, got, "review")
 	merged.Set("guard.people", "50")
-	if got := apply(e.submitAsOwner("/rules", merged)); got.status != http.StatusOK || !strings.Contains(activeMappings(), "Sales") || !strings.Contains(activeMappings(), "Support") {
+	if got := apply(e.submitAsOwner("/rules", merged)); got.status != http.StatusOK ||
+		!strings.Contains(activeMappings(), "Sales") || !strings.Contains(activeMappings(), "Support") {
 		t.Errorf("applying the merged mappings: %d, active mappings are %s", got.status, activeMappings())
 	}
 	var mappings map[string]any
@@ -157,7 +184,9 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	}
 	mappings["version"] = 1
 	body, _ := json.Marshal(mappings)
-	if got := o.do(adminRequest{method: "PUT", path: e.path + "/access", body: string(body)}); got.status != http.StatusPreconditionFailed {
+	if got := o.do(adminRequest{
+		method: "PUT", path: e.path + "/access", body: string(body),
+	}); got.status != http.StatusPreconditionFailed {
 		t.Errorf("API request with an outdated version: %d\n%s", got.status, got.body)
 	}
 }
@@ -167,13 +196,15 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 func TestSettingsForm_savesAllFieldsAfterConfirmation(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	form := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Acme & Co", "break_glass", "new@acme.example", "scim_principal", "Entra")
+	form := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Acme & Co", "break_glass",
+		"new@acme.example", "scim_principal", "Entra")
 	form["sign_in.require_sso"] = append(form["sign_in.require_sso"], "true")
 	confirmation := e.submitAsOwner("/settings", form)
 	back := defaultFormValues(t, confirmation, "save")
 	back.Del("do")
 	back.Set("back", "save")
-	if got := defaultFormValues(t, e.submitAsOwner("/settings", back), "save"); got.Get("name") != "Acme & Co" || got.Get("scim_principal") != "Entra" || len(got["sign_in.require_sso"]) != 2 {
+	if got := defaultFormValues(t, e.submitAsOwner("/settings", back), "save"); got.Get("name") != "Acme & Co" ||
+		got.Get("scim_principal") != "Entra" || len(got["sign_in.require_sso"]) != 2 {
 		t.Errorf("after going back from the confirmation page, the form has %v", got)
 	}
 	if got := e.submitAsOwner("/settings", defaultFormValues(t, confirmation, "save")); got.status != http.StatusOK {

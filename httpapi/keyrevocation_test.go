@@ -11,9 +11,12 @@ import (
 // the first key and the Authorization header for the second.
 func (e *orgFixture) createKeyWithChild() (id, child string) {
 	e.env.t.Helper()
-	first := e.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/keys", body: `{"name":"First","rights":["keys:write"]}`})
+	first := e.env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/keys", body: `{"name":"First","rights":["keys:write"]}`,
+	})
 	second := e.env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/keys", body: `{"name":"Offspring","rights":["keys:read"]}`, token: "Bearer " + first["key"].(string),
+		method: "POST", path: e.path + "/keys", body: `{"name":"Offspring","rights":["keys:read"]}`,
+		token: "Bearer " + first["key"].(string),
 	})
 	return first["id"].(string), "Bearer " + second["key"].(string)
 }
@@ -25,7 +28,8 @@ func TestRevokeKey_cascadesOnlyOnRequest(t *testing.T) {
 	path := e.path + "/keys/" + id
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
 	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/keys", token: child})
-	if list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/descendants"})["descendants"].([]any); len(list) != 1 {
+	if list := o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: path + "/descendants"})["descendants"].([]any); len(list) != 1 {
 		t.Errorf("descendants %v", list)
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "?cascade=true"})
@@ -40,7 +44,8 @@ func TestConsole_revokingKeyAsksAboutChildKeys(t *testing.T) {
 		// The page's script adds sure=true after its own confirmation dialog. That must not skip the list of child
 		// keys.
 		page := e.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
-		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") || !strings.Contains(page.body, `value="`+button+`"`) {
+		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") ||
+			!strings.Contains(page.body, `value="`+button+`"`) {
 			t.Fatalf("unexpected confirmation page:\n%s", page.body)
 		}
 		e.submitAsOwner("/keys", url.Values{"do": {button}, "id": {id}, "sure": {"true"}})

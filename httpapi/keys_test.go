@@ -31,7 +31,9 @@ func linkPath(t testing.TB, link map[string]any) string {
 // cookie that it sets.
 func (o *adminEnv) followLink(method, path, wantLocation string) string {
 	o.t.Helper()
-	a := adminRequest{method: method, path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true}
+	a := adminRequest{
+		method: method, path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true,
+	}
 	if method == http.MethodGet {
 		a.site, a.contentType = "cross-site", ""
 	}
@@ -40,7 +42,8 @@ func (o *adminEnv) followLink(method, path, wantLocation string) string {
 	if err != nil || got.status != http.StatusSeeOther || got.header.Get("Location") != wantLocation {
 		o.t.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.status, got.header.Get("Location"), err, got.body)
 	}
-	if cookie.Name != "__Host-domicile_visit" || !cookie.HttpOnly || !cookie.Secure || cookie.MaxAge < 12*3600-5 || cookie.MaxAge > 12*3600 {
+	if cookie.Name != "__Host-domicile_visit" || !cookie.HttpOnly || !cookie.Secure || cookie.MaxAge < 12*3600-5 ||
+		cookie.MaxAge > 12*3600 {
 		o.t.Errorf("cookie %+v", cookie)
 	}
 	return cookie.Value
@@ -52,21 +55,29 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})
 	path := linkPath(t, created)
 	for _, method := range []string{"GET", "GET", "HEAD"} { // email scanners prefetch links
-		if got := o.do(adminRequest{method: method, path: path, token: "-", site: "cross-site"}); got.status != http.StatusOK || got.header.Get("Set-Cookie") != "" ||
+		if got := o.do(adminRequest{
+			method: method, path: path, token: "-", site: "cross-site",
+		}); got.status != http.StatusOK || got.header.Get("Set-Cookie") != "" ||
 			method == "GET" && !strings.Contains(got.body, `<form method="post" action="`+path+`">`) {
 			t.Fatalf("%s: status %d, cookie %q: %s", method, got.status, got.header.Get("Set-Cookie"), got.body)
 		}
 	}
-	if got := o.do(adminRequest{method: "POST", path: path, token: "-", site: "cross-site", contentType: formContentType}); got.status != http.StatusForbidden {
+	if got := o.do(adminRequest{
+		method: "POST", path: path, token: "-", site: "cross-site", contentType: formContentType,
+	}); got.status != http.StatusForbidden {
 		t.Fatalf("cross-site POST: status %d, want 403", got.status)
 	}
 	cookie := o.followLink("POST", path, "/region")
 	for _, method := range []string{"GET", "POST"} {
-		if got := o.do(adminRequest{method: method, path: path, token: "-", site: "same-origin"}); got.status != http.StatusNotFound || got.header.Get("Set-Cookie") != "" {
+		if got := o.do(adminRequest{
+			method: method, path: path, token: "-", site: "same-origin",
+		}); got.status != http.StatusNotFound || got.header.Get("Set-Cookie") != "" {
 			t.Errorf("%s of a used link: status %d, want 404", method, got.status)
 		}
 	}
-	organization := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme"}`, linkCookie: cookie, site: "same-origin"})
+	organization := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme"}`, linkCookie: cookie, site: "same-origin",
+	})
 	for name, c := range map[string]struct {
 		adminRequest
 		want int
@@ -87,7 +98,8 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 		t.Fatalf("keys %v", keys)
 	}
 	key := keys[0].(map[string]any)
-	if key["kind"] != "browser" || key["created_by"] != "operator" || key["id"] != created["id"] || key["creator_left"] != false {
+	if key["kind"] != "browser" || key["created_by"] != "operator" || key["id"] != created["id"] ||
+		key["creator_left"] != false {
 		t.Errorf("key %v", key)
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + key["id"].(string)})
@@ -102,14 +114,19 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
-			if got := o.do(adminRequest{method: "POST", path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true}); got.header.Get("Set-Cookie") != "" {
+			if got := o.do(adminRequest{
+				method: "POST", path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true,
+			}); got.header.Get("Set-Cookie") != "" {
 				entered.Store(i, true)
 			}
 		})
 	}
 	wg.Wait()
 	count := 0
-	entered.Range(func(any, any) bool { count++; return true })
+	entered.Range(func(any, any) bool {
+		count++
+		return true
+	})
 	if count != 1 {
 		t.Errorf("%d browsers were signed in, want 1", count)
 	}
@@ -122,7 +139,8 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	createKey := func(path, body string) (id, token string) {
 		t.Helper()
 		created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body})
-		if text := created["key"].(string); !strings.HasPrefix(text, "dom_us_key_") || !strings.HasSuffix(text, created["hint"].(string)) {
+		if text := created["key"].(string); !strings.HasPrefix(text, "dom_us_key_") ||
+			!strings.HasSuffix(text, created["hint"].(string)) {
 			t.Errorf("created key = %v", created)
 		}
 		return created["id"].(string), "Bearer " + created["key"].(string)
@@ -143,11 +161,13 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	wantStatus(region, "POST", keysPath, `{"name":"more","rights":["people:read"]}`, http.StatusForbidden)
 	wantStatus(region, "POST", "/api/v1/console-links", "", http.StatusForbidden)
 
-	_, limited := createKey(keysPath, `{"name":"x","rights":["people:read","organizations:write"],"organizations":["`+string(mine.id)+`"]}`)
+	_, limited := createKey(keysPath,
+		`{"name":"x","rights":["people:read","organizations:write"],"organizations":["`+string(mine.id)+`"]}`)
 	wantStatus(limited, "GET", mine.path+"/users", "", http.StatusOK)
 	wantStatus(limited, "GET", theirs.path+"/users", "", http.StatusNotFound)
 	wantStatus(limited, "GET", "/api/v1/roles", "", http.StatusForbidden)
-	if list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath, token: limited})["organizations"].([]any); len(list) != 1 ||
+	if list := o.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: organizationsPath, token: limited})["organizations"].([]any); len(list) != 1 ||
 		list[0].(map[string]any)["id"] != string(mine.id) {
 		t.Errorf("a limited key sees the organizations %v", list)
 	}
@@ -170,7 +190,8 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	o.wantProblem(adminRequest{method: "DELETE", path: theirs.path + "/keys/" + orgKeyID}, http.StatusNotFound, "")
 
 	list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
-	if last := list[len(list)-1].(map[string]any); len(list) != 3 || last["created_by"] != "key:"+orgKeyID || last["creator_left"] != false {
+	if last := list[len(list)-1].(map[string]any); len(list) != 3 || last["created_by"] != "key:"+orgKeyID ||
+		last["creator_left"] != false {
 		t.Errorf("keys %v", list)
 	}
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: mine.path + "/keys/" + orgKeyID})
@@ -201,14 +222,23 @@ func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
 		`{"name":"x","rights":["people:read"],"scope":"all"}`:                           "scope",
 	} {
 		o.wantProblem(adminRequest{method: "POST", path: keysPath, body: body}, http.StatusBadRequest, field)
-		o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: body, session: e.owner}, http.StatusBadRequest, field)
+		o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: body, session: e.owner},
+			http.StatusBadRequest, field)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: keysPath, body: `{"name":"x","rights":["people:read"],"organizations":["none"]}`}, http.StatusBadRequest, "organizations")
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: `{"name":"x","rights":["region:read"]}`}, http.StatusBadRequest, "rights")
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: `{"name":"x","rights":["people:read"]}`, session: e.breakGlass}, http.StatusForbidden, "")
-	o.wantProblem(adminRequest{method: "POST", path: keysPath, body: strings.Repeat(" ", 70_000)}, http.StatusRequestEntityTooLarge, "")
+	o.wantProblem(adminRequest{
+		method: "POST", path: keysPath, body: `{"name":"x","rights":["people:read"],"organizations":["none"]}`,
+	}, http.StatusBadRequest, "organizations")
+	o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: `{"name":"x","rights":["region:read"]}`},
+		http.StatusBadRequest, "rights")
+	o.wantProblem(adminRequest{
+		method: "POST", path: e.path + "/keys", body: `{"name":"x","rights":["people:read"]}`, session: e.breakGlass,
+	}, http.StatusForbidden, "")
+	o.wantProblem(adminRequest{method: "POST", path: keysPath, body: strings.Repeat(" ", 70_000)},
+		http.StatusRequestEntityTooLarge, "")
 	o.wantProblem(adminRequest{method: "POST", path: keysPath, body: `{"name":"x",`}, http.StatusBadRequest, "")
-	for _, token := range []string{"dom_us_key_", "dom_us_key_x", "dom_us_link_" + strings.Repeat("x", 49), "dom_us_key_" + strings.Repeat("x", 5000)} {
+	for _, token := range []string{
+		"dom_us_key_", "dom_us_key_x", "dom_us_link_" + strings.Repeat("x", 49), "dom_us_key_" + strings.Repeat("x", 5000),
+	} {
 		o.wantProblem(adminRequest{method: "GET", path: keysPath, token: "Bearer " + token}, http.StatusUnauthorized, "")
 	}
 }
@@ -236,18 +266,24 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	}
 	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
-		token := "Bearer " + o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: keysPath, body: `{"name":"x","rights":["` + permission + `"]}`})["key"].(string)
+		token := "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: keysPath, body: `{"name":"x","rights":["` + permission + `"]}`,
+		})["key"].(string)
 		subject, granted, _ := strings.Cut(permission, ":")
 		for _, r := range apiRoutes() {
 			if r.ID == "getBackup" || r.ID == "transferLeader" {
 				continue // these operations would disturb the region for the rest of the test
 			}
 			routeSubject, required, _ := strings.Cut(r.Scope, ":")
-			got := o.do(adminRequest{method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: bodyFor(r), token: token})
+			got := o.do(adminRequest{
+				method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: bodyFor(r), token: token,
+			})
 			covers := routeSubject == subject || subject == "region" && (routeSubject == "backups" || routeSubject == "nodes")
-			allowed := covers && (granted == "write" || required == "read") || permission == "people:write" && routeSubject == "sessions"
+			allowed := covers && (granted == "write" || required == "read") ||
+				permission == "people:write" && routeSubject == "sessions"
 			if allowed == strings.Contains(got.body, "this key has not the right") {
-				t.Errorf("key with %s, %s %s (requires %s): status %d: %s", permission, r.Method, r.Path, r.Scope, got.status, got.body)
+				t.Errorf("key with %s, %s %s (requires %s): status %d: %s", permission, r.Method, r.Path, r.Scope,
+					got.status, got.body)
 			}
 		}
 	}
@@ -264,7 +300,8 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	path := linkPath(t, created)
 	findLinkInList := func() map[string]any {
 		t.Helper()
-		for _, link := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/setup-links"})["setup_links"].([]any) {
+		for _, link := range o.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: e.path + "/setup-links"})["setup_links"].([]any) {
 			if link := link.(map[string]any); link["id"] == created["id"] {
 				return link
 			}
@@ -273,7 +310,8 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 		return nil
 	}
 	o.do(adminRequest{method: "HEAD", path: path, token: "-"})
-	if link := findLinkInList(); link["opened_at"] != nil || link["return_url"] != "https://product.example/settings" || link["url"] != nil {
+	if link := findLinkInList(); link["opened_at"] != nil || link["return_url"] != "https://product.example/settings" ||
+		link["url"] != nil {
 		t.Errorf("link %v", link)
 	}
 	cookie := o.followLink("GET", path, "/console/acme/sign-in")
@@ -283,15 +321,20 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	}
 	doAsGuest := func(method, path, body string, want int) map[string]any {
 		t.Helper()
-		return o.mustDo(want, adminRequest{method: method, path: path, body: body, linkCookie: cookie, site: "same-origin", contentType: "application/json"})
+		return o.mustDo(want, adminRequest{
+			method: method, path: path, body: body, linkCookie: cookie, site: "same-origin", contentType: "application/json",
+		})
 	}
-	registration := `"issuer":"` + admintest.NewIssuer(t).URL + `","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
+	registration := `"issuer":"` + admintest.NewIssuer(t).URL +
+		`","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
 	request := doAsGuest("POST", e.path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
 	if addresses := request["break_glass"].([]any); len(addresses) != 1 || addresses[0] != "help@acme.example" {
 		t.Errorf("the request did not inherit the organization's break-glass addresses: %v", addresses)
 	}
-	doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`, http.StatusOK)
-	problem := doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"break_glass":["me@acme.example"]}`, http.StatusForbidden)
+	doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`,
+		http.StatusOK)
+	problem := doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string),
+		`{`+registration+`,"break_glass":["me@acme.example"]}`, http.StatusForbidden)
 	if problem["field"] != "break_glass" || !strings.Contains(problem["detail"].(string), "owner") {
 		t.Errorf("problem = %v", problem)
 	}
@@ -301,7 +344,9 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	doAsGuest("DELETE", e.path+"/domains/more.example", ``, http.StatusForbidden)
 	doAsGuest("POST", e.path+"/scim-tokens", `{"name":"Entra"}`, http.StatusCreated)
 	doAsGuest("GET", e.path, "", http.StatusOK)
-	if got := o.do(adminRequest{method: "GET", path: "/console/acme/sign-in", linkCookie: cookie}); got.status != http.StatusOK || !strings.Contains(got.body, "it@acme.example") {
+	if got := o.do(adminRequest{
+		method: "GET", path: "/console/acme/sign-in", linkCookie: cookie,
+	}); got.status != http.StatusOK || !strings.Contains(got.body, "it@acme.example") {
 		t.Errorf("the guest's first page: status %d: %s", got.status, got.body)
 	}
 	doAsGuest("PUT", e.path+"/access", `{}`, http.StatusForbidden)
@@ -310,11 +355,13 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	doAsGuest("POST", e.path+"/setup-links", `{"steps":["domains"]}`, http.StatusForbidden)
 	doAsGuest("GET", other.path, "", http.StatusNotFound)
 	doAsGuest("GET", keysPath, "", http.StatusForbidden)
-	o.wantProblem(adminRequest{method: "GET", path: e.path, token: "Bearer " + strings.TrimPrefix(path, "/enter/")}, http.StatusUnauthorized, "")
+	o.wantProblem(adminRequest{method: "GET", path: e.path, token: "Bearer " + strings.TrimPrefix(path, "/enter/")},
+		http.StatusUnauthorized, "")
 
 	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/setup-links/" + created["id"].(string)})
 	doAsGuest("GET", e.path, "", http.StatusUnauthorized)
-	if got := o.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusNotFound || got.header.Get("Set-Cookie") != "" {
+	if got := o.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusNotFound ||
+		got.header.Get("Set-Cookie") != "" {
 		t.Errorf("a revoked link: %d", got.status)
 	}
 }
@@ -335,10 +382,16 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 		o.wantProblem(adminRequest{method: "POST", path: e.path + "/setup-links", body: body}, http.StatusBadRequest, field)
 	}
 	createKey := func(permission string) string {
-		return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: keysPath, body: `{"name":"x","rights":["keys:write","` + permission + `"]}`})["key"].(string)
+		return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: keysPath, body: `{"name":"x","rights":["keys:write","` + permission + `"]}`,
+		})["key"].(string)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:read")}, http.StatusForbidden, "")
-	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:write")})
+	o.wantProblem(adminRequest{
+		method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:read"),
+	}, http.StatusForbidden, "")
+	o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:write"),
+	})
 }
 
 // A setup link applies only to its own organization. Everywhere else, the browser keeps its existing session, because
@@ -346,16 +399,21 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
 	o := newAdminEnv(t)
 	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
-	cookie := o.followLink("GET", linkPath(t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: theirs.path + "/setup-links", body: `{"steps":["domains"]}`})), "/console/theirs/domains")
+	cookie := o.followLink("GET", linkPath(t, o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: theirs.path + "/setup-links", body: `{"steps":["domains"]}`,
+	})), "/console/theirs/domains")
 	for path, want := range map[string]int{
-		mine.path + "/users": http.StatusOK, theirs.path + "/domains": http.StatusOK, theirs.path + "/users": http.StatusForbidden, keysPath: http.StatusUnauthorized,
+		mine.path + "/users": http.StatusOK, theirs.path + "/domains": http.StatusOK,
+		theirs.path + "/users": http.StatusForbidden, keysPath: http.StatusUnauthorized,
 		"/console/mine/people": http.StatusOK, "/console/theirs/people": http.StatusForbidden,
 	} {
 		if got := o.do(adminRequest{method: "GET", path: path, linkCookie: cookie, session: mine.owner}); got.status != want {
 			t.Errorf("%s: status %d, want %d: %s", path, got.status, want, got.body)
 		}
 	}
-	if got := o.do(adminRequest{method: "GET", path: "/console", linkCookie: cookie, session: mine.owner, noRedirect: true}); got.header.Get("Location") != "/console/mine" {
+	if got := o.do(adminRequest{
+		method: "GET", path: "/console", linkCookie: cookie, session: mine.owner, noRedirect: true,
+	}); got.header.Get("Location") != "/console/mine" {
 		t.Errorf("/console redirects to %q", got.header.Get("Location"))
 	}
 }

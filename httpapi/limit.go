@@ -13,7 +13,10 @@ import (
 
 func rateLimitError(wait time.Duration, detail string) error {
 	return &httpError{
-		status: http.StatusTooManyRequests, title: http.StatusText(http.StatusTooManyRequests), retryAfter: wait, detail: detail,
+		status:     http.StatusTooManyRequests,
+		title:      http.StatusText(http.StatusTooManyRequests),
+		retryAfter: wait,
+		detail:     detail,
 	}
 }
 

@@ -30,7 +30,9 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	token := map[string]string{}
 	for _, slug := range []string{"noisy", "quiet"} {
 		path := o.createOrganization(slug)
-		created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"idp"}`})
+		created := o.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: path + "/scim-tokens", body: `{"name":"idp"}`,
+		})
 		base[slug], token[slug] = "/scim/v2/"+path[strings.LastIndex(path, "/")+1:], "Bearer "+created["token"].(string)
 	}
 	get := func(slug, path string) reply {
@@ -53,7 +55,9 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	if got := get("quiet", "/Users"); got.status != http.StatusOK {
 		t.Errorf("other organization: %d %s", got.status, got.body)
 	}
-	if got := o.do(adminRequest{method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong"}); got.status != http.StatusUnauthorized {
+	if got := o.do(adminRequest{
+		method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong",
+	}); got.status != http.StatusUnauthorized {
 		t.Errorf("invalid token: %d, want 401; only authenticated callers may see rate limits", got.status)
 	}
 	for range 10 { // unauthenticated requests do not count toward the limit
@@ -81,7 +85,8 @@ func checkLimited(t *testing.T, path string, got reply) {
 		Schemas []string `json:"schemas"`
 		Status  string   `json:"status"`
 	}
-	if err := json.Unmarshal([]byte(got.body), &body); err != nil || got.status != 429 || got.header.Get("Retry-After") != "1" ||
+	if err := json.Unmarshal([]byte(got.body), &body); err != nil || got.status != 429 ||
+		got.header.Get("Retry-After") != "1" ||
 		body.Status != "429" || len(body.Schemas) != 1 || got.header.Get("Content-Type") != "application/scim+json" {
 		t.Errorf("%s: %d %v %s", path, got.status, got.header, got.body)
 	}
@@ -93,7 +98,10 @@ func TestAPI_limitsOutboundRequests(t *testing.T) {
 	o := newRateLimitedEnv(t)
 	mine, other := o.newOrgFixture("mine"), o.newOrgFixture("other")
 	check := func(e *orgFixture) adminRequest {
-		return adminRequest{method: "GET", path: e.path + "/connection-requests/" + e.params["request"] + "/discovery", session: e.owner, site: "same-origin"}
+		return adminRequest{
+			method: "GET", path: e.path + "/connection-requests/" + e.params["request"] + "/discovery",
+			session: e.owner, site: "same-origin",
+		}
 	}
 	for range 30 {
 		o.mustDo(http.StatusOK, check(mine))
@@ -102,7 +110,10 @@ func TestAPI_limitsOutboundRequests(t *testing.T) {
 	for _, a := range []adminRequest{
 		check(mine),
 		{method: "POST", path: mine.path + "/connection-requests", session: mine.breakGlass, site: "same-origin", body: body},
-		{method: "POST", path: mine.path + "/domains/" + mine.params["name"] + "/verify", session: mine.owner, site: "same-origin", body: `{}`},
+		{
+			method: "POST", path: mine.path + "/domains/" + mine.params["name"] + "/verify", session: mine.owner,
+			site: "same-origin", body: `{}`,
+		},
 	} {
 		if got := o.do(a); got.status != http.StatusTooManyRequests || got.header.Get("Retry-After") != "2" {
 			t.Errorf("%s %s: %d, Retry-After %q\n%s", a.method, a.path, got.status, got.header.Get("Retry-After"), got.body)

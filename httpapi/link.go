@@ -24,9 +24,13 @@ func (a *server) getLink(c *gin.Context) error {
 		return a.redeemLink(c)
 	}
 	return a.render(c, http.StatusOK, ui.Message{
-		Frame: a.frame("Open the console"), Tone: ui.ToneCalm, Heading: "Open the console in this browser",
-		Text:   "This browser will have operator permissions for 12 hours.",
-		Advice: "The link works once. If you did not request it, close this page.", Action: "Open the console", Send: c.Request.URL.EscapedPath(),
+		Frame:   a.frame("Open the console"),
+		Tone:    ui.ToneCalm,
+		Heading: "Open the console in this browser",
+		Text:    "This browser will have operator permissions for 12 hours.",
+		Advice:  "The link works once. If you did not request it, close this page.",
+		Action:  "Open the console",
+		Send:    c.Request.URL.EscapedPath(),
 	})
 }
 
@@ -52,7 +56,8 @@ func (a *server) redeemLink(c *gin.Context) error {
 
 // renderLinkError renders a page that explains why a link cannot be used.
 func (a *server) renderLinkError(c *gin.Context, err error) error {
-	if kind := directory.KindOf(err); kind != directory.KindUnauthenticated && kind != directory.KindReplayed && kind != directory.KindNotFound {
+	if kind := directory.KindOf(err); kind != directory.KindUnauthenticated && kind != directory.KindReplayed &&
+		kind != directory.KindNotFound {
 		return a.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
 	return a.render(c, http.StatusNotFound, ui.Message{

@@ -59,7 +59,9 @@ func (a *server) localSignInHandler(e *localSignInPage) handler {
 
 // renderLocalSignIn renders a page that offers a passkey and the other available sign-in methods. It preserves values
 // from the submitted form or the link.
-func (a *server) renderLocalSignIn(c *gin.Context, e *localSignInPage, status int, formValue func(string) string, notice string) error {
+func (a *server) renderLocalSignIn(
+	c *gin.Context, e *localSignInPage, status int, formValue func(string) string, notice string,
+) error {
 	page := ui.LocalSignIn{Frame: a.frame(e.title), Action: e.path, Emergency: e.emergency, Notice: notice}
 	if hint := formValue(fieldHint); directory.EmailDomain(hint) != "" {
 		page.Email = directory.Truncate(hint, maxInputLength)
@@ -74,7 +76,8 @@ func (a *server) renderLocalSignIn(c *gin.Context, e *localSignInPage, status in
 		page.ReturnTo = target
 	}
 	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), a.brandedLink(c, withReturnTo(e.path, page.ReturnTo))
-	if link := a.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") { // the organization has an identity provider
+	if link := a.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") {
+		// the organization has an identity provider
 		page.Back = link
 	}
 	prompt, err := a.Local.BeginPasskeySignIn(c.Request.Context())
@@ -108,7 +111,10 @@ func (a *server) parseForm(c *gin.Context) (formValue func(string) string, handl
 
 func (a *server) clientInfo(c *gin.Context) local.Browser {
 	return local.Browser{
-		Cookies: c.Request.Cookies(), Agent: oidc.BrowserFamily(c.Request.UserAgent()), Address: c.ClientIP(), Language: a.language(c),
+		Cookies:  c.Request.Cookies(),
+		Agent:    oidc.BrowserFamily(c.Request.UserAgent()),
+		Address:  c.ClientIP(),
+		Language: a.language(c),
 	}
 }
 
@@ -153,7 +159,9 @@ func (a *server) signInWithEmail(c *gin.Context) error {
 
 // handleFirstStep passes a sign-in form to submit, and redirects to the page for entering the emailed code. The
 // response is the same whether or not the form matches a user. A malformed form is shown again with notice.
-func (a *server) handleFirstStep(c *gin.Context, e *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error)) error {
+func (a *server) handleFirstStep(
+	c *gin.Context, e *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
+) error {
 	formValue, handled, err := a.parseForm(c)
 	if handled {
 		return err
@@ -188,7 +196,11 @@ func (a *server) codePageHandler(e *localSignInPage) handler {
 func (a *server) renderCodePage(c *gin.Context, e *localSignInPage, status int, returnTo, notice string) error {
 	a.restoreBrand(c)
 	page := ui.MailedCode{
-		Frame: a.frame(e.title), Action: e.codePath(), ReturnTo: oidc.SanitizeReturnTo(returnTo), Back: a.brandedLink(c, withReturnTo(e.path, returnTo)), Notice: notice,
+		Frame:    a.frame(e.title),
+		Action:   e.codePath(),
+		ReturnTo: oidc.SanitizeReturnTo(returnTo),
+		Back:     a.brandedLink(c, withReturnTo(e.path, returnTo)),
+		Notice:   notice,
 	}
 	page.Self = withReturnTo(e.codePath(), returnTo)
 	return a.render(c, status, page)
@@ -217,7 +229,8 @@ func (a *server) signInWithCode(e *localSignInPage) handler {
 // session is for repairing sign-in and grants no access to applications, so it is redirected to our home page instead.
 func (a *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
 	if oldToken := a.sessionToken(c.Request); oldToken != "" {
-		_ = a.SignIn.Close(c.Request.Context(), oldToken) // if this fails, the old session eventually expires, and its cookie is replaced anyway
+		// if this fails, the old session eventually expires, and its cookie is replaced anyway
+		_ = a.SignIn.Close(c.Request.Context(), oldToken)
 	}
 	a.deleteCookiesIfSet(c, done.ClearCookie, a.SignIn.HintCookie(), a.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))

@@ -64,9 +64,14 @@ func (a *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue fu
 	a.deleteCookie(c, changed.ClearCookie)
 	a.deleteCookie(c, a.SignIn.SessionCookie())
 	return a.render(c, http.StatusOK, ui.Message{
-		Frame: a.frame("Change address"), Tone: ui.ToneCalm, Heading: "The address was changed",
-		Text: "The root account now has the address %s. All of its sessions have ended.", Values: []any{changed.Email},
-		Advice: "Sign in with the same passkey as before. Your recovery codes work with the new address.", Action: "Sign in", Link: pathLocal,
+		Frame:   a.frame("Change address"),
+		Tone:    ui.ToneCalm,
+		Heading: "The address was changed",
+		Text:    "The root account now has the address %s. All of its sessions have ended.",
+		Values:  []any{changed.Email},
+		Advice:  "Sign in with the same passkey as before. Your recovery codes work with the new address.",
+		Action:  "Sign in",
+		Link:    pathLocal,
 	})
 }
 
@@ -78,8 +83,11 @@ func (a *server) confirmUndoEmailChange(c *gin.Context) error {
 		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
 	return a.render(c, http.StatusOK, ui.RevertEmailChange{
-		Frame: a.frame("Didn’t make this change?"), Organization: found.Organization, Before: found.Previous, Present: found.Current,
-		Action: local.UndoAddressPath + c.Param("token"),
+		Frame:        a.frame("Didn’t make this change?"),
+		Organization: found.Organization,
+		Before:       found.Previous,
+		Present:      found.Current,
+		Action:       local.UndoAddressPath + c.Param("token"),
 	})
 }
 
@@ -93,8 +101,11 @@ func (a *server) undoEmailChange(c *gin.Context) error {
 		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
 	return a.render(c, http.StatusOK, ui.Message{
-		Frame: a.frame("Change undone"), Tone: ui.ToneCalm, Heading: "The change was undone",
-		Text: "The root account of %s has the address %s again. No one can sign in to it for now.", Values: []any{found.Organization, found.Previous},
-		Advice: "Ask the operator of the service, or another owner of your organization, to send you a new setup link and to check the audit log for other changes.",
+		Frame:   a.frame("Change undone"),
+		Tone:    ui.ToneCalm,
+		Heading: "The change was undone",
+		Text:    "The root account of %s has the address %s again. No one can sign in to it for now.",
+		Values:  []any{found.Organization, found.Previous},
+		Advice:  "Ask the operator of the service, or another owner of your organization, to send you a new setup link and to check the audit log for other changes.",
 	})
 }

@@ -21,8 +21,10 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	b := p.browser()
 	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
 	p.wantPage(p.getPage(b, "/account/keys"), http.StatusOK, "New address")
-	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest, "needs its own address")
-	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {"nobody"}}), http.StatusBadRequest, "address is not supported")
+	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest,
+		"needs its own address")
+	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {"nobody"}}), http.StatusBadRequest,
+		"address is not supported")
 	p.wantRedirect(p.post(b, "/account/keys/address", url.Values{"email": {"mailto:IT@acme.example"}}), "/account/address")
 	p.wantPage(p.getPage(b, "/account/address"), http.StatusOK, "Change address")
 	code := p.extractFromEmail("it@acme.example", emailCodePattern)
@@ -37,7 +39,8 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	if err := p.nodes[0].services().Local.SendAddressChangeNotice(t.Context(), p.id, o.Record().RootMoves[0].Seq); err != nil {
 		t.Fatal(err)
 	}
-	link, stranger := p.extractFromEmail(rootEmail, undoLinkPattern), p.browser()
+	link := p.extractFromEmail(rootEmail, undoLinkPattern)
+	stranger := p.browser()
 	p.wantPage(p.getPage(stranger, link), http.StatusOK, "Didn’t make this change?")
 	if p.sessionOf(b) == nil {
 		t.Error("a GET of the undo link ended the session")

@@ -133,7 +133,8 @@ func (p *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
 // sendEnrollmentLink emails an enrollment link and returns its path.
 func (p *localEnv) sendEnrollmentLink(to string) string {
 	p.testEnv.t.Helper()
-	if _, err := p.nodes[0].services().Local.MailSetup(p.testEnv.t.Context(), api.Call{Organization: string(p.id)}, api.SetupMail{Email: to}); err != nil {
+	if _, err := p.nodes[0].services().Local.MailSetup(p.testEnv.t.Context(), api.Call{Organization: string(p.id)},
+		api.SetupMail{Email: to}); err != nil {
 		p.testEnv.t.Fatal(err)
 	}
 	return p.extractFromEmail(to, enrollmentLinkPattern)
@@ -148,7 +149,8 @@ func (p *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 		p.testEnv.t.Fatal(err)
 	}
 	page := p.post(b, link+"/passkey", url.Values{"response": {string(response)}, "name": {"Blue <key>"}})
-	if page.status != http.StatusOK || !strings.Contains(page.body, "Your passkey is ready") || !strings.Contains(page.body, "Blue &lt;key&gt;") {
+	if page.status != http.StatusOK || !strings.Contains(page.body, "Your passkey is ready") ||
+		!strings.Contains(page.body, "Blue &lt;key&gt;") {
 		p.testEnv.t.Fatalf("the passkey was not added: %d\n%s", page.status, page.body)
 	}
 	var codes []string
@@ -166,7 +168,9 @@ func (p *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *loca
 		p.testEnv.t.Fatal(err)
 	}
 	address := mustURL(p.testEnv.t, path)
-	return p.post(b, address.Path+"/passkey", url.Values{"response": {string(response)}, "return_to": {address.Query().Get("return_to")}})
+	return p.post(b, address.Path+"/passkey", url.Values{
+		"response": {string(response)}, "return_to": {address.Query().Get("return_to")},
+	})
 }
 
 // wantRedirect checks that the response is a 303 redirect to the given location.

@@ -27,7 +27,9 @@ func (a *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err 
 	principal, err := a.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
-		return local.Caller{User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: a.language(c)}, false, nil
+		return local.Caller{
+			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: a.language(c),
+		}, false, nil
 	case directory.KindUnauthenticated:
 		return local.Caller{}, true, redirect(c, reauthenticateURL)
 	default:
@@ -50,13 +52,23 @@ func (a *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, 
 		return a.renderLocalRefusal(c, err, pathKeys, "")
 	}
 	page := ui.Keys{
-		Frame: a.frame("Passkeys"), Email: keys.Email, Action: pathKeys, Options: a.startPasskeyPrompt(c, keys.Prompt), Root: keys.Root, Codes: keys.CanHaveCodes,
-		Left: keys.RemainingCodes, Fresh: keys.Fresh, Again: reauthenticateURL, Notice: notice,
+		Frame:   a.frame("Passkeys"),
+		Email:   keys.Email,
+		Action:  pathKeys,
+		Options: a.startPasskeyPrompt(c, keys.Prompt),
+		Root:    keys.Root,
+		Codes:   keys.CanHaveCodes,
+		Left:    keys.RemainingCodes,
+		Fresh:   keys.Fresh,
+		Again:   reauthenticateURL,
+		Notice:  notice,
 	}
 	page.Self = pathKeys
 	for _, key := range keys.Passkeys {
 		row := ui.Passkey{
-			ID: base64.RawURLEncoding.EncodeToString([]byte(key.ID)), Name: key.Name, Created: p.Language.FormatDate(key.Created.UTC()),
+			ID:      base64.RawURLEncoding.EncodeToString([]byte(key.ID)),
+			Name:    key.Name,
+			Created: p.Language.FormatDate(key.Created.UTC()),
 		}
 		if key.LastUsed > 0 {
 			row.LastUsed = p.Language.FormatDate(key.LastUsed.UTC())
@@ -67,7 +79,9 @@ func (a *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, 
 }
 
 // credentialFormHandler returns a handler that parses a form, requires a signed-in user, and calls change.
-func (a *server) credentialFormHandler(change func(c *gin.Context, p local.Caller, formValue func(string) string) error) handler {
+func (a *server) credentialFormHandler(
+	change func(c *gin.Context, p local.Caller, formValue func(string) string) error,
+) handler {
 	return func(c *gin.Context) error {
 		formValue, handled, err := a.parseForm(c)
 		if handled {
@@ -120,6 +134,11 @@ func (a *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(strin
 		return err
 	}
 	return a.render(c, http.StatusOK, ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Email: renewed.Email, Codes: collections.Map(renewed.Recovery, seal.Secret.Reveal), Where: renewed.RecoveryURL, Link: pathKeys, Action: "I have saved them",
+		Frame:  a.frame("Recovery codes"),
+		Email:  renewed.Email,
+		Codes:  collections.Map(renewed.Recovery, seal.Secret.Reveal),
+		Where:  renewed.RecoveryURL,
+		Link:   pathKeys,
+		Action: "I have saved them",
 	})
 }

@@ -25,8 +25,15 @@ func (a *server) renderEnrollmentPage(c *gin.Context, status int, notice string)
 		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
 	return a.render(c, status, ui.SetUp{
-		Frame: a.frame("Set up your sign-in"), Action: local.EnrollmentPath + token, Organization: setup.Organization, Email: setup.Email,
-		Options: a.startPasskeyPrompt(c, setup.Prompt), Passkeys: setup.Passkeys, Codes: setup.CanHaveCodes, Mail: setup.AllowsEmailCode, Notice: notice,
+		Frame:        a.frame("Set up your sign-in"),
+		Action:       local.EnrollmentPath + token,
+		Organization: setup.Organization,
+		Email:        setup.Email,
+		Options:      a.startPasskeyPrompt(c, setup.Prompt),
+		Passkeys:     setup.Passkeys,
+		Codes:        setup.CanHaveCodes,
+		Mail:         setup.AllowsEmailCode,
+		Notice:       notice,
 	})
 }
 
@@ -98,14 +105,23 @@ func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollRes
 	next = a.brandedLink(c, next)
 	if len(enrolled.Recovery) == 0 {
 		return a.render(c, http.StatusOK, ui.Message{
-			Frame: a.frame("Passkey added"), Tone: ui.ToneCalm, Heading: "Your passkey is ready",
-			Text: "“%s” was added. You can sign in with it now.", Values: []any{enrolled.Passkey}, Action: "Sign in", Link: next,
+			Frame:   a.frame("Passkey added"),
+			Tone:    ui.ToneCalm,
+			Heading: "Your passkey is ready",
+			Text:    "“%s” was added. You can sign in with it now.",
+			Values:  []any{enrolled.Passkey},
+			Action:  "Sign in",
+			Link:    next,
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame: a.frame("Recovery codes"), Passkey: enrolled.Passkey, Email: enrolled.Email, Codes: collections.Map(enrolled.Recovery, seal.Secret.Reveal),
-		Where: enrolled.RecoveryURL,
-		Link:  next, Action: "I have saved them, continue to sign-in",
+		Frame:   a.frame("Recovery codes"),
+		Passkey: enrolled.Passkey,
+		Email:   enrolled.Email,
+		Codes:   collections.Map(enrolled.Recovery, seal.Secret.Reveal),
+		Where:   enrolled.RecoveryURL,
+		Link:    next,
+		Action:  "I have saved them, continue to sign-in",
 	}
 	if a.Local.SupportsPasskeys() {
 		page.Next = local.EnrollmentPath + enrolled.NextToken

@@ -29,7 +29,8 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	signedIn := p.signInWithPasskey(b, "/login/local?return_to=%2Faccount%2Fkeys", key)
 	p.wantRedirect(signedIn, "/account/keys")
 	session := findSetCookie(signedIn, "domicile_session")
-	if session == nil || !session.HttpOnly || session.Path != "/" || session.Domain != "" || session.SameSite != http.SameSiteLaxMode ||
+	if session == nil || !session.HttpOnly || session.Path != "/" || session.Domain != "" ||
+		session.SameSite != http.SameSiteLaxMode ||
 		session.MaxAge != 12*3600 || !strings.HasPrefix(session.Value, "dom_us_session_") {
 		t.Errorf("session cookie %v", session)
 	}
@@ -57,15 +58,19 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	p.wantPage(p.getPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
 	signedIn := p.post(b, "/login/emergency/code", url.Values{"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)}})
 	p.wantRedirect(signedIn, "/")
-	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionBreakGlass || record.Email != breakGlassEmail ||
-		record.Expires-record.Created != directory.BreakGlassLifetime || findSetCookie(signedIn, "domicile_session").MaxAge != 3600 {
+	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionBreakGlass ||
+		record.Email != breakGlassEmail ||
+		record.Expires-record.Created != directory.BreakGlassLifetime ||
+		findSetCookie(signedIn, "domicile_session").MaxAge != 3600 {
 		t.Errorf("session %+v", record)
 	}
 	p.wantPage(p.getPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
 
 	// Sign in with a recovery code, which works without JavaScript.
 	b = p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {strings.ToLower(codes[3])}}), "/login/emergency/code")
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+		"email": {breakGlassEmail}, "recovery": {strings.ToLower(codes[3])},
+	}), "/login/emergency/code")
 	code := p.extractFromEmail(breakGlassEmail, emailCodePattern)
 	p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
 	notifications := 0
@@ -79,7 +84,9 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	}
 	// Neither the recovery code nor the emailed code can be reused.
 	b = p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[3]}}), "/login/emergency/code")
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+		"email": {breakGlassEmail}, "recovery": {codes[3]},
+	}), "/login/emergency/code")
 	if emails := p.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
@@ -92,14 +99,23 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 	b := p.browser()
 	page := p.getPage(b, "/login/local?organization=acme&return_to=%2Fx")
 	p.wantPage(page, http.StatusOK, `value="acme"`)
-	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{"email": {" Guest@Contractor.org"}, "organization": {"ACME "}, "return_to": {"/x"}}), "/login/local/code?return_to=%2Fx")
-	p.wantRedirect(p.post(b, "/login/local/code", url.Values{"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}, "return_to": {"/x"}}), "/x")
+	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{
+		"email": {" Guest@Contractor.org"}, "organization": {"ACME "}, "return_to": {"/x"},
+	}), "/login/local/code?return_to=%2Fx")
+	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
+		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}, "return_to": {"/x"},
+	}), "/x")
 	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
-	p.wantPage(p.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}), http.StatusBadRequest, "Enter a valid e-mail address")
-	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}, "return_to": {"https://evil.example"}}), "/login/local/code")
-	p.wantRedirect(p.post(b, "/login/local/code", url.Values{"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}}), "/")
+	p.wantPage(p.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
+		http.StatusBadRequest, "Enter a valid e-mail address")
+	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{
+		"email": {invitedEmail}, "organization": {"acme"}, "return_to": {"https://evil.example"},
+	}), "/login/local/code")
+	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
+		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)},
+	}), "/")
 }
 
 // Without JavaScript, an invited user can accept the invitation with an emailed code. For the root user, such a code is
@@ -109,7 +125,9 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	b, link := p.browser(), p.sendEnrollmentLink(invitedEmail)
 	p.wantPage(p.getPage(b, link), http.StatusOK, "Use a code by mail")
 	p.wantRedirect(p.post(b, link+"/mail", nil), "/login/local/code")
-	p.wantRedirect(p.post(b, "/login/local/code", url.Values{"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}}), "/")
+	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
+		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)},
+	}), "/")
 	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
@@ -135,17 +153,24 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 		}
 		code := p.getPage(b, a.header.Get("Location"))
 		wrong := p.post(b, a.header.Get("Location"), url.Values{"code": {"00000000"}})
-		return fmt.Sprint(a.status, a.header.Get("Location"), a.body, len(cookie.Value), cookie.MaxAge, code.status, code.body, wrong.status, wrong.body)
+		return fmt.Sprint(a.status, a.header.Get("Location"), a.body, len(cookie.Value), cookie.MaxAge, code.status,
+			code.body, wrong.status, wrong.body)
 	}
 	for name, forms := range map[string][]url.Values{
 		"/login/emergency/recovery": {
-			{"email": {rootEmail}, "recovery": {codes[0]}}, {"email": {rootEmail}, "recovery": {guess}},
-			{"email": {breakGlassEmail}, "recovery": {guess}}, {"email": {"nobody@acme.example"}, "recovery": {guess}},
-			{"email": {"root@mail.acme.example"}, "recovery": {codes[1]}}, {"email": {"root@globex.example"}, "recovery": {codes[1]}},
+			{"email": {rootEmail}, "recovery": {codes[0]}},
+			{"email": {rootEmail}, "recovery": {guess}},
+			{"email": {breakGlassEmail}, "recovery": {guess}},
+			{"email": {"nobody@acme.example"}, "recovery": {guess}},
+			{"email": {"root@mail.acme.example"}, "recovery": {codes[1]}},
+			{"email": {"root@globex.example"}, "recovery": {codes[1]}},
 		},
 		"/login/local/mail": {
-			{"email": {invitedEmail}, "organization": {"acme"}}, {"email": {"nobody@contractor.org"}, "organization": {"acme"}},
-			{"email": {invitedEmail}, "organization": {"globex"}}, {"email": {rootEmail}, "organization": {"acme"}}, {"email": {"x@y.example"}},
+			{"email": {invitedEmail}, "organization": {"acme"}},
+			{"email": {"nobody@contractor.org"}, "organization": {"acme"}},
+			{"email": {invitedEmail}, "organization": {"globex"}},
+			{"email": {rootEmail}, "organization": {"acme"}},
+			{"email": {"x@y.example"}},
 		},
 	} {
 		first := observe(name, forms[0])
@@ -165,25 +190,30 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 func TestAttack55_bruteForce(t *testing.T) {
 	p := newLocalEnv(t)
 	b := p.browser()
-	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
+	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}),
+		"/login/local/code")
 	code := p.extractFromEmail(invitedEmail, emailCodePattern)
 	for i := range 5 {
-		p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest, "code is wrong")
+		p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest,
+			"code is wrong")
 	}
 	p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is wrong")
 	p.wantSignedOut(b)
 	for range 4 {
-		p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
+		p.wantRedirect(p.post(p.browser(), "/login/local/mail",
+			url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	}
 	if n := len(p.takeEmails()); n != 4 {
 		t.Errorf("got %d emails, want 4", n)
 	}
-	p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
+	p.wantRedirect(p.post(p.browser(), "/login/local/mail",
+		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	if n := len(p.takeEmails()); n != 0 {
 		t.Errorf("%d emails were sent beyond the limit", n)
 	}
 	p.ledger.Advance(16 * time.Minute)
-	p.wantRedirect(p.post(p.browser(), "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
+	p.wantRedirect(p.post(p.browser(), "/login/local/mail",
+		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 }
 
 // A challenge is bound to one browser, one purpose and one region, and works only once.
@@ -200,7 +230,8 @@ func TestAttack55_challenges(t *testing.T) {
 	p.wantPage(p.post(p.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required") // no challenge
 	other := p.browser()
 	p.getPage(other, "/login/local")
-	p.wantPage(p.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid") // this browser has a different challenge
+	// this browser has a different challenge
+	p.wantPage(p.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid")
 	p.wantSignedOut(other)
 
 	// Present the challenge in the cookie for a different purpose.
@@ -225,7 +256,8 @@ func TestAttack55_challenges(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.ledger.Advance(10*time.Minute + time.Second)
-	p.wantPage(p.post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest, "expired")
+	p.wantPage(p.post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
+		"expired")
 }
 
 // Other sites cannot submit the sign-in forms. Signing in ends and replaces the browser's existing session, which
@@ -235,12 +267,16 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 	key := p.newAuthenticator()
 	p.enroll(rootEmail, key)
 	for _, path := range []string{
-		"/login/local/mail", "/login/local/passkey", "/login/local/code", "/login/emergency/recovery", "/login/emergency/passkey",
-		"/login/emergency/code", "/login/setup/x/passkey", "/login/setup/x/codes", "/account/keys/passkey", "/account/keys/remove", "/account/keys/codes",
+		"/login/local/mail", "/login/local/passkey", "/login/local/code", "/login/emergency/recovery",
+		"/login/emergency/passkey",
+		"/login/emergency/code", "/login/setup/x/passkey", "/login/setup/x/codes", "/account/keys/passkey",
+		"/account/keys/remove", "/account/keys/codes",
 		"/account/keys/address", "/account/address",
 	} {
-		p.wantPage(p.post(p.browser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden, "not sent from one of our pages")
-		p.wantPage(p.post(p.browser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"), http.StatusForbidden, "not sent from one of our pages")
+		p.wantPage(p.post(p.browser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
+			"not sent from one of our pages")
+		p.wantPage(p.post(p.browser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
+			http.StatusForbidden, "not sent from one of our pages")
 	}
 	b := p.browser()
 	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
@@ -258,7 +294,8 @@ func TestLocal_enrollmentLinkWorksOnceAndExpires(t *testing.T) {
 	b := p.browser()
 	page := p.getPage(b, link)
 	p.wantPage(page, http.StatusOK, "Acme &lt;Works&gt;")
-	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "; script-src 'self'") || strings.Contains(policy, "unsafe") {
+	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "; script-src 'self'") ||
+		strings.Contains(policy, "unsafe") {
 		t.Errorf("policy %q", policy)
 	}
 	if policy := p.getPage(b, "/login").header.Get("Content-Security-Policy"); strings.Contains(policy, "script-src") {
@@ -275,7 +312,8 @@ func TestLocal_enrollmentLinkWorksOnceAndExpires(t *testing.T) {
 	p.wantPage(p.post(b, link+"/codes", nil), http.StatusNotFound, "no longer valid")
 	p.wantPage(p.getPage(b, link), http.StatusNotFound, "no longer valid")
 	p.wantPage(p.getPage(b, "/login/setup/x"), http.StatusNotFound, "no longer valid")
-	p.wantPage(p.post(b, p.sendEnrollmentLink(invitedEmail)+"/passkey", url.Values{"response": {"{}"}}), http.StatusBadRequest, "was not added")
+	p.wantPage(p.post(b, p.sendEnrollmentLink(invitedEmail)+"/passkey", url.Values{"response": {"{}"}}),
+		http.StatusBadRequest, "was not added")
 	old := p.sendEnrollmentLink(rootEmail)
 	p.ledger.Advance(24 * time.Hour)
 	p.wantPage(p.getPage(b, old), http.StatusNotFound, "older than 24 hours")
@@ -296,9 +334,11 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.wantRedirect(p.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}, "name": {"Second"}}), "/account/keys")
+	p.wantRedirect(p.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}, "name": {"Second"}}),
+		"/account/keys")
 	p.wantPage(p.getPage(b, "/account/keys"), http.StatusOK, "Second")
-	p.wantPage(p.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest, "was not added")
+	p.wantPage(p.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
+		"was not added")
 	p.wantPage(p.post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
 	org, _ := p.ledger.FSM.View().Organization(p.id)
 	credentials, _ := org.Credentials(rootEmail)
@@ -327,7 +367,8 @@ func TestAttack56_keysAreNotForProviderSessions(t *testing.T) {
 		t.Fatalf("status %d", a.status)
 	}
 	for method, path := range map[string]string{http.MethodGet: "/account/keys", http.MethodPost: "/account/keys/codes"} {
-		if a := w.do(b, method, path, nil); a.status != http.StatusForbidden || !strings.Contains(a.body, "No passkeys to manage") {
+		if a := w.do(b, method, path, nil); a.status != http.StatusForbidden ||
+			!strings.Contains(a.body, "No passkeys to manage") {
 			t.Errorf("%s %s: %d", method, path, a.status)
 		}
 	}
@@ -353,7 +394,8 @@ func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 	key := p.newAuthenticator()
 	codes := p.enroll(rootEmail, key)
 	b := p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {rootEmail}, "recovery": {codes[0]}}), "/login/emergency/code")
+	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {rootEmail}, "recovery": {codes[0]}}),
+		"/login/emergency/code")
 	code := p.extractFromEmail(rootEmail, emailCodePattern)
 	p.ledger.SetUnavailable(true)
 	for path, form := range map[string]url.Values{
@@ -368,7 +410,10 @@ func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 	}
 	p.ledger.SetUnavailable(false)
 	p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
-	for _, secret := range []string{rootEmail, invitedEmail, codes[0], strings.ReplaceAll(codes[0], "-", ""), code, strings.ReplaceAll(code, " ", ""), "/login/setup/ey", "session_"} {
+	for _, secret := range []string{
+		rootEmail, invitedEmail, codes[0], strings.ReplaceAll(codes[0], "-", ""), code,
+		strings.ReplaceAll(code, " ", ""), "/login/setup/ey", "session_",
+	} {
 		if logs := p.logs.String(); strings.Contains(logs, secret) {
 			t.Errorf("%q is in the logs", secret)
 		}
@@ -381,11 +426,13 @@ func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
 	w := newTestEnv(t, false)
 	for _, path := range []string{"/login/local", "/login/emergency"} {
 		a := w.get(w.browser(), path)
-		if a.status != http.StatusOK || strings.Contains(a.body, "passkey") || strings.Contains(a.header.Get("Content-Security-Policy"), "script-src") {
+		if a.status != http.StatusOK || strings.Contains(a.body, "passkey") ||
+			strings.Contains(a.header.Get("Content-Security-Policy"), "script-src") {
 			t.Errorf("%s: %d\n%s", path, a.status, a.body)
 		}
 	}
-	if a := w.get(w.browser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) || strings.Contains(a.body, "emergency") {
+	if a := w.get(w.browser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
+		strings.Contains(a.body, "emergency") {
 		t.Errorf("sign-in page:\n%s", a.body)
 	}
 }
@@ -402,12 +449,14 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
 	send := func(b *oidctest.Browser, organization, address string) (int, string) {
 		t.Helper()
-		a := p.doJSON(b, http.MethodPost, p.signInURL("/api/v1/organizations/"+organization+"/setup-mails"), fmt.Sprintf(`{"email":%q}`, address))
+		a := p.doJSON(b, http.MethodPost, p.signInURL("/api/v1/organizations/"+organization+"/setup-mails"),
+			fmt.Sprintf(`{"email":%q}`, address))
 		return a.status, a.body
 	}
 	for address, want := range map[string]int{
-		invitedEmail: http.StatusNoContent, "Guest@Contractor.org": http.StatusNoContent, "nobody@acme.example": http.StatusBadRequest,
-		"": http.StatusBadRequest, "root@mail.acme.example": http.StatusBadRequest,
+		invitedEmail: http.StatusNoContent, "Guest@Contractor.org": http.StatusNoContent,
+		"nobody@acme.example": http.StatusBadRequest,
+		"":                    http.StatusBadRequest, "root@mail.acme.example": http.StatusBadRequest,
 	} {
 		if status, body := send(b, "acme", address); status != want {
 			t.Errorf("%q: %d %s", address, status, body)
@@ -419,7 +468,8 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	for range 3 {
 		send(b, "acme", invitedEmail)
 	}
-	if status, body := send(b, "acme", invitedEmail); status != http.StatusTooManyRequests || !strings.Contains(body, "quarter of an hour") {
+	if status, body := send(b, "acme", invitedEmail); status != http.StatusTooManyRequests ||
+		!strings.Contains(body, "quarter of an hour") {
 		t.Errorf("%d %s", status, body)
 	}
 	if status, _ := send(b, "globex", invitedEmail); status != http.StatusNotFound {
@@ -431,7 +481,9 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	p.takeEmails()
 	breakGlass := p.browser()
 	p.wantRedirect(p.signInWithPasskey(breakGlass, "/login/emergency", spare), "/login/emergency/code")
-	p.wantRedirect(p.post(breakGlass, "/login/emergency/code", url.Values{"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)}}), "/")
+	p.wantRedirect(p.post(breakGlass, "/login/emergency/code", url.Values{
+		"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)},
+	}), "/")
 	if status, _ := send(breakGlass, "acme", rootEmail); status != http.StatusForbidden {
 		t.Errorf("break glass: %d", status)
 	}
@@ -441,7 +493,9 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 // effect immediately and affects only that address.
 func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	p := newLocalEnv(t)
-	root, spare, guest := p.newAuthenticator(), p.newAuthenticator(), p.newAuthenticator()
+	root := p.newAuthenticator()
+	spare := p.newAuthenticator()
+	guest := p.newAuthenticator()
 	p.enroll(rootEmail, root)
 	p.enroll(breakGlassEmail, spare)
 	p.enroll(invitedEmail, guest)

@@ -35,8 +35,14 @@ func (a *server) logoutRoutes() []route {
 		{http.MethodGet, pathLogout, classSignIn, a.confirmLogout, nil},
 		{http.MethodPost, pathLogout, classSignIn, a.logout, nil},
 		{http.MethodGet, directory.PathSignedOut, classSignIn, a.finishLogout, nil},
-		{http.MethodPost, "/backchannel-logout/:connection", classLogout, a.withThrottle(limit.Logout, a.backchannelLogout), nil},
-		{http.MethodGet, "/frontchannel-logout/:connection", classLogout, a.withThrottle(limit.Logout, a.frontchannelLogout), nil},
+		{
+			http.MethodPost, "/backchannel-logout/:connection", classLogout,
+			a.withThrottle(limit.Logout, a.backchannelLogout), nil,
+		},
+		{
+			http.MethodGet, "/frontchannel-logout/:connection", classLogout,
+			a.withThrottle(limit.Logout, a.frontchannelLogout), nil,
+		},
 		{http.MethodPost, "/revoke/:connection", classLogout, a.withThrottle(limit.Logout, a.revokeUser), nil},
 	}
 }
@@ -167,7 +173,8 @@ func (a *server) revokeUser(c *gin.Context) error {
 	}
 	token, ok := bearerToken(c.Request)
 	if !ok {
-		return directory.Errorf(directory.KindUnauthenticated, "", "a token from the identity provider is required; send it as Authorization: Bearer <token>")
+		return directory.Errorf(directory.KindUnauthenticated, "",
+			"a token from the identity provider is required; send it as Authorization: Bearer <token>")
 	}
 	if err := a.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
 		return mapLogoutRefusal(c, err, revocationError)
@@ -186,13 +193,17 @@ func (a *server) frontchannelLogout(c *gin.Context) error {
 	origin, err := a.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
-			return logoutError{http.StatusBadRequest, codeInvalidRequest, "iss and sid are required, and iss must match the connection's issuer"}
+			return logoutError{
+				http.StatusBadRequest, codeInvalidRequest,
+				"iss and sid are required, and iss must match the connection's issuer",
+			}
 		})
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors "+origin)
-	_, _ = io.WriteString(c.Writer, "<!DOCTYPE html><html lang=\"en\"><title>Signed out</title></html>\n") // fails only if the client disconnected
+	// fails only if the client disconnected
+	_, _ = io.WriteString(c.Writer, "<!DOCTYPE html><html lang=\"en\"><title>Signed out</title></html>\n")
 	return nil
 }
 
@@ -244,7 +255,9 @@ func mapLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logou
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refused.Reason))
-	temporary := []oidc.Reason{oidc.ReasonUnavailable, oidc.ReasonProviderBusy, oidc.ReasonProviderDown, oidc.ReasonProviderUnreadable}
+	temporary := []oidc.Reason{
+		oidc.ReasonUnavailable, oidc.ReasonProviderBusy, oidc.ReasonProviderDown, oidc.ReasonProviderUnreadable,
+	}
 	switch {
 	case slices.Contains(temporary, refused.Reason):
 		return directory.Unavailable(time.Second, refused.Err, "try again in a moment")

@@ -82,7 +82,8 @@ const formType = "application/x-www-form-urlencoded"
 // postLogoutToken posts a logout token to the connection's back-channel logout endpoint.
 func (x *tenant) postLogoutToken(token string) reply {
 	x.env.t.Helper()
-	return x.env.send(http.MethodPost, x.connectionURL("/backchannel-logout/"), formType, url.Values{"logout_token": {token}}.Encode())
+	return x.env.send(http.MethodPost, x.connectionURL("/backchannel-logout/"), formType,
+		url.Values{"logout_token": {token}}.Encode())
 }
 
 // logoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
@@ -104,7 +105,8 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 		Error       string `json:"error"`
 		Description string `json:"error_description"`
 	}
-	if err := json.Unmarshal([]byte(a.body), &body); err != nil || a.status != status || body.Error != code || body.Description == "" {
+	if err := json.Unmarshal([]byte(a.body), &body); err != nil || a.status != status || body.Error != code ||
+		body.Description == "" {
 		t.Errorf("got %d %s, want %d %s (%v)", a.status, a.body, status, code, err)
 	}
 	if a.header.Get("Content-Type") != "application/json" || a.header.Get("Cache-Control") != "no-store" {
@@ -120,7 +122,8 @@ func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	w.ledger.SetUnavailable(true)
-	if a := w.do(w.browser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
+	if a := w.do(w.browser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther ||
+		a.header.Get("Location") != "/logout" {
 		t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 	}
 	if a := w.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusServiceUnavailable {
@@ -164,7 +167,8 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 		t.Run(module, func(t *testing.T) {
 			w.t = t
 			b := acme.signInWithNewBrowser("alice@acme.example")
-			wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", acme.providerSIDs()[0], fault)), http.StatusBadRequest, "invalid_request")
+			wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", acme.providerSIDs()[0], fault)),
+				http.StatusBadRequest, "invalid_request")
 			w.wantSignedIn(b, true)
 			w.do(b, http.MethodPost, "/logout", nil)
 		})
@@ -187,8 +191,10 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 			w.wantSignedIn(b, false)
 			location := mustURL(t, logoutResp.header.Get("Location"))
 			query := location.Query()
-			if logoutResp.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), acme.provider.Issuer()+"/logout?") ||
-				query.Get("client_id") != "client-acme" || query.Get("post_logout_redirect_uri") != w.server.URL+directory.PathSignedOut ||
+			if logoutResp.status != http.StatusSeeOther ||
+				!strings.HasPrefix(location.String(), acme.provider.Issuer()+"/logout?") ||
+				query.Get("client_id") != "client-acme" ||
+				query.Get("post_logout_redirect_uri") != w.server.URL+directory.PathSignedOut ||
 				len(query.Get("state")) < 43 || strings.Count(query.Get("id_token_hint"), ".") != 2 {
 				t.Fatalf("%d to %s", logoutResp.status, location)
 			}
@@ -207,7 +213,8 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 			}
 			// The session at the identity provider has ended too, so it asks for the password again.
 			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil || page.StatusCode != http.StatusUnauthorized {
+			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil ||
+				page.StatusCode != http.StatusUnauthorized {
 				t.Errorf("the identity provider returned %v, %v", page, err)
 			}
 		})
@@ -245,7 +252,9 @@ func (w *testEnv) frontchannelLogout(x *tenant, query url.Values) reply {
 func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	first, second, bob := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("bob@acme.example")
+	first := acme.signInWithNewBrowser("alice@acme.example")
+	second := acme.signInWithNewBrowser("alice@acme.example")
+	bob := acme.signInWithNewBrowser("bob@acme.example")
 	firstSID := ""
 	for _, sid := range acme.providerSIDs() {
 		if a := acme.postLogoutToken(acme.logoutToken("sub-nobody", sid)); a.status != http.StatusOK {
@@ -291,7 +300,9 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
 	w.wantSignedIn(b, true)
-	same := []string{acme.logoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.logoutToken("sub-bob", "", oidctest.LogoutSameJTI)}
+	same := []string{
+		acme.logoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.logoutToken("sub-bob", "", oidctest.LogoutSameJTI),
+	}
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	bob := acme.signInWithNewBrowser("bob@acme.example")
 	statuses := make(chan int, 20)
@@ -326,7 +337,8 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	address := acme.connectionURL("/backchannel-logout/")
-	if a := w.send(http.MethodGet, address+"?logout_token="+acme.logoutToken("sub-alice", ""), "", ""); a.status != http.StatusMethodNotAllowed ||
+	if a := w.send(http.MethodGet, address+"?logout_token="+acme.logoutToken("sub-alice", ""), "",
+		""); a.status != http.StatusMethodNotAllowed ||
 		a.header.Get("Allow") != http.MethodPost {
 		t.Errorf("GET: %d, Allow %q", a.status, a.header.Get("Allow"))
 	}
@@ -347,10 +359,13 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 		})
 	}
 	w.t = t
-	wantJSONError(t, w.send(http.MethodPost, address, "application/json", `{"logout_token":"`+validToken+`"}`), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, address, "application/json", `{"logout_token":"`+validToken+`"}`),
+		http.StatusBadRequest, "invalid_request")
 	wantJSONError(t, w.send(http.MethodPost, address+"?"+validBody, formType, ""), http.StatusBadRequest, "invalid_request")
-	wantJSONError(t, w.send(http.MethodPost, w.server.URL+"/backchannel-logout/unknown", formType, validBody), http.StatusBadRequest, "invalid_request")
-	wantJSONError(t, w.send(http.MethodPost, address, formType, "logout_token="+strings.Repeat("a", 65<<10)), http.StatusRequestEntityTooLarge, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, w.server.URL+"/backchannel-logout/unknown", formType, validBody),
+		http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, w.send(http.MethodPost, address, formType, "logout_token="+strings.Repeat("a", 65<<10)),
+		http.StatusRequestEntityTooLarge, "invalid_request")
 
 	w.ledger.SetUnavailable(true)
 	wantJSONError(t, acme.postLogoutToken(validToken), http.StatusServiceUnavailable, "temporarily_unavailable")
@@ -400,7 +415,8 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
-			first, second := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example")
+			first := acme.signInWithNewBrowser("alice@acme.example")
+			second := acme.signInWithNewBrowser("alice@acme.example")
 			status, err := acme.provider.Revoke(t.Context(), "client-acme", acme.connectionURL("/revoke/"), test.subject)
 			if err != nil || status != test.want {
 				t.Errorf("status %d, want %d, %v", status, test.want, err)
@@ -412,7 +428,8 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 		})
 	}
 	w.t = t
-	if text := w.logs.String(); strings.Contains(text, "alice@") || strings.Contains(text, "sub-alice") || strings.Contains(text, root) {
+	if text := w.logs.String(); strings.Contains(text, "alice@") || strings.Contains(text, "sub-alice") ||
+		strings.Contains(text, root) {
 		t.Error("the logs contain personal data")
 	}
 }
@@ -420,7 +437,8 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 	w, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
-	address, body := acme.connectionURL("/revoke/"), `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
+	address := acme.connectionURL("/revoke/")
+	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
 	token, err := acme.provider.RevocationToken("client-acme", address)
 	if err != nil {
 		t.Fatal(err)
@@ -495,7 +513,8 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 		w, acme := newLogoutEnv(t)
 		b := acme.signInWithNewBrowser("alice@acme.example")
 		w.ledger.SetUnavailable(true)
-		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusServiceUnavailable || len(resp.header.Values("Set-Cookie")) != 0 {
+		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusServiceUnavailable ||
+			len(resp.header.Values("Set-Cookie")) != 0 {
 			t.Errorf("%d, cookies %v", resp.status, resp.header.Values("Set-Cookie"))
 		}
 		w.ledger.SetUnavailable(false)
@@ -504,7 +523,8 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	t.Run("from another site", func(t *testing.T) {
 		w, acme := newLogoutEnv(t)
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		if resp := w.do(b, http.MethodPost, "/logout", nil, "Sec-Fetch-Site", "cross-site"); resp.status != http.StatusForbidden {
+		if resp := w.do(b, http.MethodPost, "/logout", nil, "Sec-Fetch-Site",
+			"cross-site"); resp.status != http.StatusForbidden {
 			t.Errorf("status %d", resp.status)
 		}
 		w.wantSignedIn(b, true)
@@ -515,7 +535,8 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 // with.
 func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	w, acme := newLogoutEnv(t)
-	first, second := acme.signInWithNewBrowser("alice@acme.example"), acme.signInWithNewBrowser("alice@acme.example")
+	first := acme.signInWithNewBrowser("alice@acme.example")
+	second := acme.signInWithNewBrowser("alice@acme.example")
 	hint := w.cookies(first, "domicile_hint")
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
@@ -536,7 +557,8 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 		t.Errorf("cookies left %v", left)
 	}
 	for _, header := range done.header.Values("Set-Cookie") {
-		if c, err := http.ParseSetCookie(header); err != nil || !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || !c.HttpOnly {
+		if c, err := http.ParseSetCookie(header); err != nil || !strings.HasPrefix(c.Name, "__Host-") || !c.Secure ||
+			!c.HttpOnly {
 			t.Errorf("cookie %s, %v", header, err)
 		}
 	}
@@ -546,11 +568,14 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 func TestSignedOut_ignoresQueryParameters(t *testing.T) {
 	w, _ := newLogoutEnv(t)
 	query := url.Values{}
-	for _, name := range []string{"post_logout_redirect_uri", "return_to", "redirect_uri", "target_link_uri", "state", "error"} {
+	for _, name := range []string{
+		"post_logout_redirect_uri", "return_to", "redirect_uri", "target_link_uri", "state", "error",
+	} {
 		query.Set(name, "https://evil.example/<script>")
 	}
 	a := w.get(w.browser(), directory.PathSignedOut+"?"+query.Encode())
-	if a.status != http.StatusOK || a.header.Get("Location") != "" || a.header.Get("Refresh") != "" || strings.Contains(a.body, "evil.example") {
+	if a.status != http.StatusOK || a.header.Get("Location") != "" || a.header.Get("Refresh") != "" ||
+		strings.Contains(a.body, "evil.example") {
 		t.Errorf("%d %v\n%s", a.status, a.header, a.body)
 	}
 }

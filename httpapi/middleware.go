@@ -166,8 +166,11 @@ func (a *server) handleUnmatched(engine *gin.Engine) {
 				return routingError(status)
 			}
 			handlers[root] = &routeHandler{
-				server: a, route: route{path: root + "*", class: &cl, handler: handle}, span: a.newServerSpan(route{path: root}),
-				metrics: a.Metrics.Class(cl.name), headers: a.responseHeaders(classUnmatched),
+				server:  a,
+				route:   route{path: root + "*", class: &cl, handler: handle},
+				span:    a.newServerSpan(route{path: root}),
+				metrics: a.Metrics.Class(cl.name),
+				headers: a.responseHeaders(classUnmatched),
 			}
 		}
 		return func(c *gin.Context) { handlers[pathRoot(c.Request.URL.Path)].serve(c) }
@@ -180,7 +183,8 @@ func (a *server) handleUnmatched(engine *gin.Engine) {
 // type.
 func isConsolePathWithSlash(r *http.Request) bool {
 	path := r.URL.Path
-	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") && (strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.Root("")+"/"))
+	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") &&
+		(strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.Root("")+"/"))
 }
 
 const apiRoot = "/api/"

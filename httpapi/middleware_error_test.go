@@ -29,7 +29,8 @@ func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now,
 			Region: directory.Region{ID: "us", Name: "United States"}, Brand: func() *ui.Brand { return ui.Domicile },
 		},
-		events: telemetry.NewEventLog(logger, telemetry.EventLogConfig{}), tracer: new(telemetry.Tracing).Tracer("test"), pages: ui.New(),
+		events: telemetry.NewEventLog(logger, telemetry.EventLogConfig{}),
+		tracer: new(telemetry.Tracing).Tracer("test"), pages: ui.New(),
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
@@ -58,7 +59,10 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 		return context.Cause(c.Request.Context())
 	}
 	failWith := func(err error) handler { return func(*gin.Context) error { return err } }
-	read := func(c *gin.Context) error { _, err := io.ReadAll(c.Request.Body); return err }
+	read := func(c *gin.Context) error {
+		_, err := io.ReadAll(c.Request.Body)
+		return err
+	}
 	for name, test := range map[string]struct {
 		protocol *protocol
 		handle   handler
@@ -75,22 +79,38 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 		"internal error":      {protocolProblem, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
 		"internal error SCIM": {protocolSCIM, failWith(errors.New("secret-cause")), 500, "", `"status":"500"`},
 		"internal error page": {protocolPage, failWith(errors.New("secret-cause")), 500, "", "Internal error"},
-		"conflict SCIM":       {protocolSCIM, failWith(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`},
-		"SCIM service error":  {protocolSCIM, failWith(&scim.Error{Status: 501, Detail: "not built"}), 501, "", "not built"},
-		"token SCIM":          {protocolSCIM, failWith(directory.Errorf(directory.KindUnauthenticated, "", "who?")), 401, "", "who?"},
-		"stale":               {protocolProblem, failWith(directory.Errorf(directory.KindStale, "", "old")), 412, "", "old"},
-		"stale SCIM":          {protocolSCIM, failWith(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`},
-		"forbidden page":      {protocolPage, failWith(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;"},
-		"wrapped":             {protocolProblem, failWith(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone"},
-		"panic with a map":    {protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Internal error"},
+		"conflict SCIM": {
+			protocolSCIM, failWith(directory.Errorf(directory.KindConflict, "", "taken")), 409, "", `"scimType":"uniqueness"`,
+		},
+		"SCIM service error": {protocolSCIM, failWith(&scim.Error{Status: 501, Detail: "not built"}), 501, "", "not built"},
+		"token SCIM": {
+			protocolSCIM, failWith(directory.Errorf(directory.KindUnauthenticated, "", "who?")), 401, "", "who?",
+		},
+		"stale": {protocolProblem, failWith(directory.Errorf(directory.KindStale, "", "old")), 412, "", "old"},
+		"stale SCIM": {
+			protocolSCIM, failWith(directory.Errorf(directory.KindStale, "", "old")), 503, "1", `"status":"503"`,
+		},
+		"forbidden page": {
+			protocolPage, failWith(directory.Errorf(directory.KindForbidden, "", "<b>no</b>")), 403, "", "&lt;b&gt;",
+		},
+		"wrapped": {
+			protocolProblem,
+			failWith(errors.Join(errors.New("x"), directory.Errorf(directory.KindNotFound, "", "gone"))), 404, "", "gone",
+		},
+		"panic with a map": {
+			protocolProblem, func(*gin.Context) error { panic(map[string]int{}) }, 500, "", "Internal error",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server := serveOne(t, routeClass{name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond}, test.handle)
+			server := serveOne(t, routeClass{
+				name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond,
+			}, test.handle)
 			resp, body, err := post(t, server, strings.Repeat("x", 100))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if resp.StatusCode != test.status || resp.Header.Get("Retry-After") != test.retry || !strings.Contains(body, test.part) {
+			if resp.StatusCode != test.status || resp.Header.Get("Retry-After") != test.retry ||
+				!strings.Contains(body, test.part) {
 				t.Fatalf("%d, retry after %q\n%s", resp.StatusCode, resp.Header.Get("Retry-After"), body)
 			}
 			if strings.Contains(body, "secret-cause") {
@@ -104,11 +124,12 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 }
 
 func TestMiddleware_abortsPartialResponseOnPanic(t *testing.T) {
-	server := serveOne(t, routeClass{name: "test", protocol: protocolProblem, maxBody: 10, timeout: time.Second}, func(c *gin.Context) error {
-		c.Writer.WriteHeader(http.StatusOK)
-		_, _ = c.Writer.WriteString("half")
-		panic("the other half")
-	})
+	server := serveOne(t, routeClass{name: "test", protocol: protocolProblem, maxBody: 10, timeout: time.Second},
+		func(c *gin.Context) error {
+			c.Writer.WriteHeader(http.StatusOK)
+			_, _ = c.Writer.WriteString("half")
+			panic("the other half")
+		})
 	if resp, body, err := post(t, server, ""); err == nil {
 		t.Fatalf("a partial response looks complete: %d %q", resp.StatusCode, body)
 	}

@@ -53,7 +53,8 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 			"Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'", "Content-Type": "application/json",
 		},
 		"/nothing": {
-			"Cache-Control": "no-store", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer", "X-Content-Type-Options": "nosniff",
+			"Cache-Control": "no-store", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer",
+			"X-Content-Type-Options": "nosniff",
 		},
 		"/api/v1/openapi.json": {"Cache-Control": "public, max-age=300", "Content-Type": "application/json"},
 	} {
@@ -67,14 +68,17 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 			t.Errorf("%s: request id %q", path, got.header.Get("X-Request-Id"))
 		}
 	}
-	if !strings.Contains(o.do(adminRequest{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
+	if !strings.Contains(o.do(adminRequest{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"),
+		"frame-ancestors 'none'") {
 		t.Error("a page may be framed")
 	}
 }
 
 func TestMiddleware_normalizesOnlySCIMPaths(t *testing.T) {
 	o := newAdminEnv(t)
-	for _, path := range []string{"/scim/v2/x/Schemas/", "/scim/v2/x//Schemas", "/scim//v2/x/Schemas//", "/scim/v2/x/Schemas?"} {
+	for _, path := range []string{
+		"/scim/v2/x/Schemas/", "/scim/v2/x//Schemas", "/scim//v2/x/Schemas//", "/scim/v2/x/Schemas?",
+	} {
 		if got := o.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusOK {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
 		}
@@ -129,7 +133,8 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 			t.Fatalf("event %v", last)
 		}
 	}
-	if last["route"] != organizationsPath || last["status"] != float64(409) || last["error"] != "conflict" || last["outcome"] != "refused" {
+	if last["route"] != organizationsPath || last["status"] != float64(409) || last["error"] != "conflict" ||
+		last["outcome"] != "refused" {
 		t.Fatalf("event %v", last)
 	}
 	families, err := o.nodes[0].parts.Registry.Gather()

@@ -31,7 +31,8 @@ func (a *server) unlessMoved(next handler) handler {
 func requestedOrganization(c *gin.Context) string {
 	form := c.Request.Form
 	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))
-	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) { // an invited user's email domain does not identify the organization
+	if named != "" || strings.HasPrefix(c.FullPath(), invitedSignIn.path) {
+		// an invited user's email domain does not identify the organization
 		return named
 	}
 	return directory.EmailDomain(normalizeEmail(form.Get("email")))
@@ -46,9 +47,14 @@ func (a *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 	frame := a.frame("Your organization has moved")
 	frame.Region = "" // the organization's data is no longer stored here
 	message := ui.Message{
-		Frame: frame, Tone: ui.ToneNotice, Heading: "Your organization has moved",
-		Text: "It is now hosted in %s.", Values: []any{move.Other.Region.Name}, Advice: "Sign in there, and update your bookmarks.",
-		Action: "Go to sign-in", Link: link,
+		Frame:   frame,
+		Tone:    ui.ToneNotice,
+		Heading: "Your organization has moved",
+		Text:    "It is now hosted in %s.",
+		Values:  []any{move.Other.Region.Name},
+		Advice:  "Sign in there, and update your bookmarks.",
+		Action:  "Go to sign-in",
+		Link:    link,
 	}
 	if move.Other.Region.ID == a.Region.ID {
 		message.Text = "It is still hosted in %s, but on another cluster."

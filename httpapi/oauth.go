@@ -155,8 +155,11 @@ func (a *server) handleConsentError(c *gin.Context, err error) error {
 		return nil
 	}
 	return a.render(c, http.StatusBadRequest, ui.Message{
-		Frame: a.frame("Connection failed"), Tone: ui.ToneTrouble, Heading: "The connection failed",
-		Text: ui.ToSentence(authErr.Detail), Advice: "Check that the client settings in your identity provider match the settings in the console, then start again from your identity provider.",
+		Frame:     a.frame("Connection failed"),
+		Tone:      ui.ToneTrouble,
+		Heading:   "The connection failed",
+		Text:      ui.ToSentence(authErr.Detail),
+		Advice:    "Check that the client settings in your identity provider match the settings in the console, then start again from your identity provider.",
 		Reference: c.Writer.Header().Get("X-Request-Id"),
 	})
 }
@@ -170,12 +173,17 @@ type oauthErrorResponse struct {
 // toOAuthHTTPError is like toHTTPError, but sets the title to an OAuth 2.0 error code.
 func toOAuthHTTPError(err error) *httpError {
 	if authErr, ok := errors.AsType[*authserver.Error](err); ok {
-		r := &httpError{status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(authErr.Code), detail: authErr.Detail}
+		r := &httpError{
+			status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(authErr.Code), detail: authErr.Detail,
+		}
 		switch authErr.Code {
 		case authserver.CodeInvalidClient:
-			r.status, r.kind, r.challenge = http.StatusUnauthorized, directory.KindUnauthenticated, `Basic realm="domicile"`
+			r.status = http.StatusUnauthorized
+			r.kind = directory.KindUnauthenticated
+			r.challenge = `Basic realm="domicile"`
 		case authserver.CodeInvalidToken:
-			r.status, r.kind = http.StatusUnauthorized, directory.KindUnauthenticated
+			r.status = http.StatusUnauthorized
+			r.kind = directory.KindUnauthenticated
 		}
 		return r
 	}

@@ -35,7 +35,10 @@ type oauthEnv struct {
 }
 
 func newOAuthEnv(t *testing.T) *oauthEnv {
-	a := &oauthEnv{testEnv: newTestEnv(t, false), org: directory.OrganizationID(seal.NewID()), client: directory.SCIMClientID(seal.NewID())}
+	a := &oauthEnv{
+		testEnv: newTestEnv(t, false), org: directory.OrganizationID(seal.NewID()),
+		client: directory.SCIMClientID(seal.NewID()),
+	}
 	a.service = a.nodes[0].services().HTTP.OAuth
 	a.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme & <Sons>", RootEmail: "root@acme.example", Profile: directory.ProfileInterop,
@@ -105,13 +108,15 @@ func TestOAuth_clientCredentials(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
 			config := clientcredentials.Config{
-				ClientID: string(a.client), ClientSecret: oauthSecret, TokenURL: a.server.URL + "/oauth/token", AuthStyle: style,
+				ClientID: string(a.client), ClientSecret: oauthSecret, TokenURL: a.server.URL + "/oauth/token",
+				AuthStyle: style,
 			}
 			token, err := config.Token(a.context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			if left := time.Until(token.Expiry); token.Type() != "Bearer" || token.RefreshToken != "" || left < 59*time.Minute || left > time.Hour {
+			if left := time.Until(token.Expiry); token.Type() != "Bearer" || token.RefreshToken != "" ||
+				left < 59*time.Minute || left > time.Hour {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
 			if status := a.listUsers(config.Client(a.context())); status != http.StatusOK {
@@ -119,7 +124,9 @@ func TestOAuth_clientCredentials(t *testing.T) {
 			}
 		})
 	}
-	_, err := (&clientcredentials.Config{ClientID: string(a.client), ClientSecret: "no", TokenURL: a.server.URL + "/oauth/token"}).Token(a.context())
+	_, err := (&clientcredentials.Config{
+		ClientID: string(a.client), ClientSecret: "no", TokenURL: a.server.URL + "/oauth/token",
+	}).Token(a.context())
 	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || retrieveErr.ErrorCode != "invalid_client" {
 		t.Errorf("a wrong secret: %v", err)
 	}
@@ -129,9 +136,12 @@ func TestOAuth_clientCredentials(t *testing.T) {
 // another node. It then refreshes and revokes the tokens.
 func TestOAuth_authorizationCode(t *testing.T) {
 	a := newOAuthEnv(t)
-	config, verifier, browser := a.config(), oauth2.GenerateVerifier(), a.browser()
+	config := a.config()
+	verifier := oauth2.GenerateVerifier()
+	browser := a.browser()
 	page := a.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
-	if page.status != http.StatusOK || !strings.Contains(page.body, "Connect Okta &lt;i&gt;?") || !strings.Contains(page.body, "Acme &amp; &lt;Sons&gt;") {
+	if page.status != http.StatusOK || !strings.Contains(page.body, "Connect Okta &lt;i&gt;?") ||
+		!strings.Contains(page.body, "Acme &amp; &lt;Sons&gt;") {
 		t.Fatalf("%d\n%s", page.status, page.body)
 	}
 	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") {
@@ -145,7 +155,8 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	}
 	form = hiddenFields(rejected.body)
 	form.Set(oauth.FieldApproval, a.approve())
-	if foreign := a.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site", "cross-site"); foreign.status != http.StatusForbidden {
+	if foreign := a.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
+		"cross-site"); foreign.status != http.StatusForbidden {
 		t.Errorf("another site's form: %d", foreign.status)
 	}
 	sent := a.do(browser, http.MethodPost, "/oauth/authorize", form)
@@ -176,7 +187,8 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	revoked := a.post("/oauth/revoke", url.Values{
 		"token": {token.RefreshToken}, "client_id": {string(a.client)}, "client_secret": {oauthSecret},
 	})
-	if status := a.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" || status != http.StatusUnauthorized {
+	if status := a.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
+		status != http.StatusUnauthorized {
 		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
 	}
 }
@@ -187,16 +199,19 @@ func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	config := a.config()
 	config.RedirectURL = "https://evil.example/"
 	page := a.get(a.browser(), config.AuthCodeURL("x"))
-	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" || strings.Contains(page.body, "evil.example") {
+	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" ||
+		strings.Contains(page.body, "evil.example") {
 		t.Errorf("a foreign redirect URI: %d\n%s", page.status, page.body)
 	}
 	redirect := a.get(a.browser(), a.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
-	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther || !strings.Contains(location, "error=unsupported_response_type") {
+	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther ||
+		!strings.Contains(location, "error=unsupported_response_type") {
 		t.Errorf("%d to %q", redirect.status, location)
 	}
 	form := url.Values{"client_id": {string(a.client)}, "response_type": {"code"}, oauth.FieldDeny: {"1"}, "state": {"s"}}
 	denied := a.do(a.browser(), http.MethodPost, "/oauth/authorize", form)
-	if location := denied.header.Get("Location"); !strings.Contains(location, "error=access_denied") || !strings.Contains(location, "state=s") {
+	if location := denied.header.Get("Location"); !strings.Contains(location, "error=access_denied") ||
+		!strings.Contains(location, "state=s") {
 		t.Errorf("%d to %q", denied.status, location)
 	}
 }
@@ -210,15 +225,32 @@ func TestOAuth_tokenErrors(t *testing.T) {
 		status int
 		code   authserver.Code
 	}{
-		"empty form":             {a.post("/oauth/token", nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"wrong secret":           {a.post("/oauth/token", wrong), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"credentials in the URL": {a.post("/oauth/token?"+good.Encode(), nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"json":                   {a.post("/oauth/token", good, "Content-Type", "application/json"), http.StatusBadRequest, authserver.CodeInvalidRequest},
-		"malformed query":        {a.post("/oauth/token?%zz", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
-		"oversized":              {a.post("/oauth/token", url.Values{"x": {strings.Repeat("x", 70<<10)}}), http.StatusRequestEntityTooLarge, authserver.CodeInvalidRequest},
-		"a bad code":             {a.post("/oauth/token", url.Values{"grant_type": {"authorization_code"}, "code": {"x"}, "client_id": good["client_id"], "client_secret": good["client_secret"]}), http.StatusBadRequest, authserver.CodeInvalidGrant},
-		"revoke without client":  {a.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"revoke without token":   {a.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"empty form":   {a.post("/oauth/token", nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"wrong secret": {a.post("/oauth/token", wrong), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"credentials in the URL": {
+			a.post("/oauth/token?"+good.Encode(), nil), http.StatusUnauthorized, authserver.CodeInvalidClient,
+		},
+		"json": {
+			a.post("/oauth/token", good, "Content-Type", "application/json"),
+			http.StatusBadRequest,
+			authserver.CodeInvalidRequest,
+		},
+		"malformed query": {a.post("/oauth/token?%zz", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"oversized": {
+			a.post("/oauth/token", url.Values{"x": {strings.Repeat("x", 70<<10)}}),
+			http.StatusRequestEntityTooLarge,
+			authserver.CodeInvalidRequest,
+		},
+		"a bad code": {
+			a.post("/oauth/token", url.Values{
+				"grant_type": {"authorization_code"}, "code": {"x"}, "client_id": good["client_id"],
+				"client_secret": good["client_secret"],
+			}), http.StatusBadRequest, authserver.CodeInvalidGrant,
+		},
+		"revoke without client": {
+			a.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient,
+		},
+		"revoke without token": {a.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
 	} {
 		t.Run(name, func(t *testing.T) { wantOAuthError(t, c.resp, c.status, c.code) })
 	}
@@ -238,11 +270,13 @@ func TestOAuth_metadataEndpointsExist(t *testing.T) {
 	a := newOAuthEnv(t)
 	resp := a.get(a.browser(), "/.well-known/oauth-authorization-server")
 	var doc oauth.Metadata
-	if err := json.Unmarshal([]byte(resp.body), &doc); err != nil || resp.status != http.StatusOK || doc.Issuer != a.server.URL {
+	if err := json.Unmarshal([]byte(resp.body), &doc); err != nil || resp.status != http.StatusOK ||
+		doc.Issuer != a.server.URL {
 		t.Fatalf("%d %s", resp.status, resp.body)
 	}
 	for _, endpoint := range []string{doc.AuthorizationEndpoint, doc.TokenEndpoint, doc.RevocationEndpoint} {
-		if got := a.do(a.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound || got.status == http.StatusMethodNotAllowed {
+		if got := a.do(a.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound ||
+			got.status == http.StatusMethodNotAllowed {
 			t.Errorf("%s: status %d", endpoint, got.status)
 		}
 	}

@@ -18,7 +18,8 @@ func releasedContract(t *testing.T, version string) contract {
 	file := "testdata/openapi-" + version + ".json"
 	text, err := os.ReadFile(file)
 	if err != nil {
-		t.Fatalf("%v; at the commit of %s, save it with: go test ./httpapi -run TestOpenAPI_isTheRoutes -openapi %s", err, version, file)
+		t.Fatalf("%v; at the commit of %s, save it with: go test ./httpapi -run TestOpenAPI_isTheRoutes -openapi %s",
+			err, version, file)
 	}
 	return readContract(t, text)
 }
@@ -49,9 +50,11 @@ func lastRelease(t *testing.T) string {
 // exists with the same type, and requests have no new required fields. The commit that removes -dev from the version
 // must save its own document for the next comparison.
 func TestOpenAPI_isBackwardCompatible(t *testing.T) {
-	released, current := releasedContract(t, lastRelease(t)), currentContract(t)
+	released := releasedContract(t, lastRelease(t))
+	current := currentContract(t)
 	if version := release.Version(); !strings.Contains(version, "-dev") {
-		if saved := releasedContract(t, version); !maps.Equal(saved.provided, current.provided) || !maps.Equal(saved.required, current.required) {
+		if saved := releasedContract(t, version); !maps.Equal(saved.provided, current.provided) ||
+			!maps.Equal(saved.required, current.required) {
 			t.Errorf("the document that was saved for %s differs from the current one; save it again", version)
 		}
 	}

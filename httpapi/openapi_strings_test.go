@@ -72,11 +72,13 @@ func (g *stringInput) decode(t *testing.T, input string) string {
 	schema := g.schema
 	var body any = input
 	if g.inArray {
-		schema, body = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}, []string{input}
+		schema = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}
+		body = []string{input}
 	}
 	for i := len(g.path) - 1; i >= 0; i-- {
 		if g.path[i] == "[]" {
-			schema, body = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}, []any{body}
+			schema = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}
+			body = []any{body}
 			continue
 		}
 		schema = &openapi.Schema{Type: openapi.Types{"object"}, Properties: map[string]*openapi.Schema{g.path[i]: schema}}
@@ -88,7 +90,8 @@ func (g *stringInput) decode(t *testing.T, input string) string {
 	}
 	var decoded any
 	if err := schema.Decode(raw, &decoded); err != nil {
-		if e, ok := errors.AsType[*directory.Error](err); !ok || e.Kind != directory.KindInvalid || !strings.HasPrefix(e.Field, g.path[0]) {
+		if e, ok := errors.AsType[*directory.Error](err); !ok || e.Kind != directory.KindInvalid ||
+			!strings.HasPrefix(e.Field, g.path[0]) {
 			t.Errorf("%s: %q in %v: %v", g.operation, input, g.path, err)
 		}
 		return texttest.Rejected
@@ -123,12 +126,14 @@ func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 			continue
 		}
 		if g.schema.Text == "" {
-			t.Errorf("%s: %s does not declare a kind of text; add is:\"text=…\" to its tag", g.operation, strings.Join(g.path, "."))
+			t.Errorf("%s: %s does not declare a kind of text; add is:\"text=…\" to its tag", g.operation,
+				strings.Join(g.path, "."))
 			continue
 		}
 		kinds[g.schema.Text]++
 		for input, want := range texttest.Spellings[g.schema.Text] {
-			if !g.inArray && strings.Contains(want, " | ") || g.schema.MaxLength > 0 && len(want) > g.schema.MaxLength && !g.inArray {
+			if !g.inArray && strings.Contains(want, " | ") ||
+				g.schema.MaxLength > 0 && len(want) > g.schema.MaxLength && !g.inArray {
 				want = texttest.Rejected // the field takes only one value, or the value is too long
 			}
 			if got := g.decode(t, input); got != want {

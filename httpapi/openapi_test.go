@@ -50,7 +50,9 @@ func TestOpenAPI_isTheRoutes(t *testing.T) {
 		if strings.HasPrefix(path, apiRoot) {
 			registered[r.method+" "+path] = true
 		}
-		if slices.Contains([]*routeClass{classAdmin, classAdminLarge, classAPI, classBackup, classArchive, classEvents}, r.class) != strings.HasPrefix(path, apiRoot) {
+		if slices.Contains([]*routeClass{
+			classAdmin, classAdminLarge, classAPI, classBackup, classArchive, classEvents,
+		}, r.class) != strings.HasPrefix(path, apiRoot) {
 			t.Errorf("%s %s is of class %s", r.method, path, r.class.name)
 		}
 		if r.doc != nil && r.doc.IsPublic() != (r.class == classAPI) {
@@ -188,8 +190,12 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		t.Errorf("%s: %d path parameters, want %d", id, given, wanted)
 	}
 	_, hasBody := op["requestBody"]
-	isAction := slices.ContainsFunc([]string{"/transfer", "/verify", "/approvals", "{user}/restore", "/replay", "/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
-		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test", "/console-links", "/directory-sync/withdraw", "/directory-sync/activate"}, func(suffix string) bool {
+	isAction := slices.ContainsFunc([]string{
+		"/transfer", "/verify", "/approvals", "{user}/restore", "/replay",
+		"/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
+		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test",
+		"/console-links", "/directory-sync/withdraw", "/directory-sync/activate",
+	}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // these actions take no request body
 	})
 	if takesBody := method == "post" && !isAction || method == "put" || method == "patch"; hasBody != takesBody {

@@ -93,7 +93,8 @@ func toHTTPError(err error) *httpError {
 		return r
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "", "the request body must be at most %d bytes", tooLarge.Limit))
+		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "",
+			"the request body must be at most %d bytes", tooLarge.Limit))
 	}
 	switch {
 	case errors.Is(err, context.Canceled): // the client disconnected and will not see the response
@@ -117,7 +118,9 @@ func fromDirectoryError(e *directory.Error) *httpError {
 		retryAfter: e.RetryAfter, cause: e.Err,
 	}
 	if e.Kind == directory.KindInternal {
-		r.field, r.detail, r.cause = "", "an internal error occurred; include the reference (request ID) when you report it", e
+		r.field = ""
+		r.detail = "an internal error occurred; include the reference (request ID) when you report it"
+		r.cause = e
 	}
 	if r.status == http.StatusServiceUnavailable && r.detail == "" {
 		r.detail = "try again in a moment"
@@ -133,10 +136,14 @@ func toSCIMHTTPError(err error) *httpError {
 		return r // an error of the HTTP layer
 	}
 	scimErr := scim.ToError(err)
-	r.status, r.scimType, r.detail, r.challenge = scimErr.Status, scimErr.ScimType, scimErr.Detail, scimErr.Challenge
+	r.status = scimErr.Status
+	r.scimType = scimErr.ScimType
+	r.detail = scimErr.Detail
+	r.challenge = scimErr.Challenge
 	r.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
 	if r.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
-		r.kind, r.cause = kindForStatus(scimErr.Status), nil // the SCIM engine rejected the request, so this is not an internal error
+		// the SCIM engine rejected the request, so this is not an internal error
+		r.kind, r.cause = kindForStatus(scimErr.Status), nil
 	}
 	return r
 }

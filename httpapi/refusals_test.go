@@ -29,7 +29,8 @@ func TestPageStrings_areTranslated(t *testing.T) {
 		}
 		switch n := n.(type) {
 		case *ast.KeyValueExpr:
-			if key, ok := n.Key.(*ast.Ident); ok && regexp.MustCompile("^(Heading|Text|Advice|Action|title)$").MatchString(key.Name) {
+			if key, ok := n.Key.(*ast.Ident); ok &&
+				regexp.MustCompile("^(Heading|Text|Advice|Action|title)$").MatchString(key.Name) {
 				check(n.Value)
 			}
 			if _, ok := n.Key.(*ast.SelectorExpr); ok { // notices about a changed email address

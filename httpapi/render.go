@@ -84,7 +84,14 @@ func bearerChallenge(r *http.Request) string {
 
 func writeProblem(_ *server, c *gin.Context, r *httpError, requestID string) {
 	p := api.Problem{
-		Type: "about:blank", Title: r.title, Status: r.status, Detail: r.detail, Field: r.field, Also: r.additionalErrors(), RequestID: requestID, Preview: r.preview,
+		Type:      "about:blank",
+		Title:     r.title,
+		Status:    r.status,
+		Detail:    r.detail,
+		Field:     r.field,
+		Also:      r.additionalErrors(),
+		RequestID: requestID,
+		Preview:   r.preview,
 	}
 	if r.kind != 0 {
 		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(r.kind.String(), " ", "-")
@@ -108,7 +115,8 @@ func writeErrorPage(a *server, c *gin.Context, r *httpError, requestID string) {
 	action, link, form := "Go to sign-in", pathLogin, url.Values(nil)
 	switch path := c.Request.URL.Path; {
 	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.Root("")):
-	case r.status >= http.StatusTooManyRequests && c.Request.PostForm != nil: // the error is temporary, so let the user submit the form again
+	case r.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
+		// the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm
 	case r.status == http.StatusServiceUnavailable:
 		action, link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
@@ -116,8 +124,14 @@ func writeErrorPage(a *server, c *gin.Context, r *httpError, requestID string) {
 		action, link = "Back to the console", pathConsole
 	}
 	err := a.pages.Render(&page, a.language(c), a.applyBrand(c, ui.Message{
-		Frame: a.frame(r.title),
-		Tone:  tone, Heading: r.title, Text: r.translate(a.language(c)), Reference: requestID, Action: action, Link: link, Typed: form,
+		Frame:     a.frame(r.title),
+		Tone:      tone,
+		Heading:   r.title,
+		Text:      r.translate(a.language(c)),
+		Reference: requestID,
+		Action:    action,
+		Link:      link,
+		Typed:     form,
 	}))
 	if err != nil {
 		page.WriteString(template.HTMLEscapeString(r.title)) // fall back to the bare title

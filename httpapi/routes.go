@@ -46,15 +46,18 @@ var (
 	classAPI        = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
 	classSignIn     = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
 	// A console form may contain all group mappings of an organization.
-	classConsole   = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
-	classCSV       = &routeClass{name: "console", protocol: protocolPage, maxBody: 0} // no timeout, because a download may be slow
-	classStatic    = &routeClass{name: "static", protocol: protocolPage, maxBody: 0, timeout: 10 * time.Second}
-	classUnmatched = &routeClass{name: "stranger", maxBody: 0, timeout: 10 * time.Second} // for requests that match no route; the protocol depends on the path
+	classConsole = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
+	// no timeout, because a download may be slow
+	classCSV    = &routeClass{name: "console", protocol: protocolPage, maxBody: 0}
+	classStatic = &routeClass{name: "static", protocol: protocolPage, maxBody: 0, timeout: 10 * time.Second}
+	// for requests that match no route; the protocol depends on the path
+	classUnmatched = &routeClass{name: "stranger", maxBody: 0, timeout: 10 * time.Second}
 )
 
 // routes returns the complete routing table.
 func (a *server) routes() []route {
-	return slices.Concat(a.scimRoutes(), a.signInRoutes(), a.logoutRoutes(), a.localRoutes(), a.accountRoutes(), a.phoneRoutes(), a.consoleRoutes(), a.oauthRoutes(), a.appRoutes(), a.apiRoutes())
+	return slices.Concat(a.scimRoutes(), a.signInRoutes(), a.logoutRoutes(), a.localRoutes(), a.accountRoutes(),
+		a.phoneRoutes(), a.consoleRoutes(), a.oauthRoutes(), a.appRoutes(), a.apiRoutes())
 }
 
 // scimRoutes returns the SCIM endpoints (RFC 7644 §3.2).
@@ -89,7 +92,8 @@ func (a *server) scimRoutes() []route {
 		{http.MethodDelete, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
 
 		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, d.discoveryHandler(d.config), nil},
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.discoveryHandler(d.config), nil}, // the SCIM 1.1 name
+		// the SCIM 1.1 name
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.discoveryHandler(d.config), nil},
 		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, d.discoveryHandler(d.resourceTypes), nil},
 		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, d.discoveryHandler(d.resourceType), nil},
 		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, d.discoveryHandler(d.schemas), nil},
@@ -148,7 +152,8 @@ func (a *server) localRoutes() []route {
 		return nil
 	}
 	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
-	setup, undo := local.EnrollmentPath+":token", local.UndoAddressPath+":token"
+	setup := local.EnrollmentPath + ":token"
+	undo := local.UndoAddressPath + ":token"
 	routes := []route{
 		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(a.unlessMoved(a.signInWithEmail)), nil},
 		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(a.signInWithRecoveryCode), nil},
@@ -170,7 +175,10 @@ func (a *server) localRoutes() []route {
 	}
 	for _, e := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {
 		routes = append(routes,
-			route{http.MethodGet, e.path, classSignIn, a.withThrottle(limit.Start, a.unlessMoved(a.requireLoginHost(a.localSignInHandler(e)))), nil},
+			route{
+				http.MethodGet, e.path, classSignIn,
+				a.withThrottle(limit.Start, a.unlessMoved(a.requireLoginHost(a.localSignInHandler(e)))), nil,
+			},
 			route{http.MethodPost, e.path + "/passkey", classSignIn, throttle(a.signInWithPasskey(e)), nil},
 			route{http.MethodGet, e.codePath(), classSignIn, a.codePageHandler(e), nil},
 			route{http.MethodPost, e.codePath(), classSignIn, throttle(a.signInWithCode(e)), nil})
@@ -178,7 +186,8 @@ func (a *server) localRoutes() []route {
 	for _, formPath := range []string{
 		invitedSignIn.path + "/mail", invitedSignIn.path + "/passkey",
 		breakGlassSignIn.path + "/recovery", breakGlassSignIn.path + "/passkey",
-		setup + "/passkey", setup + "/codes", setup + "/mail", pathKeys + "/passkey", pathKeys + "/remove", pathKeys + "/codes", pathKeys + "/address",
+		setup + "/passkey", setup + "/codes", setup + "/mail", pathKeys + "/passkey", pathKeys + "/remove",
+		pathKeys + "/codes", pathKeys + "/address",
 	} {
 		routes = append(routes, route{http.MethodGet, formPath, classSignIn, a.redirectToParent, nil})
 	}

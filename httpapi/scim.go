@@ -65,7 +65,8 @@ func (call *scimCall) acquireSlot(ctx context.Context) error {
 		call.large = true
 		return nil
 	case <-ctx.Done():
-		return directory.Unavailable(largeRetryAfter, ctx.Err(), "too many large requests are in progress; retry this request later")
+		return directory.Unavailable(largeRetryAfter, ctx.Err(),
+			"too many large requests are in progress; retry this request later")
 	}
 }
 
@@ -116,7 +117,8 @@ func (d *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 		return actor, err
 	}
 	if wait := d.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
-		return actor, rateLimitError(wait, "this organization has exceeded its rate limit; the request was not processed, so retry it after the number of seconds in Retry-After")
+		return actor, rateLimitError(wait,
+			"this organization has exceeded its rate limit; the request was not processed, so retry it after the number of seconds in Retry-After")
 	}
 	return actor, nil
 }

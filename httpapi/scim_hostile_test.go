@@ -56,7 +56,8 @@ func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	if err := json.Unmarshal(body, &scimErr); err != nil {
 		t.Fatalf("%v in %.300s", err, body)
 	}
-	if !slices.Equal(scimErr.Schemas, []string{scim.ErrorURN}) || scimErr.Status != strconv.Itoa(r.StatusCode) || scimErr.Detail == "" ||
+	if !slices.Equal(scimErr.Schemas, []string{scim.ErrorURN}) || scimErr.Status != strconv.Itoa(r.StatusCode) ||
+		scimErr.Detail == "" ||
 		len(scimErr.Detail) > 2000 || r.StatusCode == http.StatusBadRequest && scimErr.ScimType == "" {
 		t.Errorf("the body is %.600s", body)
 	}
@@ -91,8 +92,11 @@ func newPopulatedSCIMEnv(t *testing.T) (w *scimEnv, user, group string, state fu
 		}
 		return strings.TrimPrefix(r.Header.Get("Location"), w.baseURL(w.org))
 	}
-	user = create("/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"jo","emails":[{"value":"jo@x","type":"work"}]}`)
-	group = create("/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+user[len("/Users/"):]+`"}]}`)
+	user = create("/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"jo","emails":[{"value":"jo@x","type":"work"}]}`)
+	group = create("/Groups",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+
+			user[len("/Users/"):]+`"}]}`)
 	return w, user, group, func() string {
 		all := ""
 		for _, path := range []string{"/Users", "/Groups"} {
@@ -112,9 +116,13 @@ func TestSCIMHostile_rejectsBodies(t *testing.T) {
 	before := state()
 	for _, in := range scimtest.HostileJSON() {
 		t.Run(in.Name, func(t *testing.T) {
-			for _, to := range []string{"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk"} {
+			for _, to := range []string{
+				"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk",
+			} {
 				method, path, _ := strings.Cut(to, " ")
-				w.wantRejected(t, hostileRequest{method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400}})
+				w.wantRejected(t, hostileRequest{
+					method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400},
+				})
 			}
 			r := w.send(t, "POST", "/Users/.search", in.Text, nil)
 			if r.StatusCode >= 500 { // an object with only unknown fields is a valid, empty search
@@ -192,10 +200,14 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 	}
 	header := func(name, value string) map[string]string { return map[string]string{name: value} }
 	for name, h := range map[string]hostileRequest{
-		"no token":                {"GET", user, "", header("Authorization", ""), []int{401}},
-		"another scheme":          {"GET", user, "", header("Authorization", "Basic am86am8="), []int{401}},
-		"a wrong token":           {"GET", user, "", header("Authorization", "Bearer dom_us_"+strings.Repeat("A", 43)), []int{401}},
-		"a long token":            {"GET", user, "", header("Authorization", "Bearer "+strings.Repeat("A", 500_000)), []int{401}},
+		"no token":       {"GET", user, "", header("Authorization", ""), []int{401}},
+		"another scheme": {"GET", user, "", header("Authorization", "Basic am86am8="), []int{401}},
+		"a wrong token": {
+			"GET", user, "", header("Authorization", "Bearer dom_us_"+strings.Repeat("A", 43)), []int{401},
+		},
+		"a long token": {
+			"GET", user, "", header("Authorization", "Bearer "+strings.Repeat("A", 500_000)), []int{401},
+		},
 		"a token in the query":    {"GET", "/Users?access_token=" + w.token, "", header("Authorization", ""), []int{401}},
 		"no such endpoint":        {"GET", "/Printers", "", nil, []int{404}},
 		"a path that is too deep": {"GET", user + "/emails/0", "", nil, []int{404}},
@@ -216,21 +228,44 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 		"too large, PATCH":        {"PATCH", user, patch("") + oversize, nil, []int{413}},
 		"too large, Bulk":         {"POST", "/Bulk", `{}` + oversize, nil, []int{413}},
 		"too large, search":       {"POST", "/.search", `{}` + oversize, nil, []int{413}},
-		"too many operations":     {"PATCH", user, patch(strings.Repeat(`{"op":"remove","path":"title"},`, 2000) + `{"op":"remove","path":"title"}`), nil, []int{413}},
-		"too many filters":        {"PATCH", group, patch(strings.Repeat(`{"op":"remove","path":"members[display co \"x\"]"},`, 99) + `{"op":"remove","path":"members[display co \"x\"]"}`), nil, []int{413}},
-		"too many values":         {"PATCH", user, patch(`{"op":"add","path":"emails","value":[` + strings.Repeat(`"a",`, 1000) + `"a"]}`), nil, []int{400}},
-		"a bomb of small values":  {"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat("{},", 5_000_000) + `{}]}`, nil, []int{400, 413}},
-		"a bomb of members":       {"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat(`"a",`, 3_000_000) + `"a"]}`, nil, []int{400, 413}},
-		"a foreign media type":    {"POST", "/Users", "a=b", header("Content-Type", "application/x-www-form-urlencoded"), []int{415}},
-		"a broken media type":     {"POST", "/Users", "{}", header("Content-Type", "application/scim+json;;;="), []int{415}},
-		"another charset":         {"POST", "/Users", "{}", header("Content-Type", "application/scim+json; charset=utf-16"), []int{400}},
-		"a compressed body":       {"POST", "/Users", "\x1f\x8b\x08\x00", header("Content-Encoding", "gzip"), []int{400, 415}},
-		"a password in a filter":  {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
-		"me":                      {"GET", "/Me", "", nil, []int{501}},
+		"too many operations": {
+			"PATCH", user,
+			patch(strings.Repeat(`{"op":"remove","path":"title"},`, 2000) + `{"op":"remove","path":"title"}`), nil, []int{413},
+		},
+		"too many filters": {
+			"PATCH", group,
+			patch(strings.Repeat(`{"op":"remove","path":"members[display co \"x\"]"},`, 99) +
+				`{"op":"remove","path":"members[display co \"x\"]"}`), nil, []int{413},
+		},
+		"too many values": {
+			"PATCH", user, patch(`{"op":"add","path":"emails","value":[` + strings.Repeat(`"a",`, 1000) + `"a"]}`), nil,
+			[]int{400},
+		},
+		"a bomb of small values": {
+			"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat("{},", 5_000_000) + `{}]}`, nil,
+			[]int{400, 413},
+		},
+		"a bomb of members": {
+			"POST", "/Groups", `{"displayName":"x","members":[` + strings.Repeat(`"a",`, 3_000_000) + `"a"]}`, nil,
+			[]int{400, 413},
+		},
+		"a foreign media type": {
+			"POST", "/Users", "a=b", header("Content-Type", "application/x-www-form-urlencoded"), []int{415},
+		},
+		"a broken media type": {"POST", "/Users", "{}", header("Content-Type", "application/scim+json;;;="), []int{415}},
+		"another charset": {
+			"POST", "/Users", "{}", header("Content-Type", "application/scim+json; charset=utf-16"), []int{400},
+		},
+		"a compressed body":      {"POST", "/Users", "\x1f\x8b\x08\x00", header("Content-Encoding", "gzip"), []int{400, 415}},
+		"a password in a filter": {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
+		"me":                     {"GET", "/Me", "", nil, []int{501}},
 	} {
 		t.Run(name, func(t *testing.T) { w.wantRejected(t, h) })
 	}
-	for _, path := range []string{"/scim/v1/" + string(w.org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/", "/scim/v2/" + string(w.org) + "/%2e%2e/Users"} {
+	for _, path := range []string{
+		"/scim/v1/" + string(w.org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/",
+		"/scim/v2/" + string(w.org) + "/%2e%2e/Users",
+	} {
 		t.Run(path, func(t *testing.T) {
 			w.wantRejected(t, hostileRequest{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
 		})
@@ -239,7 +274,9 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 		t.Errorf("%s became %s", before, after)
 	}
 	w.ledger.SetUnavailable(true)
-	for _, to := range []string{"GET /Users", "GET " + user, "POST /Users", "DELETE " + user, "PATCH " + group, "GET /Nothing"} {
+	for _, to := range []string{
+		"GET /Users", "GET " + user, "POST /Users", "DELETE " + user, "PATCH " + group, "GET /Nothing",
+	} {
 		method, path, _ := strings.Cut(to, " ")
 		want := []int{503}
 		if path == "/Nothing" {

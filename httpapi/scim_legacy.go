@@ -27,7 +27,8 @@ const (
 func (f legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// Almost all SCIM requests have a standard path and one of our tokens, and need no lookup.
 	authorization, path := r.Header.Get("Authorization"), r.URL.Path
-	isStandard := len(path) > len(standardSCIMPrefix)+idLength && strings.HasPrefix(path, standardSCIMPrefix) && path[len(standardSCIMPrefix)+idLength] == '/'
+	isStandard := len(path) > len(standardSCIMPrefix)+idLength && strings.HasPrefix(path, standardSCIMPrefix) &&
+		path[len(standardSCIMPrefix)+idLength] == '/'
 	if authorization != "" && (!isStandard || !strings.HasPrefix(authorization, "Bearer dom_")) {
 		if to, ok := f.standardPath(r, authorization); ok {
 			r.URL.Path, r.URL.RawPath = to, ""
@@ -40,7 +41,8 @@ func (f legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // the request should not be rewritten.
 func (f legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
 	path := cleanSlashes(r.URL.Path)
-	if strings.HasPrefix(path, apps.PathVerify+"/") { // The rest is the path of a proxied request, which a 200 response would authorize.
+	if strings.HasPrefix(path, apps.PathVerify+"/") {
+		// The rest is the path of a proxied request, which a 200 response would authorize.
 		return "", false
 	}
 	segments := strings.Split(path, "/")
@@ -49,7 +51,8 @@ func (f legacySCIMPaths) standardPath(r *http.Request, authorization string) (st
 		if !slices.ContainsFunc(scimEndpoints, func(endpoint string) bool { return strings.EqualFold(endpoint, segments[i]) }) {
 			continue
 		}
-		base, rest := cmp.Or(strings.Join(segments[:i], "/"), "/"), "/"+strings.Join(segments[i:], "/")
+		base := cmp.Or(strings.Join(segments[:i], "/"), "/")
+		rest := "/" + strings.Join(segments[i:], "/")
 		if directory.ValidateSCIMPath(base) != nil {
 			continue
 		}

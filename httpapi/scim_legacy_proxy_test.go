@@ -16,8 +16,11 @@ import (
 // routed to SCIM, the check would return 200 for a SCIM token.
 func TestLegacySCIMPaths_doNotCaptureForwardAuth(t *testing.T) {
 	o := newAdminEnv(t)
-	id, token := directory.OrganizationID(path.Base(o.createOrganization("acme"))), strings.Repeat("a", 40)
-	o.ledger.MustApply(id, &command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: seal.HashToken(token), Name: "Entra"}}})
+	id := directory.OrganizationID(path.Base(o.createOrganization("acme")))
+	token := strings.Repeat("a", 40)
+	o.ledger.MustApply(id, &command.CreateToken{
+		Tokens: []command.NewToken{{ID: "token", Hash: seal.HashToken(token), Name: "Entra"}},
+	})
 	o.ledger.MustApply(id, &command.PutSCIMPath{Path: apps.PathVerify + "/scim"})
 	got := o.do(adminRequest{method: "GET", path: apps.PathVerify + "/scim/Users", token: "Bearer " + token})
 	if got.status != http.StatusUnauthorized || got.header.Get(apps.HeaderStart) == "" {

@@ -124,48 +124,79 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 		want               map[string]string // expected prefixes of response headers
 	}{
 		"GET": {"GET", id, "", nil, 200, map[string]string{
-			"Content-Location": location, "Etag": `W/"`, "X-Content-Type-Options": "nosniff", "Content-Type": "application/scim+json"}},
-		"HEAD":                      {"HEAD", id, "", nil, 200, map[string]string{"Etag": `W/"`}},
-		"lower case":                {"GET", strings.ToLower(id), "", nil, 200, nil},
-		"upper case list":           {"GET", "/USERS?count=1", "", nil, 200, nil},
-		"lower case HEAD":           {"HEAD", "/users", "", nil, 200, nil},
-		"lower case create":         {"POST", "/users", fmt.Sprintf(user, "second"), nil, 201, nil},
-		"lower case search":         {"POST", "/users/.SEARCH", `{}`, nil, 200, nil},
-		"trailing slash":            {"GET", id + "/", "", nil, 200, nil},
-		"trailing slash list":       {"GET", "/Users/?count=1", "", nil, 200, nil},
-		"double slash":              {"GET", "/" + id, "", nil, 200, nil},
-		"dangling ?":                {"GET", id + "?", "", nil, 200, nil},
-		"dangling &":                {"GET", "/Users?count=1&", "", nil, 200, nil},
-		"root":                      {"GET", "?count=1", "", nil, 200, nil},
-		"root with slash":           {"GET", "/?count=1", "", nil, 200, nil},
-		"unknown endpoint":          {"GET", "/Printers", "", nil, 404, nil},
-		"unknown endpoint, id":      {"DELETE", "/Printers/1", "", nil, 404, nil},
-		"deeper":                    {"GET", id + "/emails", "", nil, 404, nil},
-		"wrong method":              {"PUT", "/Users", "{}", nil, 405, map[string]string{"Allow": "GET, POST, HEAD"}},
-		"wrong method, search":      {"GET", "/Bulk", "", nil, 405, map[string]string{"Allow": "POST"}},
-		"options":                   {"OPTIONS", "/Users", "", nil, 405, map[string]string{"Allow": "GET, POST, HEAD"}},
-		"options, one":              {"OPTIONS", "/groups/x", "", nil, 405, map[string]string{"Allow": "GET, PUT, PATCH, DELETE, HEAD"}},
-		"options, nothing":          {"OPTIONS", "/Things", "", nil, 404, map[string]string{"Allow": ""}},
-		"discovery is fixed":        {"DELETE", "/Schemas/x", "", nil, 405, map[string]string{"Allow": "GET, HEAD"}},
-		"discovery is public":       {"GET", "/serviceproviderconfig", "", map[string]string{"Authorization": ""}, 200, nil},
-		"discovery, bad token":      {"GET", "/Schemas", "", map[string]string{"Authorization": "Bearer x"}, 401, map[string]string{"Www-Authenticate": "Bearer"}},
-		"discovery filtered":        {"GET", "/Schemas?filter=id+pr", "", nil, 403, nil},
-		"no token":                  {"GET", id, "", map[string]string{"Authorization": ""}, 401, map[string]string{"Www-Authenticate": "Bearer"}},
-		"xml":                       {"POST", "/Users", "<x/>", map[string]string{"Content-Type": "text/xml"}, 415, nil},
-		"ASCII declared as latin-1": {"POST", "/Users", fmt.Sprintf(user, "sixth"), map[string]string{"Content-Type": "application/json; charset=ISO-8859-1"}, 201, nil},
-		"latin-1":                   {"POST", "/Users", fmt.Sprintf(user, "Ren\xe9"), map[string]string{"Content-Type": "application/json; charset=ISO-8859-1"}, 400, nil},
-		"no media type":             {"POST", "/Users", fmt.Sprintf(user, "third"), map[string]string{"Content-Type": ""}, 201, nil},
-		"upper case media type":     {"POST", "/Users", fmt.Sprintf(user, "fourth"), map[string]string{"Content-Type": "APPLICATION/JSON; Charset=UTF-8"}, 201, nil},
-		"a type on GET":             {"GET", id, "", map[string]string{"Content-Type": "text/xml"}, 200, nil},
-		"a body on DELETE":          {"DELETE", "/Users/nobody", "{}", nil, 404, nil},
-		"JSON only":                 {"GET", id, "", map[string]string{"Accept": "application/json"}, 200, map[string]string{"Content-Type": "application/json"}},
-		"anything":                  {"GET", id, "", map[string]string{"Accept": "application/json, text/plain, */*"}, 200, map[string]string{"Content-Type": "application/scim+json"}},
-		"unsupported Accept":        {"GET", id, "", map[string]string{"Accept": "image/png"}, 200, map[string]string{"Content-Type": "application/scim+json"}},
-		"large user":                {"POST", "/Users", fmt.Sprintf(user, "fifth") + large, nil, 413, nil},
-		"large user, upper case":    {"POST", "/USERS", fmt.Sprintf(user, "fifth") + large, nil, 413, nil},
-		"large group":               {"POST", "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g"}` + large, nil, 201, nil},
-		"me":                        {"PATCH", "/me", "{}", nil, 501, nil},
-		"invalid count":             {"GET", id + "?count=x", "", nil, 400, nil},
+			"Content-Location": location, "Etag": `W/"`, "X-Content-Type-Options": "nosniff",
+			"Content-Type": "application/scim+json"}},
+		"HEAD":                 {"HEAD", id, "", nil, 200, map[string]string{"Etag": `W/"`}},
+		"lower case":           {"GET", strings.ToLower(id), "", nil, 200, nil},
+		"upper case list":      {"GET", "/USERS?count=1", "", nil, 200, nil},
+		"lower case HEAD":      {"HEAD", "/users", "", nil, 200, nil},
+		"lower case create":    {"POST", "/users", fmt.Sprintf(user, "second"), nil, 201, nil},
+		"lower case search":    {"POST", "/users/.SEARCH", `{}`, nil, 200, nil},
+		"trailing slash":       {"GET", id + "/", "", nil, 200, nil},
+		"trailing slash list":  {"GET", "/Users/?count=1", "", nil, 200, nil},
+		"double slash":         {"GET", "/" + id, "", nil, 200, nil},
+		"dangling ?":           {"GET", id + "?", "", nil, 200, nil},
+		"dangling &":           {"GET", "/Users?count=1&", "", nil, 200, nil},
+		"root":                 {"GET", "?count=1", "", nil, 200, nil},
+		"root with slash":      {"GET", "/?count=1", "", nil, 200, nil},
+		"unknown endpoint":     {"GET", "/Printers", "", nil, 404, nil},
+		"unknown endpoint, id": {"DELETE", "/Printers/1", "", nil, 404, nil},
+		"deeper":               {"GET", id + "/emails", "", nil, 404, nil},
+		"wrong method":         {"PUT", "/Users", "{}", nil, 405, map[string]string{"Allow": "GET, POST, HEAD"}},
+		"wrong method, search": {"GET", "/Bulk", "", nil, 405, map[string]string{"Allow": "POST"}},
+		"options":              {"OPTIONS", "/Users", "", nil, 405, map[string]string{"Allow": "GET, POST, HEAD"}},
+		"options, one": {
+			"OPTIONS", "/groups/x", "", nil, 405, map[string]string{"Allow": "GET, PUT, PATCH, DELETE, HEAD"},
+		},
+		"options, nothing":    {"OPTIONS", "/Things", "", nil, 404, map[string]string{"Allow": ""}},
+		"discovery is fixed":  {"DELETE", "/Schemas/x", "", nil, 405, map[string]string{"Allow": "GET, HEAD"}},
+		"discovery is public": {"GET", "/serviceproviderconfig", "", map[string]string{"Authorization": ""}, 200, nil},
+		"discovery, bad token": {
+			"GET", "/Schemas", "", map[string]string{"Authorization": "Bearer x"}, 401,
+			map[string]string{"Www-Authenticate": "Bearer"},
+		},
+		"discovery filtered": {"GET", "/Schemas?filter=id+pr", "", nil, 403, nil},
+		"no token": {
+			"GET", id, "", map[string]string{"Authorization": ""}, 401, map[string]string{"Www-Authenticate": "Bearer"},
+		},
+		"xml": {"POST", "/Users", "<x/>", map[string]string{"Content-Type": "text/xml"}, 415, nil},
+		"ASCII declared as latin-1": {
+			"POST", "/Users", fmt.Sprintf(user, "sixth"),
+			map[string]string{"Content-Type": "application/json; charset=ISO-8859-1"}, 201, nil,
+		},
+		"latin-1": {
+			"POST", "/Users", fmt.Sprintf(user, "Ren\xe9"),
+			map[string]string{"Content-Type": "application/json; charset=ISO-8859-1"}, 400, nil,
+		},
+		"no media type": {
+			"POST", "/Users", fmt.Sprintf(user, "third"), map[string]string{"Content-Type": ""}, 201, nil,
+		},
+		"upper case media type": {
+			"POST", "/Users", fmt.Sprintf(user, "fourth"),
+			map[string]string{"Content-Type": "APPLICATION/JSON; Charset=UTF-8"}, 201, nil,
+		},
+		"a type on GET":    {"GET", id, "", map[string]string{"Content-Type": "text/xml"}, 200, nil},
+		"a body on DELETE": {"DELETE", "/Users/nobody", "{}", nil, 404, nil},
+		"JSON only": {
+			"GET", id, "", map[string]string{"Accept": "application/json"}, 200,
+			map[string]string{"Content-Type": "application/json"},
+		},
+		"anything": {
+			"GET", id, "", map[string]string{"Accept": "application/json, text/plain, */*"}, 200,
+			map[string]string{"Content-Type": "application/scim+json"},
+		},
+		"unsupported Accept": {
+			"GET", id, "", map[string]string{"Accept": "image/png"}, 200,
+			map[string]string{"Content-Type": "application/scim+json"},
+		},
+		"large user":             {"POST", "/Users", fmt.Sprintf(user, "fifth") + large, nil, 413, nil},
+		"large user, upper case": {"POST", "/USERS", fmt.Sprintf(user, "fifth") + large, nil, 413, nil},
+		"large group": {
+			"POST", "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g"}` + large,
+			nil, 201, nil,
+		},
+		"me":            {"PATCH", "/me", "{}", nil, 501, nil},
+		"invalid count": {"GET", id + "?count=x", "", nil, 400, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := w.send(t, c.method, c.path, c.body, c.headers)
@@ -187,7 +218,8 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 			if err := json.NewDecoder(r.Body).Decode(&scimErr); err != nil {
 				t.Fatal(err)
 			}
-			if scimErr.Status != strconv.Itoa(c.status) || scimErr.Detail == "" || len(scimErr.Schemas) != 1 || scimErr.Schemas[0] != scim.ErrorURN {
+			if scimErr.Status != strconv.Itoa(c.status) || scimErr.Detail == "" || len(scimErr.Schemas) != 1 ||
+				scimErr.Schemas[0] != scim.ErrorURN {
 				t.Errorf("the body is %+v", scimErr)
 			}
 			if got := r.Header.Get("Content-Type"); got != "application/scim+json" {
@@ -197,7 +229,8 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 	}
 	w.ledger.SetUnavailable(true)
 	after := strconv.Itoa(int(fsmtest.RetryAfter.Seconds()))
-	if r := w.send(t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable || r.Header.Get("Retry-After") != after {
+	if r := w.send(t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable ||
+		r.Header.Get("Retry-After") != after {
 		t.Errorf("cut off: %d, Retry-After %q", r.StatusCode, r.Header.Get("Retry-After"))
 	}
 }
@@ -215,7 +248,8 @@ func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
 	o, _ := w.ledger.FSM.View().Organization(w.org)
 	var got []string
 	for row := range o.SyncLog() {
-		got = append(got, fmt.Sprintf("%s %s %s %d %s %s", row.Method, row.Resource, row.ID, row.Status, row.Request, row.Client))
+		got = append(got,
+			fmt.Sprintf("%s %s %s %d %s %s", row.Method, row.Resource, row.ID, row.Status, row.Request, row.Client))
 	}
 	slices.Reverse(got)
 	id := func(r *http.Response) string { return r.Header.Get("X-Request-Id") }
@@ -261,9 +295,11 @@ func (w *scimEnv) send(t testing.TB, method, path, body string, headers map[stri
 // BenchmarkSCIMGet measures a GET by ID of a user who is in two groups, without network I/O.
 func BenchmarkSCIMGet(b *testing.B) {
 	w := newSCIMEnv(b)
-	_, id, _ := strings.Cut(w.send(b, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")
+	_, id, _ := strings.Cut(w.send(b, "POST", "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")
 	for _, name := range []string{"a", "b"} {
-		w.send(b, "POST", "/Groups", fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`, name, id), nil)
+		w.send(b, "POST", "/Groups",
+			fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`, name, id), nil)
 	}
 	r := httptest.NewRequest("GET", w.baseURL(w.org)+"/Users/"+id, nil)
 	r.Header.Set("Authorization", "Bearer "+w.token)

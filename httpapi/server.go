@@ -40,12 +40,13 @@ type Deps struct {
 	Phone   *phone.Service // nil disables changes to phone numbers
 	Limiter *limit.Limiter // nil disables rate limiting
 
-	Region            directory.Region   // the region of this node
-	Regions           []directory.Region // the regions that the sign-in page offers
-	OperatorTokenHash func() [32]byte    // returns the SHA-256 hash of the current operator token; if nil or zero, no operator token is valid
-	Brand             func() *ui.Brand   // returns the region's current brand; nil means the Domicile brand
-	TrustedProxies    []netip.Prefix     // proxies that are trusted to report the client's address; none by default
-	ClientHeader      string             // header with the client's address; defaults to X-Forwarded-For
+	Region  directory.Region   // the region of this node
+	Regions []directory.Region // the regions that the sign-in page offers
+	// returns the SHA-256 hash of the current operator token; if nil or zero, no operator token is valid
+	OperatorTokenHash func() [32]byte
+	Brand             func() *ui.Brand // returns the region's current brand; nil means the Domicile brand
+	TrustedProxies    []netip.Prefix   // proxies that are trusted to report the client's address; none by default
+	ClientHeader      string           // header with the client's address; defaults to X-Forwarded-For
 	Dev               bool
 
 	// TrustForwardedTraces indicates that the trusted proxies never forward a client's traceparent header.

@@ -44,7 +44,9 @@ func (a *server) getSession(c *gin.Context) error {
 	}
 	name, email := displayIdentity(principal)
 	return openapi.Respond(c, http.StatusOK, api.Session{
-		User: api.SessionUser{ID: string(principal.User.ID), UserName: principal.User.UserName, DisplayName: name, Email: email},
+		User: api.SessionUser{
+			ID: string(principal.User.ID), UserName: principal.User.UserName, DisplayName: name, Email: email,
+		},
 		Organization: api.SessionOrganization{
 			ID: string(principal.Organization.ID), Slug: principal.Organization.Slug, Name: principal.Organization.Name,
 		},
@@ -65,7 +67,12 @@ func (a *server) getHome(c *gin.Context) error {
 	if principal.Kind == directory.SessionBreakGlass { // break-glass sessions are for repairs in the console
 		return a.openConsole(c)
 	}
-	page := ui.Home{Frame: a.frame("Signed in"), Organization: principal.Organization.Name, Suspended: principal.Organization.Suspended, Expires: principal.Session.Expires.UTC()}
+	page := ui.Home{
+		Frame:        a.frame("Signed in"),
+		Organization: principal.Organization.Name,
+		Suspended:    principal.Organization.Suspended,
+		Expires:      principal.Session.Expires.UTC(),
+	}
 	page.Self = "/"
 	if page.Name, page.Email = displayIdentity(principal); page.Email == page.Name {
 		page.Email = ""
@@ -79,7 +86,9 @@ func (a *server) getHome(c *gin.Context) error {
 			return a.renderUnavailable(c, true)
 		}
 		for _, app := range applications {
-			page.Applications = append(page.Applications, ui.Destination{Name: app.Name, Description: app.Description, URL: app.URL})
+			page.Applications = append(page.Applications, ui.Destination{
+				Name: app.Name, Description: app.Description, URL: app.URL,
+			})
 		}
 	}
 	return a.render(c, http.StatusOK, page)

@@ -42,7 +42,8 @@ func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 		return api.Call{}, err
 	}
 	return api.Call{
-		Caller: api.Caller{Actor: "user:" + string(principal.User.ID), User: string(principal.User.ID)}, Organization: string(principal.Organization.ID),
+		Caller:       api.Caller{Actor: "user:" + string(principal.User.ID), User: string(principal.User.ID)},
+		Organization: string(principal.Organization.ID),
 	}, nil
 }
 

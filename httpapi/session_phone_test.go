@@ -74,7 +74,8 @@ func (s *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool)
 	}
 	h := s.get(b, apps.PathVerify).header
 	if h.Get(apps.HeaderPhone) != claims.Number || (h.Get(apps.HeaderPhoneVerified) == "true") != claims.Verified {
-		s.testEnv.t.Errorf("the proxy received %q %q, but the application received %+v", h.Get(apps.HeaderPhone), h.Get(apps.HeaderPhoneVerified), claims)
+		s.testEnv.t.Errorf("the proxy received %q %q, but the application received %+v", h.Get(apps.HeaderPhone),
+			h.Get(apps.HeaderPhoneVerified), claims)
 	}
 	return claims.Number, claims.Verified
 }
@@ -110,7 +111,9 @@ func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	}
 	mustSucceed(http.MethodDelete, "", "")
 	expect("deleted", idpPhone, false)
-	for what, canary := range map[string]string{"code": sent.Code, "number": chosenPhone[1:], "typed number": "20 7946", "provider's number": "5550100"} {
+	for what, canary := range map[string]string{
+		"code": sent.Code, "number": chosenPhone[1:], "typed number": "20 7946", "provider's number": "5550100",
+	} {
 		if strings.Contains(s.logs.String(), canary) {
 			t.Errorf("the %s is in the logs", what)
 		}
@@ -127,20 +130,27 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		status                int
 		part                  string
 	}{
-		"no country code":         {http.MethodPut, "", `{"number":"020 7946 0958"}`, nil, 400, "country code is missing"},
-		"no number":               {http.MethodPut, "", `{}`, nil, 400, "number"},
-		"unknown field":           {http.MethodPut, "", `{"number":"+442079460958","confirmed":true}`, nil, 400, "confirmed"},
-		"no JSON":                 {http.MethodPut, "", `number=1`, nil, 400, ""},
-		"a form":                  {http.MethodPut, "", `number=1`, []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, "JSON"},
-		"too long":                {http.MethodPut, "", `{"number":"` + strings.Repeat("1", 65) + `"}`, nil, 400, "number"},
-		"too large":               {http.MethodPut, "", `{"number":"` + strings.Repeat("1", 70_000) + `"}`, nil, 413, "at most"},
-		"cross-site":              {http.MethodPut, "", number, []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages"},
-		"cross-site code request": {http.MethodPost, "/code", "", []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages"},
-		"no code yet":             {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "a new one"},
-		"half a code":             {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
-		"another endpoint":        {http.MethodPost, "", number, nil, 405, ""},
+		"no country code": {http.MethodPut, "", `{"number":"020 7946 0958"}`, nil, 400, "country code is missing"},
+		"no number":       {http.MethodPut, "", `{}`, nil, 400, "number"},
+		"unknown field":   {http.MethodPut, "", `{"number":"+442079460958","confirmed":true}`, nil, 400, "confirmed"},
+		"no JSON":         {http.MethodPut, "", `number=1`, nil, 400, ""},
+		"a form": {
+			http.MethodPut, "", `number=1`, []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, "JSON",
+		},
+		"too long": {http.MethodPut, "", `{"number":"` + strings.Repeat("1", 65) + `"}`, nil, 400, "number"},
+		"too large": {
+			http.MethodPut, "", `{"number":"` + strings.Repeat("1", 70_000) + `"}`, nil, 413, "at most",
+		},
+		"cross-site": {http.MethodPut, "", number, []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages"},
+		"cross-site code request": {
+			http.MethodPost, "/code", "", []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages",
+		},
+		"no code yet":      {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "a new one"},
+		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
+		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {
-		if a := s.phoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status || !strings.Contains(a.body, test.part) {
+		if a := s.phoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status ||
+			!strings.Contains(a.body, test.part) {
 			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
 	}
@@ -155,11 +165,13 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 	for range 5 {
 		s.phoneRequest(b, http.MethodPost, "/code", "")
 	}
-	if a := s.phoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests || a.header.Get("Retry-After") != "3600" {
+	if a := s.phoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests ||
+		a.header.Get("Retry-After") != "3600" {
 		t.Errorf("a sixth code: %d %v", a.status, a.header)
 	}
 	s.setPhonePolicy(directory.PhonePolicy{})
-	if a := s.phoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden || !strings.Contains(a.body, "identity provider") {
+	if a := s.phoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden ||
+		!strings.Contains(a.body, "identity provider") {
 		t.Errorf("change forbidden by the policy: %d %s", a.status, a.body)
 	}
 	if number, _ := s.phoneClaims(b); number != idpPhone {

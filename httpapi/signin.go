@@ -66,7 +66,8 @@ func (a *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string)
 	if email := c.Request.PostForm.Get("email"); email != "" { // keep the input so that the user can correct it
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
-	page.Local, page.Back, page.Self = a.localSignInURL("", page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
+	page.Local, page.Back, page.Self = a.localSignInURL("",
+		page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
@@ -126,7 +127,9 @@ func (a *server) startSignIn(c *gin.Context) error {
 		ReturnTo:         form.Get("return_to"),
 		Cookies:          c.Request.Cookies(),
 	}
-	request.Requirements = oidc.AuthRequirements{Login: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount)}
+	request.Requirements = oidc.AuthRequirements{
+		Login: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount),
+	}
 	if !request.Requirements.Select && a.isAlreadySignedIn(c, request) && a.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
@@ -178,7 +181,8 @@ func (a *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
 func (a *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
 	target := a.shortenReturnURL(c, request.ReturnTo)
 	_, demand := a.pendingApplication(c, request.ReturnTo)
-	demand.Login, demand.Select = demand.Login || request.Requirements.Login, demand.Select || request.Requirements.Select
+	demand.Login = demand.Login || request.Requirements.Login
+	demand.Select = demand.Select || request.Requirements.Select
 	request.Requirements = demand
 	request.UserAgent, request.Address = c.Request.UserAgent(), c.ClientIP()
 	start := request
@@ -207,7 +211,9 @@ func (a *server) finishSignIn(c *gin.Context) error {
 	case c.Request.Method == http.MethodHead: // a HEAD request must not consume the authorization code
 		return routingError(http.StatusMethodNotAllowed)
 	case isPrefetch(c.Request): // neither must a prefetch; the browser repeats the request when the user navigates
-		return &httpError{status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "this page cannot be prefetched"}
+		return &httpError{
+			status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "this page cannot be prefetched",
+		}
 	}
 	if wait := a.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
 		return rateLimitError(wait, "too many failed sign-ins from your network; wait a moment and try again")
@@ -321,7 +327,9 @@ func (a *server) renderSignInRefusal(c *gin.Context, err error, request oidc.Sta
 		}
 		return a.render(c, http.StatusNotFound, a.newLoginPageWithReturn(c, notice, request.ReturnTo))
 	}
-	setBrandOrganization(c, cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug, directory.EmailDomain(request.Email)))
+	setBrandOrganization(c,
+		cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug,
+			directory.EmailDomain(request.Email)))
 	response := refusals.SignInPage(refusal)
 	page := response.Message
 	page.Frame = a.frame(page.Heading)

@@ -66,9 +66,18 @@ func TestAttacks_idpResponses(t *testing.T) {
 		{"09 claims in other letter case", "", []oidctest.Fault{oidctest.CaseFoldedClaims}, oidc.ReasonTokenClaims},
 		{"10 wrong at_hash", "", []oidctest.Fault{oidctest.AtHashWrong}, oidc.ReasonTokenHash},
 		{"10 wrong c_hash", "", []oidctest.Fault{oidctest.CHashWrong}, oidc.ReasonTokenHash},
-		{"11 userinfo for another subject", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoOtherSub}, oidc.ReasonUserinfoSubject},
-		{"11 userinfo without a subject", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoNoSub}, oidc.ReasonUserinfoSubject},
-		{"11 userinfo confirms a denied address", "", []oidctest.Fault{oidctest.EmailVerifiedFalse, oidctest.UserinfoEmailVerified}, oidc.ReasonNotProvisioned},
+		{
+			"11 userinfo for another subject", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoOtherSub},
+			oidc.ReasonUserinfoSubject,
+		},
+		{
+			"11 userinfo without a subject", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoNoSub},
+			oidc.ReasonUserinfoSubject,
+		},
+		{
+			"11 userinfo confirms a denied address", "",
+			[]oidctest.Fault{oidctest.EmailVerifiedFalse, oidctest.UserinfoEmailVerified}, oidc.ReasonNotProvisioned,
+		},
 		{"11 oversized userinfo", "", []oidctest.Fault{oidctest.ThinToken, oidctest.UserinfoHuge}, oidc.ReasonUserinfo},
 		{"12 logout token", "", []oidctest.Fault{oidctest.EventsClaim}, oidc.ReasonTokenType},
 		{"12 typ at+jwt", "", []oidctest.Fault{oidctest.TypAccessToken}, oidc.ReasonTokenType},
@@ -77,7 +86,10 @@ func TestAttacks_idpResponses(t *testing.T) {
 		{"12 token over 256 KiB", "", []oidctest.Fault{oidctest.BigToken}, oidc.ReasonTokenForm},
 		{"12 no ID token", "", []oidctest.Fault{oidctest.TokenNoIDToken}, oidc.ReasonTokenForm},
 		{"15 response has another issuer", "", []oidctest.Fault{oidctest.ResponseIssWrong}, oidc.ReasonResponseIssuer},
-		{"18 response lacks the advertised issuer parameter", "", []oidctest.Fault{oidctest.ResponseIssMissing}, oidc.ReasonResponseIssuer},
+		{
+			"18 response lacks the advertised issuer parameter", "", []oidctest.Fault{oidctest.ResponseIssMissing},
+			oidc.ReasonResponseIssuer,
+		},
 		{"19 parameters twice", "", []oidctest.Fault{oidctest.ResponseDuplicate}, oidc.ReasonRequest},
 		{"29 address is not verified", "", []oidctest.Fault{oidctest.EmailVerifiedFalse}, oidc.ReasonNotProvisioned},
 		{"39 token endpoint redirects", "", []oidctest.Fault{oidctest.TokenRedirect}, oidc.ReasonExchange},
@@ -182,7 +194,8 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			w.t = t
 			b := w.browser()
-			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}}) // gives the browser its own transaction, with a different state
+			// gives the browser its own transaction, with a different state
+			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			w.wantRefusal(b, w.get(b, test.target), test.want)
 		})
 	}
@@ -194,11 +207,13 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 // A transaction that was started for one connection is refused at the callback of another connection.
 func TestAttack14_callbackForAnotherConnection(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme := w.addTenant("acme", "acme.example")
+	evil := w.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	b := w.browser()
 	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.wantRefusal(b, w.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)), oidc.ReasonOtherConnection)
+	w.wantRefusal(b, w.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)),
+		oidc.ReasonOtherConnection)
 	if acme.provider.Count(oidctest.EndpointToken)+evil.provider.Count(oidctest.EndpointToken) != 0 {
 		t.Error("the code was sent to a provider")
 	}
@@ -208,7 +223,8 @@ func TestAttack14_callbackForAnotherConnection(t *testing.T) {
 // has its own redirect URI, which the other identity provider does not accept.
 func TestAttack17_redirectPerConnection(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme := w.addTenant("acme", "acme.example")
+	evil := w.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	evil.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer()})
 	b := w.browser()
@@ -266,7 +282,8 @@ func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
 			}
 			recorder := httptest.NewRecorder()
 			w.nodes[i%2].ServeHTTP(recorder, req)
-			statuses[i], sessions[i] = recorder.Code, strings.Contains(strings.Join(recorder.Header()["Set-Cookie"], "\n"), "domicile_session=dom_")
+			statuses[i], sessions[i] = recorder.Code, strings.Contains(strings.Join(recorder.Header()["Set-Cookie"],
+				"\n"), "domicile_session=dom_")
 		})
 	}
 	group.Wait()
@@ -286,7 +303,8 @@ func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
 		"disabled": func(x *tenant) { x.putConnection(false) },
 		"another client": func(x *tenant) {
 			x.propose(&command.PutConnection{
-				ID: x.connection, Issuer: x.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"), Enabled: true,
+				ID: x.connection, Issuer: x.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
+				Enabled:            true,
 				ConnectionSettings: x.settings,
 			})
 		},
@@ -334,7 +352,10 @@ func TestAttack22_transactionCookie(t *testing.T) {
 		}, oidc.ReasonTransactionInvalid},
 		{"truncated", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = c.Value[:40] }, oidc.ReasonTransactionInvalid},
 		{"empty", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = "" }, oidc.ReasonTransactionInvalid},
-		{"oversized", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = strings.Repeat("A", 5000) }, oidc.ReasonTransactionInvalid},
+		{
+			"oversized", func(_ *oidctest.Browser, c *http.Cookie) { c.Value = strings.Repeat("A", 5000) },
+			oidc.ReasonTransactionInvalid,
+		},
 		{"from another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
 			old := c.Name
 			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
@@ -347,7 +368,10 @@ func TestAttack22_transactionCookie(t *testing.T) {
 		{"from another region", func(_ *oidctest.Browser, c *http.Cookie) {
 			c.Value = w.foreignTransaction(acme)
 		}, oidc.ReasonTransactionInvalid},
-		{"expired", func(*oidctest.Browser, *http.Cookie) { w.ledger.Advance(10*time.Minute + time.Second) }, oidc.ReasonTransactionExpired},
+		{
+			"expired", func(*oidctest.Browser, *http.Cookie) { w.ledger.Advance(10*time.Minute + time.Second) },
+			oidc.ReasonTransactionExpired,
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -369,8 +393,10 @@ func TestAttack22_transactionCookie(t *testing.T) {
 func (w *testEnv) foreignTransaction(x *tenant) string {
 	w.t.Helper()
 	service := oidc.New(oidc.Deps{
-		Proposer: w.ledger, Viewer: w.ledger, Keyring: w.parts.Keyring, Identity: state.Identity{Region: "eu", Cluster: testIdentity.Cluster},
-		Region: directory.Region{ID: "eu", URL: w.server.URL, LoginURL: w.server.URL + "/login"}, HTTP: w.parts.Providers.HTTP(), Now: w.ledger.Now,
+		Proposer: w.ledger, Viewer: w.ledger, Keyring: w.parts.Keyring,
+		Identity: state.Identity{Region: "eu", Cluster: testIdentity.Cluster},
+		Region:   directory.Region{ID: "eu", URL: w.server.URL, LoginURL: w.server.URL + "/login"},
+		HTTP:     w.parts.Providers.HTTP(), Now: w.ledger.Now,
 	})
 	redirect, err := service.Start(w.t.Context(), oidc.StartRequest{Connection: x.connection})
 	if err != nil {
@@ -389,7 +415,8 @@ func differentChar(c byte) string {
 // One tenant's identity provider asserts the email address of another tenant's user.
 func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, evil := w.addTenant("acme", "acme.example"), w.addTenant("evil", "evil.example")
+	acme := w.addTenant("acme", "acme.example")
+	evil := w.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	evil.addIdPUser("sub-alice", "alice@acme.example", nil)
 	evil.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
@@ -397,7 +424,8 @@ func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 	authURL, _ := w.startSignIn(b, url.Values{"organization": {"evil"}})
 	done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
 	_, session := w.session(b)
-	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther && (!ok || organization["slug"] != "evil") {
+	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther &&
+		(!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
 	}
 	// If evil has no user with that address, the identity matches no user at all.
@@ -476,7 +504,9 @@ func TestAttack33_deactivated(t *testing.T) {
 	neverSignedIn := acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	w.signIn(w.browser(), "alice@acme.example")
 	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
-	acme.propose(&command.ReplaceUser{ID: neverSignedIn, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example")})
+	acme.propose(&command.ReplaceUser{
+		ID: neverSignedIn, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example"),
+	})
 	for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
 		b := w.browser()
 		w.wantRefusal(b, w.signIn(b, email), oidc.ReasonInactive)
@@ -493,7 +523,10 @@ func TestAttack33_deactivated(t *testing.T) {
 func TestAttack45_returnTo(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	for _, target := range []string{"//evil.example", "https://evil.example", "/\\evil.example", "javascript:alert(1)", "/a\r\nSet-Cookie: x=y", "/%2fevil.example"} {
+	for _, target := range []string{
+		"//evil.example", "https://evil.example", "/\\evil.example", "javascript:alert(1)", "/a\r\nSet-Cookie: x=y",
+		"/%2fevil.example",
+	} {
 		b := w.browser()
 		done := w.get(b, w.signInUntilCallback(b, "alice@acme.example", target))
 		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
@@ -537,7 +570,10 @@ func TestAttack48_markup(t *testing.T) {
 	}})
 	b := w.browser()
 	w.signIn(b, "alice@acme.example")
-	for _, path := range []string{"/", "/login/acme", "/logout", "/login?return_to=%22%3E%3Cscript%3E", "/signin-oidc/%3Cscript%3E?state=%3Cscript%3E&error=%3Cscript%3E"} {
+	for _, path := range []string{
+		"/", "/login/acme", "/logout", "/login?return_to=%22%3E%3Cscript%3E",
+		"/signin-oidc/%3Cscript%3E?state=%3Cscript%3E&error=%3Cscript%3E",
+	} {
 		page := w.get(b, path)
 		if strings.Contains(page.body, "<script") || strings.Contains(page.body, "<img") {
 			t.Errorf("%s:\n%s", path, page.body)

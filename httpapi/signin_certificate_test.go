@@ -43,7 +43,8 @@ func TestClientCertificate_authenticatesAtEntraID(t *testing.T) {
 	c.addCertificateKey()
 	a := c.get(c.testEnv.browser(), pathCertificate)
 	block, rest := pem.Decode([]byte(a.body))
-	if a.status != http.StatusOK || block == nil || len(rest) != 0 || a.header.Get("Content-Type") != "application/pem-certificate-chain" ||
+	if a.status != http.StatusOK || block == nil || len(rest) != 0 ||
+		a.header.Get("Content-Type") != "application/pem-certificate-chain" ||
 		!strings.HasPrefix(a.header.Get("Content-Disposition"), "attachment;") {
 		t.Fatalf("%d %v\n%s", a.status, a.header, a.body)
 	}

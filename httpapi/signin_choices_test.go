@@ -41,7 +41,8 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 			}
 			acme.configureIdP("", oidctest.ResponseError)
 			authURL, _ = w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password); err != nil || resp.StatusCode != http.StatusForbidden {
+			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password); err != nil ||
+				resp.StatusCode != http.StatusForbidden {
 				t.Errorf("error response by form post: %v, %v", resp.StatusCode, err)
 			}
 		})
@@ -61,12 +62,21 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 		wantLocation         string
 	}{
 		{"by connection", http.MethodGet, initiatePath, nil, "/"},
-		{"by connection and issuer", http.MethodGet, initiatePath, url.Values{"iss": {issuer}, "target_link_uri": {"/deep?x=1"}}, "/deep?x=1"},
-		{"posted", http.MethodPost, initiatePath, url.Values{"iss": {issuer}, "target_link_uri": {w.server.URL + "/deep"}}, "/deep"},
+		{
+			"by connection and issuer", http.MethodGet, initiatePath,
+			url.Values{"iss": {issuer}, "target_link_uri": {"/deep?x=1"}}, "/deep?x=1",
+		},
+		{
+			"posted", http.MethodPost, initiatePath,
+			url.Values{"iss": {issuer}, "target_link_uri": {w.server.URL + "/deep"}}, "/deep",
+		},
 		{"by issuer", http.MethodGet, "/login", url.Values{"iss": {issuer}}, "/"},
 		{"by issuer, posted", http.MethodPost, "/login", url.Values{"iss": {issuer}, "login_hint": {"00u1"}}, "/"},
 		{"target on another site", http.MethodGet, initiatePath, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
-		{"target with our URL as a prefix", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/"},
+		{
+			"target with our URL as a prefix", http.MethodGet, initiatePath,
+			url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/",
+		},
 		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "@evil.example/"}}, "/"},
 		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "//evil.example/"}}, "/"},
 	} {
@@ -103,7 +113,8 @@ func (w *testEnv) initiate(b *oidctest.Browser, method, target string, form url.
 // page.
 func TestAttack53_initiated(t *testing.T) {
 	w := newTestEnv(t, false)
-	acme, other := w.addTenant("acme", "acme.example"), w.addTenant("other", "other.example")
+	acme := w.addTenant("acme", "acme.example")
+	other := w.addTenant("other", "other.example")
 	initiatePath := "/login/initiate/" + string(acme.connection)
 	for name, test := range map[string]struct {
 		target string
@@ -119,7 +130,8 @@ func TestAttack53_initiated(t *testing.T) {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			page := w.initiate(w.browser(), method, test.target, test.form)
 			if page.header.Get("Location") != "" || page.status != http.StatusNotFound && page.status != http.StatusOK ||
-				!strings.Contains(page.body, `action="/login/start"`) || strings.Contains(page.body, "evil") || strings.Contains(page.body, "<script") {
+				!strings.Contains(page.body, `action="/login/start"`) || strings.Contains(page.body, "evil") ||
+				strings.Contains(page.body, "<script") {
 				t.Errorf("%s by %s: %d\n%s", name, method, page.status, page.body)
 			}
 			if len(page.header.Values("Set-Cookie")) != 0 {
@@ -131,7 +143,8 @@ func TestAttack53_initiated(t *testing.T) {
 		ID: "second", Issuer: acme.provider.Issuer(), ClientID: "another", Enabled: true, ClientSecret: []byte("sealed"),
 		ConnectionSettings: acme.settings,
 	})
-	if page := w.initiate(w.browser(), http.MethodGet, "/login", url.Values{"iss": {acme.provider.Issuer()}}); page.status != http.StatusNotFound {
+	if page := w.initiate(w.browser(), http.MethodGet, "/login",
+		url.Values{"iss": {acme.provider.Issuer()}}); page.status != http.StatusNotFound {
 		t.Errorf("issuer shared by two connections: %d", page.status)
 	}
 }
@@ -157,7 +170,9 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	}
 	b = w.browser()
 	callback = w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.wantRefusal(b, w.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)), oidc.ReasonOtherConnection)
+	w.wantRefusal(b,
+		w.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
+		oidc.ReasonOtherConnection)
 	// The error page offers a retry with the same connection, even though the callback URL does not identify it.
 	acme.configureIdP("", oidctest.NonceOther)
 	page := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/"))
@@ -188,7 +203,8 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 	}
 	keys := w.get(w.browser(), "/.well-known/client-keys.json")
 	if keys.status != http.StatusOK || !strings.HasPrefix(keys.header.Get("Cache-Control"), "public, max-age=") ||
-		keys.header.Get("Content-Type") != "application/jwk-set+json" || strings.Contains(keys.body, `"d"`) || !strings.Contains(keys.body, key.ID) {
+		keys.header.Get("Content-Type") != "application/jwk-set+json" || strings.Contains(keys.body, `"d"`) ||
+		!strings.Contains(keys.body, key.ID) {
 		t.Errorf("%d %v\n%s", keys.status, keys.header, keys.body)
 	}
 }
@@ -199,7 +215,10 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	acme := w.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	b, second, third, bob := w.browser(), w.browser(), w.browser(), w.browser()
+	b := w.browser()
+	second := w.browser()
+	third := w.browser()
+	bob := w.browser()
 	for browser, email := range map[*oidctest.Browser]string{
 		b: "alice@acme.example", second: "alice@acme.example", third: "alice@acme.example", bob: "bob@acme.example",
 	} {
@@ -236,14 +255,17 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	}
 	bobSession, _ := list(bob)
 	for target, want := range map[string]int{
-		path + "/" + bobSession: http.StatusNotFound, path + "/nothing": http.StatusNotFound, path + "/%00": http.StatusNotFound,
+		path + "/" + bobSession: http.StatusNotFound, path + "/nothing": http.StatusNotFound,
+		path + "/%00": http.StatusNotFound,
 	} {
 		if a := w.do(b, http.MethodDelete, target, nil, "Sec-Fetch-Site", "same-origin"); a.status != want {
 			t.Errorf("%s: %d", target, a.status)
 		}
 	}
 	for _, target := range []string{path, path + "/" + current, path + "/" + others[0]} {
-		for _, header := range [][]string{{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "https://evil.example"}} {
+		for _, header := range [][]string{
+			{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "https://evil.example"},
+		} {
 			if a := w.do(b, http.MethodDelete, target, nil, header...); a.status != http.StatusForbidden {
 				t.Errorf("%s from %q: %d", target, header, a.status)
 			}
@@ -268,7 +290,8 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	if _, doc := w.session(b); doc["kind"] != "sso" {
 		t.Errorf("%v", doc)
 	}
-	if a := w.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent || len(w.cookies(b, "domicile_session")) != 0 {
+	if a := w.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent ||
+		len(w.cookies(b, "domicile_session")) != 0 {
 		t.Errorf("ending the current session: %d", a.status)
 	}
 }

@@ -17,7 +17,9 @@ import (
 func (x *tenant) addSubsidiary(domain string) *tenant {
 	w := x.env
 	w.t.Helper()
-	sub := &tenant{env: w, id: x.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain}}
+	sub := &tenant{
+		env: w, id: x.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
+	}
 	sub.settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true}
 	sub.startProvider()
 	sub.putConnection(true)

@@ -36,7 +36,9 @@ const password = "correct horse"
 
 func (w *testEnv) addTenant(slug string, domains ...string) *tenant {
 	w.t.Helper()
-	x := &tenant{env: w, id: directory.OrganizationID(seal.NewID()), slug: slug, connection: directory.ConnectionID(seal.NewID())}
+	x := &tenant{
+		env: w, id: directory.OrganizationID(seal.NewID()), slug: slug, connection: directory.ConnectionID(seal.NewID()),
+	}
 	x.settings.AuthMethod = directory.AuthBasic
 	x.startProvider()
 	x.createOrg("Org "+slug, domains...)
@@ -85,8 +87,9 @@ func (x *tenant) updateOrg(edit func(*command.OrganizationFields)) {
 	x.env.t.Helper()
 	o := x.record()
 	fields := command.OrganizationFields{
-		Slug: o.Slug, Name: o.Name, Domains: o.Domains, RootEmail: o.RootEmail, Profile: o.Profile, SCIM: o.SCIM, BreakGlass: o.BreakGlass,
-		Phone: o.Phone, Suspended: o.Suspended,
+		Slug: o.Slug, Name: o.Name, Domains: o.Domains, RootEmail: o.RootEmail, Profile: o.Profile, SCIM: o.SCIM,
+		BreakGlass: o.BreakGlass,
+		Phone:      o.Phone, Suspended: o.Suspended,
 	}
 	edit(&fields)
 	x.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
@@ -101,7 +104,8 @@ func (x *tenant) setBreakGlass(addresses ...string) {
 // putConnection creates or replaces the connection, which gives it a new version.
 func (x *tenant) putConnection(enabled bool) {
 	x.env.t.Helper()
-	secret, err := x.env.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, x.id, x.connection), seal.NewSecret("client secret of "+x.slug))
+	secret, err := x.env.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, x.id, x.connection),
+		seal.NewSecret("client secret of "+x.slug))
 	if err != nil {
 		x.env.t.Fatal(err)
 	}
@@ -159,7 +163,9 @@ func (w *testEnv) do(b *oidctest.Browser, method, target string, form url.Values
 // doJSON sends a same-origin JSON request from the browser, as a script on one of our pages would.
 func (w *testEnv) doJSON(b *oidctest.Browser, method, target, body string, header ...string) reply {
 	w.t.Helper()
-	return w.roundTrip(b.Do, w.newRequest(method, target, body, append([]string{"Content-Type", "application/json", "Sec-Fetch-Site", "same-origin"}, header...)...))
+	return w.roundTrip(b.Do, w.newRequest(method, target, body, append([]string{
+		"Content-Type", "application/json", "Sec-Fetch-Site", "same-origin",
+	}, header...)...))
 }
 
 func (w *testEnv) get(b *oidctest.Browser, target string) reply {

@@ -53,7 +53,9 @@ func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 // FuzzReadShort checks that a short return URL never parses to requirements that an application could not have
 // requested.
 func FuzzReadShort(f *testing.F) {
-	for _, seed := range []string{"/login/back/x?app=a&prompt=login&max_age=60", "/login/back/", "/login/back/x?max_age=-1", "?", "%"} {
+	for _, seed := range []string{
+		"/login/back/x?app=a&prompt=login&max_age=60", "/login/back/", "/login/back/x?max_age=-1", "?", "%",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, short string) {

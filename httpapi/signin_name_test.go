@@ -22,24 +22,30 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 	w := newTestEnv(t, false)
 	zuse := w.addTenant("zuse-ag", "zuse-ag.example").withName("Zuse Apparatebau")
 	cafe := w.addTenant("cafe", "cafe.example").withName("Müller & Söhne, Café/Bar")
-	accents, noAccents := w.addTenant("sole", "sole.example").withName("Sólé"), w.addTenant("sole2", "sole2.example").withName("Sole")
+	accents := w.addTenant("sole", "sole.example").withName("Sólé")
+	noAccents := w.addTenant("sole2", "sole2.example").withName("Sole")
 	w.addTenant("twin1", "twin1.example").withName("Twin Works")
 	w.addTenant("twin2", "twin2.example").withName("twin works")
 	w.addTenant("off", "off.example").withName("Zuse  Apparatebau!").putConnection(false)
 	w.addTenant("fake", "fake.example").withName("zuse-ag") // a slug takes precedence over another organization's name
 	for input, want := range map[string]*tenant{
-		"Zuse Apparatebau": zuse, " zuse apparatebau\u00a0": zuse, "ZUSE-APPARATEBAU": zuse, "zuse-ag": zuse, "https://eu.example/login/zuse-ag": zuse,
-		"Müller & Söhne, Café/Bar": cafe, "muller sohne cafe bar": cafe, "Mueller & Soehne Cafe Bar": cafe, "Cafe": cafe,
-		"zuse-ag.example": zuse, "kim@zuse-ag.example": zuse, "sólé": accents, "SOLE": accents, "Sole": accents, "sole2": noAccents,
+		"Zuse Apparatebau": zuse, " zuse apparatebau\u00a0": zuse, "ZUSE-APPARATEBAU": zuse, "zuse-ag": zuse,
+		"https://eu.example/login/zuse-ag": zuse,
+		"Müller & Söhne, Café/Bar":         cafe, "muller sohne cafe bar": cafe, "Mueller & Soehne Cafe Bar": cafe,
+		"Cafe":            cafe,
+		"zuse-ag.example": zuse, "kim@zuse-ag.example": zuse, "sólé": accents, "SOLE": accents, "Sole": accents,
+		"sole2": noAccents,
 	} {
-		if authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL, want.provider.Issuer()) {
+		if authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL,
+			want.provider.Issuer()) {
 			t.Errorf("%q redirects to %q, want the identity provider of %s: %d", input, authURL, want.slug, page.status)
 		}
 	}
 	_, unknown := w.startSignIn(w.browser(), url.Values{"organization": {"Nobody Ltd"}})
 	for _, input := range []string{"Twin Works", "twinworks", "Zuse", "!", "/", "?"} {
 		authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}})
-		if authURL != "" || page.status != http.StatusNotFound || page.body != unknown.body || !strings.Contains(page.body, "exactly one organization") {
+		if authURL != "" || page.status != http.StatusNotFound || page.body != unknown.body ||
+			!strings.Contains(page.body, "exactly one organization") {
 			t.Errorf("%q redirects to %q, %d\n%s", input, authURL, page.status, page.body)
 		}
 	}
@@ -50,10 +56,15 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 func TestDomainsPage_explainsMisplacedRecord(t *testing.T) {
 	o := newAdminEnv(t)
 	e := o.newOrgFixture("acme")
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"corp.example"}`, session: e.owner})
+	created := o.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: e.path + "/domains", body: `{"name":"corp.example"}`, session: e.owner,
+	})
 	o.dns.SetTXT("_domicile-challenge.corp.example.corp.example", created["record"].(map[string]any)["value"].(string))
 	page := e.submitAsOwner("/domains", url.Values{"do": {"verify"}, "domain": {"corp.example"}})
-	for _, part := range []string{"The record has the wrong name:", "<code>_domicile-challenge.corp.example.corp.example</code>", `data-copy="_domicile-challenge"`} {
+	for _, part := range []string{
+		"The record has the wrong name:", "<code>_domicile-challenge.corp.example.corp.example</code>",
+		`data-copy="_domicile-challenge"`,
+	} {
 		if !strings.Contains(page.body, part) {
 			t.Errorf("status %d, page does not contain %s\n%s", page.status, part, page.body)
 		}

@@ -28,7 +28,8 @@ func (w *testEnv) sendCallback(b *oidctest.Browser, callback, method string) rep
 	values := u.Query()
 	u.RawQuery = ""
 	a := w.do(b, method, u.String(), values, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
-	if next := a.header.Get("Location"); strings.HasPrefix(next, "/signin-oidc") { // a POST without the transaction cookie is redirected to a GET
+	if next := a.header.Get("Location"); strings.HasPrefix(next, "/signin-oidc") {
+		// a POST without the transaction cookie is redirected to a GET
 		return w.get(b, next)
 	}
 	return a
@@ -38,7 +39,8 @@ func (w *testEnv) sendCallback(b *oidctest.Browser, callback, method string) rep
 func (v reply) deletesCookie(name string) bool {
 	for _, header := range v.header.Values("Set-Cookie") {
 		cookie, err := http.ParseSetCookie(header)
-		if err == nil && cookie.Name == name && cookie.MaxAge < 0 && cookie.Value == "" && cookie.Path == "/" && cookie.Secure && cookie.HttpOnly {
+		if err == nil && cookie.Name == name && cookie.MaxAge < 0 && cookie.Value == "" && cookie.Path == "/" &&
+			cookie.Secure && cookie.HttpOnly {
 			return true
 		}
 	}

@@ -45,7 +45,9 @@ func (a *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
 	}
 	query := url.Values{}
 	id, demand := a.pendingApplication(c, returnTo)
-	for name, value := range map[string]string{fieldApp: string(id), "prompt": promptParam(demand), "max_age": maxAgeParam(demand)} {
+	for name, value := range map[string]string{
+		fieldApp: string(id), "prompt": promptParam(demand), "max_age": maxAgeParam(demand),
+	} {
 		if value != "" {
 			query.Set(name, value)
 		}
@@ -167,8 +169,12 @@ func (a *server) restartApplication(c *gin.Context, id directory.ApplicationID) 
 		return redirectExternal(c, app.URL)
 	}
 	return a.render(c, http.StatusOK, ui.Message{
-		Frame: a.frame("Continue"), Tone: ui.ToneCalm, Heading: "Continue in the application",
-		Text: "This sign-in was already completed, or took too long. Start again in the application.", Action: "Continue", Link: app.URL,
+		Frame:   a.frame("Continue"),
+		Tone:    ui.ToneCalm,
+		Heading: "Continue in the application",
+		Text:    "This sign-in was already completed, or took too long. Start again in the application.",
+		Action:  "Continue",
+		Link:    app.URL,
 	})
 }
 
@@ -209,5 +215,6 @@ func (a *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected b
 		next, err := a.Apps.Resume(c.Request.Context(), session, a.pendingRequest(c, pending))
 		return err == nil && next.Location != "" && redirectExternal(c, next.Location) == nil
 	}
-	return strings.HasPrefix(returnTo, apps.PathStart+"?") && a.isSignedIn(c) && redirect(c, oidc.SanitizeReturnTo(returnTo)) == nil
+	return strings.HasPrefix(returnTo, apps.PathStart+"?") && a.isSignedIn(c) &&
+		redirect(c, oidc.SanitizeReturnTo(returnTo)) == nil
 }

@@ -56,7 +56,8 @@ func (s *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 // wantAppCallback checks that location is the application's callback URL, with a code and the given state.
 func (s *appEnv) wantAppCallback(location *url.URL, state string) {
 	s.testEnv.t.Helper()
-	if !strings.HasPrefix(location.String(), shopCallback+"?") || location.Query().Get("code") == "" || location.Query().Get("state") != state {
+	if !strings.HasPrefix(location.String(), shopCallback+"?") || location.Query().Get("code") == "" ||
+		location.Query().Get("state") != state {
 		s.testEnv.t.Errorf("want the application's callback with a code, got %s", location)
 	}
 }
@@ -77,14 +78,18 @@ func TestReturnToApp_worksInFourTabsAfterSessionEnded(t *testing.T) {
 	}
 	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[0])), "the state")
 	calls := s.provider.Count(oidctest.EndpointToken)
-	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[1])), "the state")                         // submit the form
-	s.wantAppCallback(s.followToExternalURL(b, s.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state") // reload the page
+	// submit the form
+	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[1])), "the state")
+	// reload the page
+	s.wantAppCallback(s.followToExternalURL(b, s.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state")
 	s.wantAppCallback(s.followToExternalURL(b, s.get(b, returnURLs[3])), "the state")
 	if n := s.provider.Count(oidctest.EndpointToken); n != calls {
 		t.Errorf("a signed-in user was sent to the identity provider %d times", n-calls)
 	}
 	// If the form has another user's address, the session from the other tab is not reused.
-	if authURL, page := s.startSignIn(b, url.Values{"email": {"other@acme.example"}, "return_to": {s.startPendingRequest(s.browser())}}); authURL == "" || !strings.HasPrefix(authURL, s.provider.Issuer()) {
+	if authURL, page := s.startSignIn(b, url.Values{
+		"email": {"other@acme.example"}, "return_to": {s.startPendingRequest(s.browser())},
+	}); authURL == "" || !strings.HasPrefix(authURL, s.provider.Issuer()) {
 		t.Errorf("another address redirects to %q, %d", authURL, page.status)
 	}
 }
@@ -102,10 +107,12 @@ func (s *appEnv) setInitiateURI(uri string, isDefault bool) {
 	s.testEnv.t.Helper()
 	old, _ := s.ledger.FSM.View().Application(s.app)
 	s.proposeForRegion(&command.PutApplication{
-		ID:                s.app,
-		ExpectVersion:     old.Version,
-		SecretHash:        old.SecretHash,
-		ApplicationFields: directory.ApplicationFields{Name: old.Name, RedirectURIs: old.RedirectURIs, LogoutURIs: old.LogoutURIs, InitiateURI: uri, Default: isDefault},
+		ID:            s.app,
+		ExpectVersion: old.Version,
+		SecretHash:    old.SecretHash,
+		ApplicationFields: directory.ApplicationFields{
+			Name: old.Name, RedirectURIs: old.RedirectURIs, LogoutURIs: old.LogoutURIs, InitiateURI: uri, Default: isDefault,
+		},
 	})
 }
 
@@ -115,7 +122,8 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	s := newAppEnv(t, false)
 	tile := "/login/initiate/" + string(s.connection)
 	b := s.browser()
-	if a := s.get(b, s.authenticateAtIdP(b, s.get(b, tile).header.Get("Location"), appUserEmail)); a.header.Get("Location") != "/" {
+	if a := s.get(b,
+		s.authenticateAtIdP(b, s.get(b, tile).header.Get("Location"), appUserEmail)); a.header.Get("Location") != "/" {
 		t.Errorf("without a default: %d to %q", a.status, a.header.Get("Location"))
 	}
 	if home := s.get(b, "/"); !strings.Contains(home.body, `<a href="https://shop.example/">The &lt;shop&gt;</a>`) {
@@ -139,7 +147,8 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	}
 	// An old request, which the application has probably forgotten, is restarted at the application. A request with a
 	// prompt is completed instead, because otherwise the user would be prompted twice.
-	returnTo, returnToWithPrompt := s.startPendingRequest(s.browser()), s.startPendingRequest(s.browser(), "prompt", "select_account")
+	returnTo := s.startPendingRequest(s.browser())
+	returnToWithPrompt := s.startPendingRequest(s.browser(), "prompt", "select_account")
 	s.ledger.Advance(14 * time.Hour)
 	b = s.browser()
 	if location := s.followToExternalURL(b, s.submitSignInForm(b, returnTo)); location.String() != want {
@@ -256,7 +265,8 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		s := newAppEnv(t, false)
 		b := s.browser()
 		callback := mustURL(t, s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b)))
-		callback.RawQuery = withOverrides(callback.Query(), "code", "", "error", "temporarily_unavailable", "error_description", "authentication_expired").Encode()
+		callback.RawQuery = withOverrides(callback.Query(), "code", "", "error", "temporarily_unavailable",
+			"error_description", "authentication_expired").Encode()
 		s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback.String())), "the state")
 	})
 	t.Run("a double click at the provider", func(t *testing.T) {
@@ -290,7 +300,8 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		b := s.browser()
 		expired := func(callback string) reply {
 			u := mustURL(t, callback)
-			u.RawQuery = withOverrides(u.Query(), "code", "", "error", "temporarily_unavailable", "error_description", "authentication_expired").Encode()
+			u.RawQuery = withOverrides(u.Query(), "code", "", "error", "temporarily_unavailable", "error_description",
+				"authentication_expired").Encode()
 			return s.get(b, u.String())
 		}
 		a := expired(s.signInUntilCallback(b, appUserEmail, "/"))
@@ -337,14 +348,16 @@ func TestRefusalPage_offersAnotherAccount(t *testing.T) {
 	for _, prompt := range []string{"select_account", "login"} {
 		form := hiddenFieldsOfForm(t, a.body, "another")
 		a = s.do(b, http.MethodPost, "/login/start", form)
-		if to := mustURL(t, a.header.Get("Location")); to.Query().Get("prompt") != prompt || to.Query().Get("login_hint") != "" {
+		if to := mustURL(t, a.header.Get("Location")); to.Query().Get("prompt") != prompt ||
+			to.Query().Get("login_hint") != "" {
 			t.Fatalf("want prompt=%s: %d to %s", prompt, a.status, to)
 		}
 		if prompt == "select_account" {
 			a = s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), "private@acme.example"))
 		}
 	}
-	s.wantAppCallback(s.followToExternalURL(b, s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
+	s.wantAppCallback(s.followToExternalURL(b,
+		s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
 }
 
 // hiddenFieldsOfForm returns the hidden fields of the first form on the page that contains the named field.
@@ -373,7 +386,9 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	s.tenant.addIdPUser("outsider", "outsider@acme.example", nil)
 	s.deactivateAppUser()
 	var pages []string
-	for email, reason := range map[string]oidc.Reason{appUserEmail: oidc.ReasonInactive, "outsider@acme.example": oidc.ReasonNotProvisioned} {
+	for email, reason := range map[string]oidc.Reason{
+		appUserEmail: oidc.ReasonInactive, "outsider@acme.example": oidc.ReasonNotProvisioned,
+	} {
 		b := s.browser()
 		a := s.signIn(b, email)
 		s.wantRefusal(b, a, reason)
@@ -416,7 +431,8 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 	s := newAppEnv(t, false)
 	b := s.newSignedInBrowser(appUserEmail)
 	for _, path := range []string{
-		"/login/back/x", "/login/back/x?app=nobody", "/login/back/x?app=%3Cscript%3E&max_age=-1", "/login/back/" + strings.Repeat("x", 3000),
+		"/login/back/x", "/login/back/x?app=nobody", "/login/back/x?app=%3Cscript%3E&max_age=-1",
+		"/login/back/" + strings.Repeat("x", 3000),
 		"/login/back/x?%zz",
 	} {
 		if a := s.get(b, path); a.status != http.StatusSeeOther || a.header.Get("Location") != "/" {
@@ -431,7 +447,8 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 		}
 	}
 	for _, resume := range []string{"", "x", strings.Repeat("x", 5000)} {
-		if a := s.get(b, apps.PathAuthorize+"?resume="+resume); a.status != http.StatusBadRequest || !strings.Contains(a.body, `href="/"`) {
+		if a := s.get(b, apps.PathAuthorize+"?resume="+resume); a.status != http.StatusBadRequest ||
+			!strings.Contains(a.body, `href="/"`) {
 			t.Errorf("%d\n%s", a.status, a.body)
 		}
 	}
@@ -443,11 +460,13 @@ func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 	w := newTestEnv(t, false)
 	w.addTenant("acme", "acme.example", "xn--bcher-kva.example")
 	for _, input := range []string{
-		"alice@bücher.example", "Alice <alice@acme.example>", "mailto:alice@acme.example", "alice@acme.example.", "alice@acme.example,",
+		"alice@bücher.example", "Alice <alice@acme.example>", "mailto:alice@acme.example", "alice@acme.example.",
+		"alice@acme.example,",
 		"alice＠acme.example", " alice@acme.example ",
 	} {
 		authURL, page := w.startSignIn(w.browser(), url.Values{"email": {input}})
-		if hint := mustURL(t, authURL).Query().Get("login_hint"); directory.EmailDomain(hint) == "" || !strings.HasPrefix(hint, "alice@") {
+		if hint := mustURL(t, authURL).Query().Get("login_hint"); directory.EmailDomain(hint) == "" ||
+			!strings.HasPrefix(hint, "alice@") {
 			t.Errorf("%q: %d to %q", input, page.status, authURL)
 		}
 	}
@@ -458,15 +477,19 @@ func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 	if page.status != http.StatusNotFound || !strings.Contains(page.body, `value="al&#34;ice@acne.example"`) {
 		t.Errorf("the address is lost: %d\n%s", page.status, page.body)
 	}
-	page = w.do(w.browser(), http.MethodPost, "/login/start", url.Values{"email": {"alice@acme.example"}, "region": {"eu"}, "return_to": {"/secret"}})
+	page = w.do(w.browser(), http.MethodPost, "/login/start", url.Values{
+		"email": {"alice@acme.example"}, "region": {"eu"}, "return_to": {"/secret"},
+	})
 	if got := page.header.Get("Location"); got != "https://eu.example.com/login?login_hint=alice%40acme.example" {
 		t.Errorf("the redirect to the other region is %q", got)
 	}
-	if page := w.get(w.browser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body, `value="alice@acme.example"`) {
+	if page := w.get(w.browser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body,
+		`value="alice@acme.example"`) {
 		t.Errorf("the login hint from another region is lost:\n%s", page.body)
 	}
 	for _, id := range []string{"nowhere", "https://evil.example"} {
-		if a := w.do(w.browser(), http.MethodPost, "/login/start", url.Values{"region": {id}}); a.header.Get("Location") != "/login" {
+		if a := w.do(w.browser(), http.MethodPost, "/login/start",
+			url.Values{"region": {id}}); a.header.Get("Location") != "/login" {
 			t.Errorf("%s: to %q", id, a.header.Get("Location"))
 		}
 	}

@@ -29,14 +29,17 @@ func TestSignIn_opensSession(t *testing.T) {
 			user, _ := session["user"].(map[string]any)
 			organization, _ := session["organization"].(map[string]any)
 			if status != http.StatusOK || user["id"] != string(id) || user["userName"] != "alice@acme.example" ||
-				user["email"] != "alice@acme.example" || organization["slug"] != "acme" || session["region"] != testIdentity.Region {
+				user["email"] != "alice@acme.example" || organization["slug"] != "acme" ||
+				session["region"] != testIdentity.Region {
 				t.Errorf("session: %d %v", status, session)
 			}
 			expires, err := time.Parse(time.RFC3339, session["expires_at"].(string))
-			if err != nil || expires.Sub(w.ledger.Now()) > 12*time.Hour || expires.Sub(w.ledger.Now()) < 12*time.Hour-time.Minute {
+			if err != nil || expires.Sub(w.ledger.Now()) > 12*time.Hour ||
+				expires.Sub(w.ledger.Now()) < 12*time.Hour-time.Minute {
 				t.Errorf("expires_at %v: %v", session["expires_at"], err)
 			}
-			if home := w.get(b, "/"); home.status != http.StatusOK || !strings.Contains(home.body, "Person &lt;alice@acme.example&gt;") {
+			if home := w.get(b, "/"); home.status != http.StatusOK ||
+				!strings.Contains(home.body, "Person &lt;alice@acme.example&gt;") {
 				t.Errorf("home: %d\n%s", home.status, home.body)
 			}
 			if tx := w.cookies(b, "domicile_tx_"); len(tx) != 0 {
@@ -73,13 +76,15 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || !c.HttpOnly || c.SameSite != http.SameSiteLaxMode || c.Path != "/" || c.Domain != "" {
+		if !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || !c.HttpOnly || c.SameSite != http.SameSiteLaxMode ||
+			c.Path != "/" || c.Domain != "" {
 			t.Errorf("cookie %s", header)
 		}
 		seen++
 		ages[c.Name] = append(ages[c.Name], c.MaxAge)
 	}
-	for name, age := range ages { // a browser deletes a cookie if it is set again with the same name, path and prefix and Max-Age=0
+	for name, age := range ages {
+		// a browser deletes a cookie if it is set again with the same name, path and prefix and Max-Age=0
 		if dropped := len(age) == 2 && age[0] > 0 && age[1] < 0; dropped != strings.Contains(name, "domicile_tx_") {
 			t.Errorf("%s is set with Max-Age %v", name, age)
 		}
@@ -89,12 +94,14 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 	}
 	for _, a := range []reply{page, done} {
 		h := a.header
-		if h.Get("Cache-Control") != "no-store" || h.Get("Referrer-Policy") != "no-referrer" || h.Get("X-Content-Type-Options") != "nosniff" {
+		if h.Get("Cache-Control") != "no-store" || h.Get("Referrer-Policy") != "no-referrer" ||
+			h.Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("headers %v", h)
 		}
 	}
 	policy := page.header.Get("Content-Security-Policy")
-	if !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") || strings.Contains(policy, "script") {
+	if !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") ||
+		strings.Contains(policy, "script") {
 		t.Errorf("policy %q", policy)
 	}
 	if strings.Contains(page.body, "<script") || strings.Contains(page.body, "style=") {
@@ -233,7 +240,8 @@ func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
 	if hint, err := url.Parse(known); err != nil || hint.Query().Get("login_hint") != "alice@acme.example" {
 		t.Errorf("no login_hint in %q", known)
 	}
-	if authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" || page.status != http.StatusNotFound ||
+	if authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
+		page.status != http.StatusNotFound ||
 		!strings.Contains(page.body, `value="alice@elsewhere.example"`) {
 		t.Errorf("unknown domain: %d %q\n%s", page.status, authURL, page.body)
 	}
@@ -383,7 +391,8 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 	}
 	logs := w.logs.String()
 	for _, secret := range []string{
-		"alice", "mallory", "acme.example", "client secret", u.Query().Get("code"), u.Query().Get("state"), "dom_us_", "call +1",
+		"alice", "mallory", "acme.example", "client secret", u.Query().Get("code"), u.Query().Get("state"), "dom_us_",
+		"call +1",
 	} {
 		if strings.Contains(logs, secret) {
 			t.Errorf("the logs contain %q", secret)

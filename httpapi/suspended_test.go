@@ -21,24 +21,30 @@ func (s *appEnv) setSuspended(suspended bool) {
 // sign in to the console, but not to applications.
 func TestSuspended_blocksApplications(t *testing.T) {
 	s := newAppEnv(t, false)
-	s.propose(&command.ChangeGrants{Put: []command.Grant{{User: s.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}}})
+	s.propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: s.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	})
 	b := s.newSignedInBrowser(appUserEmail)
 	code := s.obtainCode(b)
 	s.setSuspended(true)
 	if a := s.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
 		t.Errorf("a session from before the suspension: status %d, want 401", a.status)
 	}
-	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code)); a.status != http.StatusBadRequest || !strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
+	if a := s.doFromBackend(http.MethodPost, apps.PathToken,
+		tokenRequestForm(code)); a.status != http.StatusBadRequest ||
+		!strings.Contains(a.body, string(authserver.CodeInvalidGrant)) {
 		t.Errorf("redeeming a code from before the suspension: %d %s", a.status, a.body)
 	}
-	if a := s.signIn(s.browser(), appUserEmail); a.status != http.StatusForbidden || !strings.Contains(a.body, "Your organization is suspended") {
+	if a := s.signIn(s.browser(), appUserEmail); a.status != http.StatusForbidden ||
+		!strings.Contains(a.body, "Your organization is suspended") {
 		t.Errorf("signing in: %d\n%s", a.status, a.body)
 	}
 	owner := s.newSignedInBrowser("ada@acme.example")
 	if a := s.get(owner, apps.PathVerify); a.status != http.StatusForbidden {
 		t.Errorf("forward auth with an owner's session: status %d, want 403", a.status)
 	}
-	if params := s.appCallbackParams(s.get(owner, s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
+	if params := s.appCallbackParams(s.get(owner,
+		s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
 		t.Errorf("the application received %v", params)
 	}
 	if a := s.get(owner, "/api/v1/session"); a.status != http.StatusUnauthorized {
@@ -74,10 +80,12 @@ func TestSuspended_isControlledByOperator(t *testing.T) {
 	e := o.newOrgFixture("acme")
 	id := e.provisionUser("sam")
 	path := "/api/v1/organizations/" + string(e.id)
-	o.wantProblem(adminRequest{method: "PATCH", path: path, session: e.owner, body: `{"suspended":true}`}, http.StatusForbidden, "suspended")
+	o.wantProblem(adminRequest{method: "PATCH", path: path, session: e.owner, body: `{"suspended":true}`},
+		http.StatusForbidden, "suspended")
 	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"suspended":"yes"}`}, http.StatusBadRequest, "suspended")
 	for range 2 {
-		if got := o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"suspended":true}`}); got["suspended"] != true {
+		if got := o.mustDo(http.StatusOK,
+			adminRequest{method: "PATCH", path: path, body: `{"suspended":true}`}); got["suspended"] != true {
 			t.Errorf("suspended: %v", got)
 		}
 	}
@@ -85,22 +93,26 @@ func TestSuspended_isControlledByOperator(t *testing.T) {
 		t.Errorf("the owner's session from before the suspension: %d", got.status)
 	}
 	e.provisionUser("late")
-	e.mustSCIM("PUT", "/Users/"+id, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"sam","active":false}`)
+	e.mustSCIM("PUT", "/Users/"+id,
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"sam","active":false}`)
 	operator := o.signInAsOperator()
 	const page = "/region/organizations"
-	if got := o.postFormWithLinkCookie(page, operator, "do=resume", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="suspend"`) {
+	if got := o.postFormWithLinkCookie(page, operator, "do=resume", "id="+string(e.id)); got.status != http.StatusOK ||
+		!strings.Contains(got.body, `value="suspend"`) {
 		t.Errorf("resuming: %d\n%s", got.status, got.body)
 	}
 	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/users/" + id}); got["active"] != false {
 		t.Errorf("the deactivation during the suspension is lost: %v", got)
 	}
-	if got := o.postFormWithLinkCookie(page, operator, "do=suspend", "id="+string(e.id), "name=Acme"); got.status != http.StatusOK || !strings.Contains(got.body, "could no longer sign in") {
+	if got := o.postFormWithLinkCookie(page, operator, "do=suspend", "id="+string(e.id),
+		"name=Acme"); got.status != http.StatusOK || !strings.Contains(got.body, "could no longer sign in") {
 		t.Errorf("confirmation page: %d\n%s", got.status, got.body)
 	}
 	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}); got["suspended"] != false {
 		t.Error("the organization was suspended without confirmation")
 	}
-	if got := o.postFormWithLinkCookie(page, operator, "do=suspend-now", "id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="resume"`) {
+	if got := o.postFormWithLinkCookie(page, operator, "do=suspend-now",
+		"id="+string(e.id)); got.status != http.StatusOK || !strings.Contains(got.body, `value="resume"`) {
 		t.Errorf("suspended: %d\n%s", got.status, got.body)
 	}
 }

@@ -65,7 +65,8 @@ func (a *server) renderTestSignInResult(c *gin.Context, v *pages.Request, result
 		return err
 	}
 	result.Of, result.Request = v.ID, pages.TestSignInOrigin(v)
-	page := a.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, v, ui.Console{File: pages.TestSignInPage.File, Data: result})
+	page := a.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, v,
+		ui.Console{File: pages.TestSignInPage.File, Data: result})
 	page.Call = "" // a test sign-in has no equivalent API call
 	return a.render(c, http.StatusOK, page)
 }

@@ -17,10 +17,15 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 	w := newTestEnv(t, false)
 	acme := w.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	acme.propose(&command.PutConnectionRequest{ID: "request-1", Connection: acme.connection, ConnectionRequestChoices: directory.ConnectionRequestChoices{
-		Issuer: acme.provider.Issuer(), ClientID: "client-acme", ConnectionSettings: acme.settings, Domains: []string{"acme.example"},
-	}})
-	service, operator := w.nodes[0].services().Console, api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}
+	acme.propose(&command.PutConnectionRequest{
+		ID: "request-1", Connection: acme.connection,
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: acme.provider.Issuer(), ClientID: "client-acme", ConnectionSettings: acme.settings,
+			Domains: []string{"acme.example"},
+		},
+	})
+	service := w.nodes[0].services().Console
+	operator := api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}
 	region, err := api.Run(t.Context(), service, api.Do.CreateConsoleLink, operator, api.None{})
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +46,8 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 		if authURL == "" {
 			t.Fatalf("%s: %d\n%s", who, started.status, started.body)
 		}
-		if a := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example")); a.status != http.StatusOK || !strings.Contains(a.body, "sub-alice") {
+		if a := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example")); a.status != http.StatusOK ||
+			!strings.Contains(a.body, "sub-alice") {
 			t.Errorf("%s sees %d\n%s", who, a.status, a.body)
 		}
 		if status, _ := w.session(b); status != http.StatusUnauthorized {

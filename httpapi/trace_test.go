@@ -32,7 +32,8 @@ func TestServerSpans_followHTTPConventions(t *testing.T) {
 	logger := slog.New(slog.DiscardHandler)
 	a := &server{
 		Deps: Deps{
-			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now, Region: directory.Region{ID: "us"}, Brand: func() *ui.Brand { return ui.Domicile },
+			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now,
+			Region: directory.Region{ID: "us"}, Brand: func() *ui.Brand { return ui.Domicile },
 		},
 		events: telemetry.NewEventLog(logger, telemetry.EventLogConfig{}), tracer: tracing.Tracer("test"), pages: ui.New(),
 		secure: true,
@@ -40,7 +41,9 @@ func TestServerSpans_followHTTPConventions(t *testing.T) {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	for path, err := range map[string]error{"/scim/v2/:organization/Users/*id": nil, "/broken": errors.New("no")} {
-		engine.GET(path, a.newRouteHandler(route{method: http.MethodGet, path: path, class: classAPI, handler: func(*gin.Context) error { return err }}))
+		engine.GET(path, a.newRouteHandler(route{
+			method: http.MethodGet, path: path, class: classAPI, handler: func(*gin.Context) error { return err },
+		}))
 	}
 	a.handleUnmatched(engine)
 	for _, request := range []*http.Request{
@@ -87,7 +90,8 @@ func TestServerSpans_followHTTPConventions(t *testing.T) {
 		if !lines.Scan() || json.Unmarshal(lines.Bytes(), &got) != nil {
 			t.Fatalf("no span for %s", w.name)
 		}
-		if strings.Contains(lines.Text(), "rosa") || got.Name != w.name || got.Kind != "server" || !maps.Equal(got.Attributes, w.attributes) {
+		if strings.Contains(lines.Text(), "rosa") || got.Name != w.name || got.Kind != "server" ||
+			!maps.Equal(got.Attributes, w.attributes) {
 			t.Errorf("the span is %s, want %s with %v", lines.Text(), w.name, w.attributes)
 		}
 	}

@@ -13,7 +13,9 @@ import (
 
 // startSpan starts the span of a request. It continues the trace of a trusted caller. For other callers it only links
 // to their trace, so that they cannot choose trace IDs or force sampling.
-func (a *server) startSpan(ctx context.Context, name string, r *http.Request, event *telemetry.Event) (context.Context, trace.Span) {
+func (a *server) startSpan(
+	ctx context.Context, name string, r *http.Request, event *telemetry.Event,
+) (context.Context, trace.Span) {
 	parent := a.Tracing.Parent(r.Header)
 	switch {
 	case !parent.IsValid():
@@ -22,7 +24,8 @@ func (a *server) startSpan(ctx context.Context, name string, r *http.Request, ev
 		event.SetRequestID(telemetry.NewRequestID())
 		return a.tracer.Start(a.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
 	default:
-		return a.tracer.Start(ctx, name, append(slices.Clip(serverSpanOptions), trace.WithLinks(trace.Link{SpanContext: parent}))...)
+		return a.tracer.Start(ctx, name,
+			append(slices.Clip(serverSpanOptions), trace.WithLinks(trace.Link{SpanContext: parent}))...)
 	}
 }
 

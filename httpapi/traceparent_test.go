@@ -48,15 +48,19 @@ func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) 
 	a := &server{
 		Deps: Deps{
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now, Tracing: tracing,
-			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, ClientHeader: defaultClientHeader, TrustForwardedTraces: r.trustForwarded,
+			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, ClientHeader: defaultClientHeader,
+			TrustForwardedTraces: r.trustForwarded,
 		},
 		events: telemetry.NewEventLog(logger, telemetry.EventLogConfig{}), tracer: tracing.Tracer("test"),
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	engine.GET("/x", a.newRouteHandler(route{method: http.MethodGet, path: "/x", class: classAPI, handler: func(*gin.Context) error { return nil }}))
+	engine.GET("/x", a.newRouteHandler(route{
+		method: http.MethodGet, path: "/x", class: classAPI, handler: func(*gin.Context) error { return nil },
+	}))
 
-	request, response := httptest.NewRequest(http.MethodGet, "/x", nil), httptest.NewRecorder()
+	request := httptest.NewRequest(http.MethodGet, "/x", nil)
+	response := httptest.NewRecorder()
 	request.RemoteAddr = r.peer
 	request.Header.Set("traceparent", "00-"+callerTrace+"-"+callerSpan+map[bool]string{false: "-01", true: "-00"}[r.unsampled])
 	if r.client != "" {
@@ -101,7 +105,8 @@ func TestTraceparent_continuesTraceOfTrustedCaller(t *testing.T) {
 		request.config.ParentBased = true
 		spans, log, requestID := request.send(t)
 		var span exportedSpan
-		if err := json.Unmarshal(spans, &span); err != nil || span.TraceID != callerTrace || span.ParentID != callerSpan || span.Links != nil {
+		if err := json.Unmarshal(spans, &span); err != nil || span.TraceID != callerTrace ||
+			span.ParentID != callerSpan || span.Links != nil {
 			t.Errorf("%s: exported %s", name, spans)
 		}
 		if len(requestID) != 32 || requestID == callerTrace {
@@ -118,7 +123,8 @@ func TestTraceparent_onlyLinksTraceOfUntrustedCaller(t *testing.T) {
 		request.config.Sample = 1
 		spans, log, requestID := request.send(t)
 		var span exportedSpan
-		if err := json.Unmarshal(spans, &span); err != nil || span.TraceID != requestID || span.ParentID != "" || strings.Contains(log, callerTrace) {
+		if err := json.Unmarshal(spans, &span); err != nil || span.TraceID != requestID || span.ParentID != "" ||
+			strings.Contains(log, callerTrace) {
 			t.Errorf("%s: exported %s and logged %s", name, spans, log)
 		}
 		if len(span.Links) != 1 || span.Links[0].TraceID != callerTrace || span.Links[0].SpanID != callerSpan {

@@ -23,7 +23,8 @@ func TestSend_usesOrganizationBrand(t *testing.T) {
 	if err := png.Encode(&file, image.NewGray(image.Rect(0, 0, 400, 100))); err != nil {
 		t.Fatal(err)
 	}
-	logo, name := file.String(), `Müller <b>"&" Söhne</b>, it@mueller.example`
+	logo := file.String()
+	name := `Müller <b>"&" Söhne</b>, it@mueller.example`
 	logoAttrs := `src="data:image/png;base64,` + base64.StdEncoding.EncodeToString(file.Bytes()) + `" width="160" height="40"`
 	for organization, c := range map[string]struct {
 		ui.BrandSettings
@@ -42,21 +43,27 @@ func TestSend_usesOrganizationBrand(t *testing.T) {
 			t.Fatal(err)
 		}
 		sink, l := new(mailtest.Sink), testMessage()
-		l.Organization, l.Button = directory.OrganizationID(organization), mail.Button{Title: "Go", URL: "https://us.example.com/"}
-		s := newSender(t, mail.Config{Server: serve(t, sink.Server(), false), Security: mail.None, Brand: func(_ context.Context, id string) *ui.Brand {
-			if id != organization {
-				t.Errorf("requested the brand of %q, want %q", id, organization)
-			}
-			return region.ForOrganization(id, "Acme", c.BrandSettings)
-		}})
+		l.Organization = directory.OrganizationID(organization)
+		l.Button = mail.Button{Title: "Go", URL: "https://us.example.com/"}
+		s := newSender(t, mail.Config{
+			Server: serve(t, sink.Server(), false), Security: mail.None,
+			Brand: func(_ context.Context, id string) *ui.Brand {
+				if id != organization {
+					t.Errorf("requested the brand of %q, want %q", id, organization)
+				}
+				return region.ForOrganization(id, "Acme", c.BrandSettings)
+			},
+		})
 		if err := s.Send(t.Context(), l); err != nil {
 			t.Fatal(err)
 		}
 		got := sink.Messages()[0]
-		if from, err := got.Header.AddressList("From"); err != nil || len(from) != 1 || *from[0] != (netmail.Address{Name: c.from, Address: "no-reply@us.example.com"}) {
+		if from, err := got.Header.AddressList("From"); err != nil || len(from) != 1 ||
+			*from[0] != (netmail.Address{Name: c.from, Address: "no-reply@us.example.com"}) {
 			t.Errorf("%s: from %v: %v", organization, from, err)
 		}
-		if !strings.Contains(got.HTML, c.has) || strings.Contains(got.HTML, c.not) || !strings.Contains(html.UnescapeString(got.HTML), c.Name) || !strings.Contains(got.Body, c.Name) {
+		if !strings.Contains(got.HTML, c.has) || strings.Contains(got.HTML, c.not) ||
+			!strings.Contains(html.UnescapeString(got.HTML), c.Name) || !strings.Contains(got.Body, c.Name) {
 			t.Errorf("%s: want %s and no %s in\n%s\n%s", organization, c.has, c.not, got.Body, got.HTML)
 		}
 	}

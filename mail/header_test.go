@@ -16,7 +16,8 @@ import (
 func readHeaders(t *testing.T, name, subject string) (readName, readSubject string) {
 	t.Helper()
 	l := Message{ID: "a", To: "a@b.example", Subject: subject, Language: ui.New().Languages()[0], Text: []string{"x"}}
-	message, err := l.compose(&mail.Address{Name: name, Address: "no-reply@us.example.com"}, l.To, time.Now(), &frame{Brand: ui.Domicile})
+	message, err := l.compose(&mail.Address{Name: name, Address: "no-reply@us.example.com"}, l.To, time.Now(),
+		&frame{Brand: ui.Domicile})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -71,7 +71,8 @@ func (m *Message) compose(from *mail.Address, to string, date time.Time, f *fram
 	if logo := f.Picture(); logo != nil {
 		html = withLogo(html, logo)
 	}
-	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html)) // the preferred format comes last (RFC 2046 §5.1.4)
+	// the preferred format comes last (RFC 2046 §5.1.4)
+	message.WriteString(joinParts(boundary, textPart("text/plain", m.renderText(f)), html))
 	return message.Bytes(), nil
 }
 
@@ -107,7 +108,8 @@ const maxAddress = 320
 // space and angle brackets.
 func ParseAddress(address string) (string, error) {
 	parsed, err := mail.ParseAddress(address)
-	if err != nil || parsed.Address != address || len(address) > maxAddress || strings.ContainsFunc(address, isUnsafeInAddress) ||
+	if err != nil || parsed.Address != address || len(address) > maxAddress ||
+		strings.ContainsFunc(address, isUnsafeInAddress) ||
 		domainOf(address) == "" {
 		return "", fmt.Errorf("not a plain email address")
 	}

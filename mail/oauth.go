@@ -43,8 +43,10 @@ func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) 
 		credentials.Scopes = []string{o.Scope}
 	}
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
-	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil { // the error's message would quote the response
-		return "", fmt.Errorf("get a token for the mail server: the token endpoint responded with %d %q", tokenErr.Response.StatusCode, tokenErr.ErrorCode)
+	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil {
+		// the error's message would quote the response
+		return "", fmt.Errorf("get a token for the mail server: the token endpoint responded with %d %q",
+			tokenErr.Response.StatusCode, tokenErr.ErrorCode)
 	} else if err != nil {
 		return "", fmt.Errorf("get a token for the mail server: %w", err)
 	}

@@ -26,7 +26,8 @@ func joinParts(boundary string, parts ...string) string {
 }
 
 func textPart(mediaType, text string) string {
-	part := bytes.NewBufferString("Content-Transfer-Encoding: quoted-printable\r\nContent-Type: " + mediaType + "; charset=utf-8\r\n\r\n")
+	part := bytes.NewBufferString("Content-Transfer-Encoding: quoted-printable\r\nContent-Type: " + mediaType +
+		"; charset=utf-8\r\n\r\n")
 	body := quotedprintable.NewWriter(part)
 	_, _ = body.Write([]byte(strings.ReplaceAll(text, "\n", "\r\n"))) // writes to a buffer cannot fail
 	_ = body.Close()
@@ -36,11 +37,13 @@ func textPart(mediaType, text string) string {
 // withLogo returns a multipart/related part that contains the HTML and its logo (RFC 2387). Because the logo is
 // embedded, email clients do not have to ask for permission to load it.
 func withLogo(html string, logo *ui.Logo) string {
-	part := bytes.NewBufferString("Content-Transfer-Encoding: base64\r\nContent-Type: " + logo.ContentType + "\r\nContent-ID: <" + logoID + ">\r\n" +
+	part := bytes.NewBufferString("Content-Transfer-Encoding: base64\r\nContent-Type: " + logo.ContentType +
+		"\r\nContent-ID: <" + logoID + ">\r\n" +
 		"Content-Disposition: inline; filename=" + logo.Name + "\r\n")
 	for line := range slices.Chunk([]byte(base64.StdEncoding.EncodeToString(logo.Body)), maxLine) {
 		part.WriteString("\r\n")
 		part.Write(line)
 	}
-	return `Content-Type: multipart/related; type="text/html"; boundary="` + relatedBoundary + "\"\r\n\r\n" + joinParts(relatedBoundary, html, part.String())
+	return `Content-Type: multipart/related; type="text/html"; boundary="` + relatedBoundary + "\"\r\n\r\n" +
+		joinParts(relatedBoundary, html, part.String())
 }

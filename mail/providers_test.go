@@ -30,7 +30,9 @@ func (r *relay) NewSession(c *smtp.Conn) (smtp.Session, error) {
 	defer r.mu.Unlock()
 	r.names = append(r.names, c.Hostname())
 	if c.Hostname() == "localhost" {
-		return nil, &smtp.SMTPError{Code: 421, EnhancedCode: smtp.EnhancedCode{4, 7, 0}, Message: "Try again later, closing connection. (EHLO)"}
+		return nil, &smtp.SMTPError{
+			Code: 421, EnhancedCode: smtp.EnhancedCode{4, 7, 0}, Message: "Try again later, closing connection. (EHLO)",
+		}
 	}
 	return r.Backend.NewSession(c)
 }
@@ -47,7 +49,8 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 		if err := s.Send(t.Context(), testMessage()); err != nil || len(sink.Messages()) != 1 {
 			t.Errorf("%s: %v, %d emails arrived", mode, err, len(sink.Messages()))
 		}
-		if slices.ContainsFunc(strict.names, func(name string) bool { return name != "us.example.com" }) || len(strict.names) == 0 {
+		if slices.ContainsFunc(strict.names, func(name string) bool { return name != "us.example.com" }) ||
+			len(strict.names) == 0 {
 			t.Errorf("%s: the server saw the names %q", mode, strict.names)
 		}
 	}
@@ -76,7 +79,8 @@ func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: c.code, EnhancedCode: c.enhanced, Message: c.text}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), testMessage())
+		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(),
+			testMessage())
 		for _, kind := range []error{mail.ErrRejected, mail.ErrDenied, mail.ErrDeferred} {
 			if errors.Is(err, kind) != (kind == c.want) {
 				t.Errorf("%d %v is classified as %v, want %v", c.code, c.enhanced, err, c.want)
@@ -97,25 +101,32 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 			id, secret = r.Form.Get("client_id"), r.Form.Get("client_secret")
 		}
 		w.Header().Set("Content-Type", "application/json")
-		if id != "domicile" || secret != "s3cret" || r.Form.Get("grant_type") != "client_credentials" || r.Form.Get("scope") != "https://outlook.office365.com/.default" {
+		if id != "domicile" || secret != "s3cret" || r.Form.Get("grant_type") != "client_credentials" ||
+			r.Form.Get("scope") != "https://outlook.office365.com/.default" {
 			w.WriteHeader(http.StatusUnauthorized)
 			_, _ = w.Write([]byte(`{"error":"invalid_client","error_description":"of rosa@acme.example"}`))
 			return
 		}
 		issued++
-		_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "token-" + string(rune('0'+issued)), "token_type": "Bearer", "expires_in": lifetime})
+		_ = json.NewEncoder(w).Encode(map[string]any{
+			"access_token": "token-" + string(rune('0'+issued)), "token_type": "Bearer", "expires_in": lifetime,
+		})
 	}))
 	t.Cleanup(endpoint.Close)
 	validToken := "token-1"
-	sink := &mailtest.Sink{Token: func(username, token string) bool { return username == "no-reply@us.example.com" && token == validToken }}
+	sink := &mailtest.Sink{
+		Token: func(username, token string) bool { return username == "no-reply@us.example.com" && token == validToken },
+	}
 	server := sink.Server()
 	server.TLSConfig = settings
 	now := time.Now()
 	sender := func(secret string) *mail.Sender {
 		s, err := mail.New(mail.Config{
-			Server: serve(t, server, false), Security: mail.StartTLS, RootCAs: pool, From: sender, Username: "no-reply@us.example.com", Now: func() time.Time { return now },
+			Server: serve(t, server, false), Security: mail.StartTLS, RootCAs: pool, From: sender,
+			Username: "no-reply@us.example.com", Now: func() time.Time { return now },
 			OAuth: &mail.OAuth{
-				TokenURL: endpoint.URL, ClientID: "domicile", Secret: seal.NewSecret(secret), Scope: "https://outlook.office365.com/.default", HTTP: endpoint.Client(),
+				TokenURL: endpoint.URL, ClientID: "domicile", Secret: seal.NewSecret(secret),
+				Scope: "https://outlook.office365.com/.default", HTTP: endpoint.Client(),
 			},
 		})
 		if err != nil {
@@ -132,7 +143,9 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	if issued != 1 {
 		t.Errorf("fetched %d tokens for two emails, want 1", issued)
 	}
-	now, validToken, lifetime = now.Add(56*time.Minute), "token-2", 7200
+	now = now.Add(56 * time.Minute)
+	validToken = "token-2"
+	lifetime = 7200
 	if err := s.Send(t.Context(), testMessage()); err != nil || issued != 2 {
 		t.Errorf("shortly before the token expires: %v, %d tokens", err, issued)
 	}
@@ -143,7 +156,8 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	if err := s.Send(t.Context(), testMessage()); err != nil || issued != 3 {
 		t.Errorf("after the rejection: %v, %d tokens", err, issued)
 	}
-	if err := sender("other").Send(t.Context(), testMessage()); err == nil || !strings.Contains(err.Error(), `401 "invalid_client"`) || strings.Contains(err.Error(), "rosa") {
+	if err := sender("other").Send(t.Context(), testMessage()); err == nil ||
+		!strings.Contains(err.Error(), `401 "invalid_client"`) || strings.Contains(err.Error(), "rosa") {
 		t.Errorf("with another secret: %v", err)
 	}
 }

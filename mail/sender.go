@@ -36,7 +36,8 @@ func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == N
 type Config struct {
 	Server   string // host:port
 	Security Security
-	From     string // such as "Domicile <no-reply@example.com>"; the name defaults to the brand's, and an organization's own brand overrides it
+	// such as "Domicile <no-reply@example.com>"; the name defaults to the brand's, and an organization's own brand overrides it
+	From     string
 	Region   string // display name of the region; optional
 	Username string // empty to skip authentication
 	Password seal.Secret
@@ -95,7 +96,9 @@ func New(config Config) (*Sender, error) {
 		config.Brand = func(context.Context, string) *ui.Brand { return ui.Domicile }
 	}
 	dialer := net.Dialer{Timeout: dialTimeout}
-	return &Sender{config: config, host: host, from: from, slots: make(chan struct{}, MaxConnections), dial: dialer.DialContext}, nil
+	return &Sender{
+		config: config, host: host, from: from, slots: make(chan struct{}, MaxConnections), dial: dialer.DialContext,
+	}, nil
 }
 
 // Send sends one email. It waits for a free connection and then for the mail server, which may take many minutes; ctx

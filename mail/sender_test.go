@@ -31,7 +31,8 @@ var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
 func testMessage() mail.Message {
 	return mail.Message{
-		ID: "sync-failures.1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "A subject", Name: "Rosa Lind",
+		ID: "sync-failures.1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "A subject",
+		Name: "Rosa Lind",
 		Text: []string{"One line.", "Another."}, Why: "You own it.",
 	}
 }
@@ -60,7 +61,10 @@ func serve(t *testing.T, server *smtp.Server, implicit bool) string {
 	}
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
-	t.Cleanup(func() { _ = errors.Join(server.Close(), listener.Close()); <-done }) // Serve may not have started yet
+	t.Cleanup(func() {
+		_ = errors.Join(server.Close(), listener.Close())
+		<-done
+	}) // Serve may not have started yet
 	return address
 }
 
@@ -95,12 +99,15 @@ func TestSend_deliversInEachSecurityMode(t *testing.T) {
 				t.Fatalf("%d emails arrived, want 1", len(letters))
 			}
 			l := letters[0]
-			if l.From != "no-reply@us.example.com" || !slices.Equal(l.To, []string{"rosa@acme.example"}) || l.Subject != "A subject" ||
-				l.Body != "Hello Rosa Lind,\n\nOne line.\n\nAnother.\n\n-- \nYou own it.\nDomicile\n" || !strings.Contains(l.HTML, ">Another.</p>") {
+			if l.From != "no-reply@us.example.com" || !slices.Equal(l.To, []string{"rosa@acme.example"}) ||
+				l.Subject != "A subject" ||
+				l.Body != "Hello Rosa Lind,\n\nOne line.\n\nAnother.\n\n-- \nYou own it.\nDomicile\n" ||
+				!strings.Contains(l.HTML, ">Another.</p>") {
 				t.Errorf("received %+v", l)
 			}
 			for name, want := range map[string]string{
-				"From": `"Domicile" <no-reply@us.example.com>`, "To": "<rosa@acme.example>", "Date": "Sun, 22 Nov 2026 12:00:00 +0000",
+				"From": `"Domicile" <no-reply@us.example.com>`, "To": "<rosa@acme.example>",
+				"Date":       "Sun, 22 Nov 2026 12:00:00 +0000",
 				"Message-Id": "<sync-failures.1@us.example.com>", "Auto-Submitted": "auto-generated",
 				"Content-Type": `multipart/alternative; boundary="=_part"`,
 			} {
@@ -119,8 +126,10 @@ func TestSend_preventsInjection(t *testing.T) {
 	const name = "Eve\r\n.\r\n--=_part\r\nContent-Type: text/html\r\n\r\n<script>alert(1)</script><a href=\"https://evil.example\">\u202e\xff & Sons"
 	nasty := testMessage()
 	nasty.Subject = "hello\r\nBcc: mallory@evil.example\r\n\r\nbody\x00 é \u2028"
-	nasty.Name, nasty.Text, nasty.Code, nasty.After, nasty.Why = name, []string{name, strings.Repeat("long ", 1000)}, name, []string{name}, name
-	nasty.Facts, nasty.Button = []mail.Fact{{Title: name, Text: name}}, mail.Button{Title: name, URL: "javascript:alert(1)"}
+	nasty.Name, nasty.Text, nasty.Code, nasty.After, nasty.Why = name, []string{name, strings.Repeat("long ",
+		1000)}, name, []string{name}, name
+	nasty.Facts = []mail.Fact{{Title: name, Text: name}}
+	nasty.Button = mail.Button{Title: name, URL: "javascript:alert(1)"}
 	if err := s.Send(t.Context(), nasty); err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +158,8 @@ func TestSend_preventsInjection(t *testing.T) {
 func TestSend_rejectsInvalidAddresses(t *testing.T) {
 	s := newSender(t, mail.Config{Security: mail.None, Server: "127.0.0.1:1"}) // never contacted
 	for _, to := range []string{
-		"", "rosa", "rosa@", "@acme.example", "a@b.example, c@d.example", "Rosa <rosa@acme.example>", "rosa@acme.example\r\nDATA",
+		"", "rosa", "rosa@", "@acme.example", "a@b.example, c@d.example", "Rosa <rosa@acme.example>",
+		"rosa@acme.example\r\nDATA",
 		"<rosa@acme.example>", "rosa @acme.example", "rosa@acme.example>", "\"a\r\nb\"@acme.example", "rosa@acme.example ",
 	} {
 		l := testMessage()
@@ -191,7 +201,9 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 		"temporary failure":  {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
 		"connection refused": {mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "reach the mail server"},
 		"no STARTTLS":        {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
-		"unknown authority":  {mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate"},
+		"unknown authority": {
+			mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate",
+		},
 		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: serve(t, locked, false), Username: "u",
 			Password: seal.NewSecret("p4ssword")}, "", false, "authenticate at the mail server: the mail server answers 535"},
 		"ASCII only": {mail.Config{Security: mail.None, Server: serve(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
@@ -289,7 +301,9 @@ func FuzzLetter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, to, subject, text string) {
 		sink := &mailtest.Sink{}
 		s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})
-		err := s.Send(t.Context(), mail.Message{ID: "1", To: to, Language: ui.New().Languages()[0], Subject: subject, Text: []string{text}})
+		err := s.Send(t.Context(), mail.Message{
+			ID: "1", To: to, Language: ui.New().Languages()[0], Subject: subject, Text: []string{text},
+		})
 		letters := sink.Messages()
 		if err != nil && len(letters) != 0 || err == nil && (len(letters) != 1 || len(letters[0].Header) != 8 ||
 			!slices.Equal(letters[0].To, []string{to})) {
@@ -318,7 +332,8 @@ func TestSend_classifiesResponses(t *testing.T) {
 		sink := &mailtest.Sink{Reject: func(string) *smtp.SMTPError {
 			return &smtp.SMTPError{Code: tc.code, EnhancedCode: tc.enhanced, Message: "no"}
 		}}
-		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(), testMessage())
+		err := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)}).Send(t.Context(),
+			testMessage())
 		if err == nil {
 			t.Errorf("%d: the email was accepted", tc.code)
 		}

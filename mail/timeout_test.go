@@ -66,7 +66,9 @@ func TestSend_followsRFCTimeouts(t *testing.T) {
 					return ours, nil
 				}
 				began := time.Now()
-				err = s.Send(t.Context(), Message{ID: "1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "s", Text: []string{"t"}})
+				err = s.Send(t.Context(), Message{
+					ID: "1", To: "rosa@acme.example", Language: ui.New().Languages()[0], Subject: "s", Text: []string{"t"},
+				})
 				if !errors.Is(err, tc.want) {
 					t.Errorf("after %v: %v, want %v", time.Since(began), err, tc.want)
 				}

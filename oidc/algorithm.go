@@ -23,7 +23,9 @@ type signingInfo struct {
 //
 // The token's header has not been verified yet. It influences nothing else, and triggers at most one request every 30
 // seconds.
-func metadataForToken(ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string) *provider.Metadata {
+func metadataForToken(
+	ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string,
+) *provider.Metadata {
 	alg := tokenAlgorithm(raw)
 	expected := slices.Contains(meta.Algorithms, alg) && (connection.Algorithm == "" || connection.Algorithm == alg)
 	if _, ok := provider.LookupAlgorithm(alg); !ok || expected {

@@ -40,7 +40,8 @@ func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.Sig
 func (f *flow) wantPinned(algorithm, offered string) {
 	f.t.Helper()
 	if conn := f.storedConnection(); conn.Algorithm != algorithm || conn.AlgorithmOffered != offered {
-		f.t.Errorf("pinned and offered algorithms = %q, %q; want %q, %q", conn.Algorithm, conn.AlgorithmOffered, algorithm, offered)
+		f.t.Errorf("pinned and offered algorithms = %q, %q; want %q, %q", conn.Algorithm, conn.AlgorithmOffered,
+			algorithm, offered)
 	}
 }
 
@@ -68,7 +69,8 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
 	f.wantPinned("RS256", "ES256")
 	if f.countNotifications(directory.DetailAlgorithmOffered) != 1 || f.storedConnection().Version != before {
-		t.Errorf("%d emails and version %d, want 1 email and version %d", f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
+		t.Errorf("%d emails and version %d, want 1 email and version %d",
+			f.countNotifications(directory.DetailAlgorithmOffered), f.storedConnection().Version, before)
 	}
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
@@ -214,7 +216,9 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 
 // When two first sign-ins finish concurrently, one of them pins the algorithm and the other is checked against it.
 func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
-	for name, second := range map[string]jose.SignatureAlgorithm{"same algorithm": jose.RS256, "different algorithms": jose.ES256} {
+	for name, second := range map[string]jose.SignatureAlgorithm{
+		"same algorithm": jose.RS256, "different algorithms": jose.ES256,
+	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)
 			f.addAlice(nil)
@@ -225,7 +229,8 @@ func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 			_, bob := f.runUntilCallback(StartRequest{Connection: connection}, "bob@acme.example")
 
 			// Block both commands until both tokens have been validated.
-			arrived, both := make(chan directory.ResourceID, 2), make(chan struct{})
+			arrived := make(chan directory.ResourceID, 2)
+			both := make(chan struct{})
 			var once sync.Map
 			f.BeforeApply(func(c command.Command) error {
 				if open, ok := c.Payload.(*command.OpenSession); ok {

@@ -142,7 +142,9 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 // If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
 // endpoint, as documented by Entra ID, whose version 1.0 issuer is on a different host. The endpoint is discovered from
 // Microsoft's own host, so an attacker cannot choose it.
-func (s *Service) assertionCredentials(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]clientCredential, *Refusal) {
+func (s *Service) assertionCredentials(
+	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
+) ([]clientCredential, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return nil, refuse(ReasonUnavailable, err)
@@ -171,8 +173,11 @@ func (s *Service) assertionCredentials(ctx context.Context, connection *director
 }
 
 // signClientAssertion returns a signed client assertion whose timestamps are based on the identity provider's clock.
-func (s *Service) signClientAssertion(key *directory.SigningKey, connection *directory.Connection, audience string) (string, error) {
-	now, client := s.providers.Provider(connection.Issuer).Clock(s.deps.Now()), connection.ClientID
+func (s *Service) signClientAssertion(
+	key *directory.SigningKey, connection *directory.Connection, audience string,
+) (string, error) {
+	now := s.providers.Provider(connection.Issuer).Clock(s.deps.Now())
+	client := connection.ClientID
 	claims, err := json.Marshal(map[string]any{
 		"iss": client, "sub": client, "aud": audience, "jti": seal.NewID(),
 		"iat": now.Unix(), "nbf": now.Add(-clockSlack).Unix(), "exp": now.Add(assertionLifetime).Unix(),

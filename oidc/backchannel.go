@@ -66,7 +66,9 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 
 // allowRetry returns nil instead of a replay refusal if done reports that the effect of the original request still
 // holds. Identity providers retry a request when its response is lost.
-func (s *Service) allowRetry(ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool) *Refusal {
+func (s *Service) allowRetry(
+	ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool,
+) *Refusal {
 	if refusal == nil || refusal.Reason != ReasonReplayed {
 		return refusal
 	}
@@ -78,7 +80,9 @@ func (s *Service) allowRetry(ctx context.Context, id directory.ConnectionID, ref
 
 // enabledConnection returns an enabled connection and its organization. It uses a confirmed view, because a partitioned
 // node must not respond to an identity provider's requests with stale data.
-func (s *Service) enabledConnection(ctx context.Context, id directory.ConnectionID) (*state.Organization, *directory.Connection, *Refusal) {
+func (s *Service) enabledConnection(
+	ctx context.Context, id directory.ConnectionID,
+) (*state.Organization, *directory.Connection, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return nil, nil, refuse(ReasonUnavailable, err)
@@ -96,7 +100,9 @@ func (s *Service) enabledConnection(ctx context.Context, id directory.Connection
 
 // verifyProviderJWT verifies a JWT from an identity provider other than an ID token. It checks the format and signature
 // as it would for an ID token. The caller must check the claims and the connection's pinned algorithm.
-func (s *Service) verifyProviderJWT(ctx context.Context, connection *directory.Connection, raw, typ string) (claimSet, signingInfo, *Refusal) {
+func (s *Service) verifyProviderJWT(
+	ctx context.Context, connection *directory.Connection, raw, typ string,
+) (claimSet, signingInfo, *Refusal) {
 	var signed signingInfo
 	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
 		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // before any request to the identity provider

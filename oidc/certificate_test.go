@@ -57,12 +57,14 @@ func TestClientCertificate(t *testing.T) {
 	if _, err := f.service.ClientCertificate(t.Context()); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("without a key: %v", err)
 	}
-	if _, refusal := f.service.clientCredentials(t.Context(), entra, meta); refusal == nil || refusal.Reason != ReasonNoSigningKey {
+	if _, refusal := f.service.clientCredentials(t.Context(), entra, meta); refusal == nil ||
+		refusal.Reason != ReasonNoSigningKey {
 		t.Errorf("without a key: %v", refusal)
 	}
 	id := f.addSigningKey(directory.KeyCertificate)
 	certificate := f.downloadCertificate()
-	if err := certificate.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate, certificate.Signature); err != nil {
+	if err := certificate.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate,
+		certificate.Signature); err != nil {
 		t.Error(err)
 	}
 	created := certificate.NotAfter.Add(-time.Duration(directory.CertificateLifetime) * time.Microsecond)
@@ -88,7 +90,8 @@ func TestClientCertificate(t *testing.T) {
 	}
 	sum := sha256.Sum256(certificate.Raw)
 	var header map[string]string
-	if err := json.Unmarshal(text, &header); err != nil || len(header) != 3 || header["alg"] != "PS256" || header["typ"] != "JWT" ||
+	if err := json.Unmarshal(text, &header); err != nil || len(header) != 3 || header["alg"] != "PS256" ||
+		header["typ"] != "JWT" ||
 		header["x5t#S256"] != base64.RawURLEncoding.EncodeToString(sum[:]) {
 		t.Errorf("header %s", text)
 	}
@@ -101,7 +104,8 @@ func TestClientCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	var claims map[string]any
-	if json.Unmarshal(payload, &claims) != nil || claims["aud"] != meta.TokenEndpoint || claims["iss"] != "client" || claims["sub"] != "client" {
+	if json.Unmarshal(payload, &claims) != nil || claims["aud"] != meta.TokenEndpoint || claims["iss"] != "client" ||
+		claims["sub"] != "client" {
 		t.Errorf("claims %s", payload)
 	}
 }
@@ -166,7 +170,9 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 
 // uploadCertificate registers certificate as the client's only certificate at the IdP.
 func (f *flow) uploadCertificate(certificate *x509.Certificate) {
-	f.provider.SetClient(oidctest.Client{ID: "client", Keys: &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: certificate.PublicKey}}}})
+	f.provider.SetClient(oidctest.Client{
+		ID: "client", Keys: &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: certificate.PublicKey}}},
+	})
 }
 
 // The public JWK includes the certificate, and both keys fit within the ledger's size limit.

@@ -72,7 +72,10 @@ func isCaseVariant(name string, names []string) bool {
 	return false
 }
 
-func (c claimSet) has(name string) bool { _, ok := c[name]; return ok }
+func (c claimSet) has(name string) bool {
+	_, ok := c[name]
+	return ok
+}
 
 // stringClaim returns the value of a string claim. It returns false if the claim is missing or has another type.
 func (c claimSet) stringClaim(name string) (string, bool) {

@@ -13,7 +13,8 @@ func TestParseClaims(t *testing.T) {
 	}
 	for _, text := range []string{
 		``, `null`, `[]`, `"a"`, `{`, `{"a":1`, `{"a":1}x`, `{"a":1}{}`, `{"a":1,}`, `{"sub":"a","sub":"b"}`, `{"x":1,"x":1}`,
-		`{"SUB":"a"}`, `{"sub":"a","Sub":"b"}`, "{\"\u017fub\":\"b\"}", `{"\u017fub":"b"}`, `{"s\u0075b":"a","sub":"b"}`, `{"ISS":"x"}`,
+		`{"SUB":"a"}`, `{"sub":"a","Sub":"b"}`, "{\"\u017fub\":\"b\"}", `{"\u017fub":"b"}`,
+		`{"s\u0075b":"a","sub":"b"}`, `{"ISS":"x"}`,
 		"{\"sub\":\"\xff\"}", `{"Email_Verified":true}`,
 	} {
 		if claims, err := parseClaims([]byte(text)); err == nil {

@@ -23,7 +23,9 @@ type clientCredential struct {
 
 // clientCredentials returns the connection's client credentials, starting with the one most likely to be accepted.
 // There are two while a secret or certificate is being rotated, and one otherwise.
-func (s *Service) clientCredentials(ctx context.Context, connection *directory.Connection, meta *provider.Metadata) ([]clientCredential, *Refusal) {
+func (s *Service) clientCredentials(
+	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
+) ([]clientCredential, *Refusal) {
 	if connection.AuthMethod == directory.AuthPrivateKey {
 		return s.assertionCredentials(ctx, connection, meta)
 	}
@@ -61,8 +63,13 @@ func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Conn
 	all = true
 	for i, credential := range credentials {
 		_, err := s.providers.Exchange(ctx, meta, &provider.Exchange{
-			Code: seal.RandomText(32), Verifier: seal.RandomText(43), RedirectURI: s.deps.Region.RedirectURI(connection),
-			ClientID: connection.ClientID, Secret: credential.secret, Basic: connection.AuthMethod == directory.AuthBasic, Assertion: credential.assertion,
+			Code:        seal.RandomText(32),
+			Verifier:    seal.RandomText(43),
+			RedirectURI: s.deps.Region.RedirectURI(connection),
+			ClientID:    connection.ClientID,
+			Secret:      credential.secret,
+			Basic:       connection.AuthMethod == directory.AuthBasic,
+			Assertion:   credential.assertion,
 		})
 		refusal := classifyExchangeError(connection, err)
 		rejected := refusal != nil && (refusal.Reason == ReasonClientSecret || refusal.Reason == ReasonClientSecretExpired)
@@ -111,7 +118,8 @@ func newCredentialOrder() *credentialOrder {
 func (o *credentialOrder) reorder(connection *directory.Connection, credentials []clientCredential) []clientCredential {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if last, known := o.accepted[connection.ID]; known && last.fingerprint == credentialFingerprint(connection) && last.previous != credentials[0].previous {
+	if last, known := o.accepted[connection.ID]; known && last.fingerprint == credentialFingerprint(connection) &&
+		last.previous != credentials[0].previous {
 		slices.Reverse(credentials)
 	}
 	return credentials

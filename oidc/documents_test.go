@@ -100,7 +100,8 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	refresh()
 	start := seq()
 	stored, ok := f.FSM.View().Provider(issuer)
-	if !ok || !strings.Contains(stored.Metadata.Text, issuer) || !strings.Contains(stored.Keys.Text, `"keys"`) || stored.Metadata.Fetched == 0 ||
+	if !ok || !strings.Contains(stored.Metadata.Text, issuer) || !strings.Contains(stored.Keys.Text, `"keys"`) ||
+		stored.Metadata.Fetched == 0 ||
 		stored.Keys.Fetched == 0 {
 		t.Fatalf("stored provider = %+v", stored)
 	}
@@ -129,7 +130,8 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	f.Advance(2 * time.Hour)
 	f.restart() // after a restart, the node has only the ledger's copy
 	refresh()
-	if f.counterValue("domicile_oidc_endpoints_moved_total") != 1 || !strings.Contains(f.logs.String(), "authorization_endpoint") ||
+	if f.counterValue("domicile_oidc_endpoints_moved_total") != 1 ||
+		!strings.Contains(f.logs.String(), "authorization_endpoint") ||
 		strings.Contains(f.logs.String(), "foreign.example") || strings.Contains(f.logs.String(), issuer) {
 		t.Errorf("logs %s", f.logs)
 	}
@@ -138,7 +140,8 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 func TestRefreshProviders(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.mustApply(&command.PutConnection{
-		ID: "off", Issuer: "https://off.example", ClientID: "x", ClientSecret: f.sealSecret("x"), ConnectionSettings: f.settings,
+		ID: "off", Issuer: "https://off.example", ClientID: "x", ClientSecret: f.sealSecret("x"),
+		ConnectionSettings: f.settings,
 	})
 	if err := f.service.RefreshProviders(t.Context()); err != nil {
 		t.Fatal(err)
@@ -180,7 +183,8 @@ func TestRun(t *testing.T) {
 	}
 	deadline := time.Now().Add(10 * time.Second)
 	for {
-		if stored, ok := f.FSM.View().Provider(f.provider.Issuer()); ok && stored.Keys.Text != "" && stored.Metadata.Text != "" {
+		if stored, ok := f.FSM.View().Provider(f.provider.Issuer()); ok && stored.Keys.Text != "" &&
+			stored.Metadata.Text != "" {
 			break
 		}
 		if time.Now().After(deadline) {

@@ -38,7 +38,9 @@ func providerErrorReason(err error) Reason {
 // connection's client authentication method, because probing other methods could invalidate the code. While a client
 // secret or certificate is being rotated, it retries once with the other credential if the identity provider rejects
 // the first.
-func (s *Service) exchange(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (provider.Tokens, *Refusal) {
+func (s *Service) exchange(
+	ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string,
+) (provider.Tokens, *Refusal) {
 	credentials, refusal := s.clientCredentials(ctx, connection, meta)
 	if refusal != nil {
 		return provider.Tokens{}, refusal
@@ -49,8 +51,13 @@ func (s *Service) exchange(ctx context.Context, connection *directory.Connection
 	var first *Refusal
 	for attempt, credential := range s.order.reorder(connection, credentials) {
 		tokens, err := s.providers.Exchange(ctx, meta, &provider.Exchange{
-			Code: code, Verifier: t.Verifier, RedirectURI: t.RedirectURI, ClientID: connection.ClientID, Secret: credential.secret,
-			Basic: connection.AuthMethod == directory.AuthBasic, Assertion: credential.assertion,
+			Code:        code,
+			Verifier:    t.Verifier,
+			RedirectURI: t.RedirectURI,
+			ClientID:    connection.ClientID,
+			Secret:      credential.secret,
+			Basic:       connection.AuthMethod == directory.AuthBasic,
+			Assertion:   credential.assertion,
 		})
 		refusal := classifyExchangeError(connection, err)
 		switch {
@@ -71,7 +78,9 @@ func (s *Service) exchange(ctx context.Context, connection *directory.Connection
 
 // recordAcceptedCredential records which client credential the identity provider accepted. It logs a message if that is
 // not the newest one, but a client secret that the owner has since replaced or the certificate that expires first.
-func (s *Service) recordAcceptedCredential(ctx context.Context, connection *directory.Connection, credential clientCredential, attempt int) {
+func (s *Service) recordAcceptedCredential(
+	ctx context.Context, connection *directory.Connection, credential clientCredential, attempt int,
+) {
 	if attempt > 0 {
 		s.order.markAccepted(connection, credential)
 	}
@@ -83,7 +92,8 @@ func (s *Service) recordAcceptedCredential(ctx context.Context, connection *dire
 		s.deps.Logger.WarnContext(ctx, "the identity provider accepts only the previous client secret", id)
 	default:
 		s.deps.Metrics.olderCertificate.Inc()
-		s.deps.Logger.InfoContext(ctx, "the identity provider accepted the older client certificate and may not have the newest one", id)
+		s.deps.Logger.InfoContext(ctx,
+			"the identity provider accepted the older client certificate and may not have the newest one", id)
 	}
 }
 
@@ -98,7 +108,8 @@ func classifyExchangeError(connection *directory.Connection, err error) *Refusal
 		return refuse(providerErrorReason(err), err)
 	case idp.ByIssuer(connection.Issuer).ClassifyError(providerErr.Description) == idp.FailureSecretExpired:
 		return refuse(ReasonClientSecretExpired, err)
-	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized: // some IdPs send a different error code, or none
+	case providerErr.Code == "invalid_client", providerErr.Status == http.StatusUnauthorized:
+		// some IdPs send a different error code, or none
 		return refuse(ReasonClientSecret, err)
 	default:
 		return refuse(ReasonExchange, err)

@@ -19,7 +19,8 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	f.addAlice(nil)
 	f.putConnection("a newer secret", flowSecret)
 	f.mustSignIn("alice@acme.example")
-	if f.counterValue(previous) != 1 || !strings.Contains(f.logs.String(), `"connection":"connection"`) || strings.Contains(f.logs.String(), "secret\"") {
+	if f.counterValue(previous) != 1 || !strings.Contains(f.logs.String(), `"connection":"connection"`) ||
+		strings.Contains(f.logs.String(), "secret\"") {
 		t.Errorf("counted %v, logs %s", f.counterValue(previous), f.logs)
 	}
 	if n := f.provider.Count(oidctest.EndpointToken); n != 2 {
@@ -117,7 +118,9 @@ func TestCredentialOrder_limitsSize(t *testing.T) {
 
 func TestClassifyExchangeError(t *testing.T) {
 	tokenErr := func(status int, code, description string) error {
-		return fmt.Errorf("exchange: %w", &provider.Error{Kind: provider.Rejected, Status: status, Code: code, Description: description})
+		return fmt.Errorf("exchange: %w", &provider.Error{
+			Kind: provider.Rejected, Status: status, Code: code, Description: description,
+		})
 	}
 	const entra = "https://login.microsoftonline.com/7a9b1c1e-0000-4000-8000-000000000001/v2.0"
 	for _, test := range []struct {
@@ -125,7 +128,10 @@ func TestClassifyExchangeError(t *testing.T) {
 		err    error
 		want   Reason
 	}{
-		{entra, tokenErr(401, "invalid_client", "AADSTS7000222: The provided client secret keys for app are expired."), ReasonClientSecretExpired},
+		{
+			entra, tokenErr(401, "invalid_client",
+				"AADSTS7000222: The provided client secret keys for app are expired."), ReasonClientSecretExpired,
+		},
 		{entra, tokenErr(401, "invalid_client", "AADSTS7000215: Invalid client secret provided."), ReasonClientSecret},
 		{testIssuer, tokenErr(401, "invalid_client", "AADSTS7000222: copied"), ReasonClientSecret},
 		{testIssuer, tokenErr(400, "invalid_client", ""), ReasonClientSecret},
@@ -160,7 +166,10 @@ func TestValidateAuthResponse_recognizesVendorErrorCodes(t *testing.T) {
 		{entra, "AADSTS65001: nobody consented.", ReasonProviderConsent},
 		{entra, "<b>AADSTS50105:</b>", ReasonProviderRefused},
 		{&provider.Metadata{Issuer: testIssuer}, "AADSTS50105: x", ReasonProviderRefused},
-		{&provider.Metadata{Issuer: "https://acme.okta.com"}, "User is not assigned to the client application.", ReasonProviderNotAssigned},
+		{
+			&provider.Metadata{Issuer: "https://acme.okta.com"}, "User is not assigned to the client application.",
+			ReasonProviderNotAssigned,
+		},
 	} {
 		refusal := validateAuthResponse(map[string][]string{
 			"error": {"access_denied"}, "error_description": {test.description},

@@ -116,7 +116,9 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 
 // signInIdentity opens a session for an identity that the identity provider has authenticated. It fails if the
 // connection's relevant settings change concurrently.
-func (s *Service) signInIdentity(ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity) (SignedIn, *Refusal) {
+func (s *Service) signInIdentity(
+	ctx context.Context, callback Callback, t *transaction, connection *directory.Connection, id *identity,
+) (SignedIn, *Refusal) {
 	for range maxOpenAttempts {
 		if refusal := s.checkPinnedAlgorithm(ctx, connection, id.signed); refusal != nil {
 			return SignedIn{}, refusal
@@ -247,7 +249,9 @@ func validateAuthResponse(values url.Values, meta *provider.Metadata, requireIss
 }
 
 // authenticate exchanges the code and verifies the tokens.
-func (s *Service) authenticate(ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string) (identity, *Refusal) {
+func (s *Service) authenticate(
+	ctx context.Context, connection *directory.Connection, meta *provider.Metadata, t *transaction, code string,
+) (identity, *Refusal) {
 	p := s.providers.Provider(connection.Issuer)
 	release, ok := p.TryAcquire()
 	if !ok {

@@ -45,7 +45,9 @@ const (
 
 func newFlow(t *testing.T, level uint64) *flow {
 	t.Helper()
-	f := &flow{ledger: newLedger(t), t: t, ring: seal.GenerateKeyring(), logs: new(bytes.Buffer), callbacks: make(chan Callback, 1)}
+	f := &flow{
+		ledger: newLedger(t), t: t, ring: seal.GenerateKeyring(), logs: new(bytes.Buffer), callbacks: make(chan Callback, 1),
+	}
 	f.settings.AuthMethod = directory.AuthBasic
 	if level > 1 {
 		f.mustApply(&command.RaiseLevel{Level: level})
@@ -89,7 +91,9 @@ func (f *flow) handleRequest(w http.ResponseWriter, r *http.Request) {
 	_ = r.ParseForm()
 	id := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/signin-oidc"), "/")
 	select {
-	case f.callbacks <- Callback{Connection: directory.ConnectionID(id), Values: r.Form, UserAgent: flowAgent, Address: "192.0.2.7"}:
+	case f.callbacks <- Callback{
+		Connection: directory.ConnectionID(id), Values: r.Form, UserAgent: flowAgent, Address: "192.0.2.7",
+	}:
 	default:
 		f.t.Error("received a second callback")
 	}
@@ -235,7 +239,8 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 	}
 	f.putConnection(flowSecret, "")
 	f.addAlice(map[string]any{"acr": "phrh"})
-	redirect, callback := f.runUntilCallback(StartRequest{Connection: connection, Email: "alice@acme.example"}, "alice@acme.example")
+	redirect, callback := f.runUntilCallback(StartRequest{Connection: connection, Email: "alice@acme.example"},
+		"alice@acme.example")
 	query := parseQuery(t, redirect.URL)
 	for name, want := range map[string]string{
 		"response_type": "code", "response_mode": "form_post", "prompt": "login", "max_age": "300", "acr_values": "phr phrh",
@@ -254,7 +259,8 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 	}
 	session, _ := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if session.ProviderSID == "" || session.Context != "phrh" || strings.Join(session.Methods, " ") != "pwd" ||
-		session.Authed == 0 || session.Subject != "sub-alice" || session.Agent != "Firefox on Linux" || session.Address != "192.0.2.7" {
+		session.Authed == 0 || session.Subject != "sub-alice" || session.Agent != "Firefox on Linux" ||
+		session.Address != "192.0.2.7" {
 		t.Errorf("session = %+v", session)
 	}
 
@@ -288,7 +294,8 @@ func TestFlow_omitsOptionalParametersByDefault(t *testing.T) {
 }
 
 func TestLoginHint(t *testing.T) {
-	plain, selecting := new(directory.Connection), new(directory.Connection)
+	plain := new(directory.Connection)
+	selecting := new(directory.Connection)
 	selecting.Prompt = "select_account"
 	for _, test := range []struct {
 		connection *directory.Connection
@@ -343,7 +350,9 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	if err != nil || result.ReturnTo != "/target" {
 		t.Errorf("%q, %v", result.ReturnTo, err)
 	}
-	for _, issuer := range []string{f.provider.Issuer() + "/", "https://foreign.example", strings.ToUpper(f.provider.Issuer()), "x"} {
+	for _, issuer := range []string{
+		f.provider.Issuer() + "/", "https://foreign.example", strings.ToUpper(f.provider.Issuer()), "x",
+	} {
 		_, err := f.service.Start(t.Context(), StartRequest{Issuer: issuer, Email: "alice@acme.example"})
 		f.wantRefusal(err, ReasonNoConnection)
 	}

@@ -90,7 +90,8 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 		for row := range f.organization().SignInsAndRefusals() {
 			rows = append(rows, row.Measures)
 		}
-		if len(rows) != 2 || !slices.Contains(rows, want) || (level == command.ThirdLevel) != strings.Contains(strings.Join(rows, " "), "status=500 bytes=") {
+		if len(rows) != 2 || !slices.Contains(rows, want) ||
+			(level == command.ThirdLevel) != strings.Contains(strings.Join(rows, " "), "status=500 bytes=") {
 			t.Errorf("level %d: %q", level, rows)
 		}
 	}
@@ -141,7 +142,8 @@ func TestIssuedTo_requiresAzpForMultipleAudiences(t *testing.T) {
 // used to bypass max_age.
 func TestFlow_toleratesClockSkew(t *testing.T) {
 	for drift, ok := range map[time.Duration]bool{
-		3 * time.Minute: true, -3 * time.Minute: true, 5 * time.Minute: true, -5 * time.Minute: true, 6 * time.Minute: false, -6 * time.Minute: false,
+		3 * time.Minute: true, -3 * time.Minute: true, 5 * time.Minute: true, -5 * time.Minute: true,
+		6 * time.Minute: false, -6 * time.Minute: false,
 	} {
 		t.Run(drift.String(), func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)

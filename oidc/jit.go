@@ -27,7 +27,9 @@ type resolvedUser struct {
 
 // findOrCreateUser returns the user that an identity belongs to. If no user matches and the connection allows
 // just-in-time provisioning, it creates one.
-func (s *Service) findOrCreateUser(ctx context.Context, connection *directory.Connection, id *identity) (resolvedUser, *Refusal) {
+func (s *Service) findOrCreateUser(
+	ctx context.Context, connection *directory.Connection, id *identity,
+) (resolvedUser, *Refusal) {
 	for range maxResolveAttempts {
 		// Use a confirmed view to see users that were just provisioned through another node.
 		view, err := s.deps.Viewer.View(ctx, state.Confirmed())
@@ -71,7 +73,9 @@ func (s *Service) findOrCreateUser(ctx context.Context, connection *directory.Co
 // findUser returns the user that an identity belongs to. It calls the UserInfo endpoint only if the ID token's claims
 // match no user. If that call fails, the sign-in continues as long as the ID token has the email address needed for
 // just-in-time provisioning.
-func (s *Service) findUser(ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
+func (s *Service) findUser(
+	ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity,
+) (*directory.User, *Refusal) {
 	user, refusal := matchUser(o, connection, id)
 	if refusal == nil || refusal.Reason != ReasonNotProvisioned || id.userinfo == nil {
 		return user, refusal
@@ -90,7 +94,8 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 			Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
 			Payload: &command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject},
 		})
-		if err != nil && directory.KindOf(err) != directory.KindNotFound { // KindNotFound means that the link was deleted concurrently
+		if err != nil && directory.KindOf(err) != directory.KindNotFound {
+			// KindNotFound means that the link was deleted concurrently
 			return refuse(ledgerReason(err), err).withUser(link.User)
 		}
 	}
@@ -201,7 +206,9 @@ func findConflictingUser(o *state.Organization, external string, keys []string) 
 }
 
 // createUser creates a just-in-time user and returns its record.
-func (s *Service) createUser(ctx context.Context, connection *directory.Connection, fields command.UserFields) (*directory.User, error) {
+func (s *Service) createUser(
+	ctx context.Context, connection *directory.Connection, fields command.UserFields,
+) (*directory.User, error) {
 	id := directory.ResourceID(seal.NewID())
 	result, err := propose(ctx, s.deps.Proposer, command.Command{
 		Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
@@ -212,8 +219,17 @@ func (s *Service) createUser(ctx context.Context, connection *directory.Connecti
 	}
 	s.deps.Metrics.created.Inc()
 	return &directory.User{
-		ID: id, Source: directory.SourceJIT, Active: true, UserName: fields.UserName, UserNameKey: fields.UserNameKey,
-		ExternalID: fields.ExternalID, DisplayName: fields.DisplayName, Emails: fields.Emails, Attributes: directory.Pack(fields.Attributes),
-		Created: result.Created, Modified: result.Modified, Version: result.Version,
+		ID:          id,
+		Source:      directory.SourceJIT,
+		Active:      true,
+		UserName:    fields.UserName,
+		UserNameKey: fields.UserNameKey,
+		ExternalID:  fields.ExternalID,
+		DisplayName: fields.DisplayName,
+		Emails:      fields.Emails,
+		Attributes:  directory.Pack(fields.Attributes),
+		Created:     result.Created,
+		Modified:    result.Modified,
+		Version:     result.Version,
 	}, nil
 }

@@ -68,7 +68,10 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 		{"email_verified missing", "s5", "x@acme.example", map[string]any{"email_verified": nil}, ReasonNewcomerEmail},
 		{"root", "s6", "Root@acme.example", nil, ReasonNewcomerReserved},
 		{"break glass", "s7", "glass@acme.example", nil, ReasonNewcomerReserved},
-		{"named as root", "s8", "x@acme.example", map[string]any{"preferred_username": "root@acme.example"}, ReasonNewcomerReserved},
+		{
+			"named as root", "s8", "x@acme.example", map[string]any{"preferred_username": "root@acme.example"},
+			ReasonNewcomerReserved,
+		},
 		{"two addresses", "s9", "x@acme.example,y@acme.example", nil, ReasonNewcomerDomain},
 		{"look-alike", "s10", "x＠acme.example", nil, ReasonNewcomerDomain},
 		{"externalId of an inactive user", "E-known", "y@acme.example", nil, ReasonInactive},
@@ -78,7 +81,10 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 		{"deleted: userName", "s13", "z@acme.example", map[string]any{"preferred_username": "GONE"}, ReasonInactive},
 		{"address shared by two users", "s14", "twin@acme.example", nil, ReasonNewcomerTaken},
 		{"address linked to another identity", "s15", "alice@acme.example", nil, ReasonLinkConflict},
-		{"name linked to another identity", "s16", "x@acme.example", map[string]any{"upn": "alice@acme.example"}, ReasonLinkConflict},
+		{
+			"name linked to another identity", "s16", "x@acme.example", map[string]any{"upn": "alice@acme.example"},
+			ReasonLinkConflict,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			f.t = t

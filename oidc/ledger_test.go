@@ -48,7 +48,8 @@ func (l *ledger) mustApply(p command.Payload) {
 func (l *ledger) addUser(source directory.Source, name, external string, active bool, emails ...string) {
 	l.tb.Helper()
 	l.mustApply(&command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: command.UserFields{
-		Active: active, UserName: name, UserNameKey: directory.Fold(name), ExternalID: external, Emails: emails, Attributes: "{}",
+		Active: active, UserName: name, UserNameKey: directory.Fold(name), ExternalID: external, Emails: emails,
+		Attributes: "{}",
 	}})
 }
 
@@ -59,7 +60,8 @@ func (l *ledger) openSession(user, subject string) string {
 	conn, _ := l.FSM.View().Connection(connection)
 	l.mustApply(&command.OpenSession{
 		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(user), Connection: connection,
-		ConnectionVersion: conn.Version, Transaction: seal.HashToken(seal.NewID()), Lifetime: int64(directory.DefaultSessionLifetime),
+		ConnectionVersion: conn.Version, Transaction: seal.HashToken(seal.NewID()),
+		Lifetime:          int64(directory.DefaultSessionLifetime),
 		TransactionExpiry: directory.Time(time.Now().Add(time.Hour).UnixMicro()), Issuer: testIssuer, Subject: subject,
 	})
 	return token.Reveal()

@@ -58,7 +58,9 @@ func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.Us
 // conflictingLinks returns the links that must be removed before the identity can be linked to user. It returns nil
 // unless user was matched by external ID. Conflicts arise when the account is recreated at the identity provider or
 // reassigned to another user.
-func conflictingLinks(o *state.Organization, connection *directory.Connection, id *identity, user *directory.User) []*directory.Link {
+func conflictingLinks(
+	o *state.Organization, connection *directory.Connection, id *identity, user *directory.User,
+) []*directory.Link {
 	if byID, found := findByExternalID(o, id.external); !found || byID.ID != user.ID {
 		return nil
 	}
@@ -121,7 +123,8 @@ func findByUserName(o *state.Organization, connection *directory.Connection, id 
 			continue
 		}
 		// Only ASCII names match case-insensitively. Other names must be identical, or "ſ" would match "s".
-		if ok && user.Source == directory.SourceSCIM && (directory.IsASCII(name) && directory.IsASCII(user.UserName) || name == user.UserName) {
+		if ok && user.Source == directory.SourceSCIM &&
+			(directory.IsASCII(name) && directory.IsASCII(user.UserName) || name == user.UserName) {
 			return user, true
 		}
 	}

@@ -10,7 +10,9 @@ import (
 
 func TestMatchUser(t *testing.T) {
 	l := newLedger(t)
-	scim, invited, root := directory.SourceSCIM, directory.SourceInvited, directory.SourceRoot
+	scim := directory.SourceSCIM
+	invited := directory.SourceInvited
+	root := directory.SourceRoot
 	l.addUser(scim, "linked@acme.example", "", true, "linked@acme.example")
 	l.openSession("linked@acme.example", "sub-linked")
 	l.addUser(scim, "ext", "E7", true)
@@ -44,7 +46,10 @@ func TestMatchUser(t *testing.T) {
 		want   string
 		reason Reason
 	}{
-		{"link wins over everything", identity{subject: "sub-linked", external: "E7", usernames: []string{"mail"}}, "linked@acme.example", ""},
+		{
+			"link wins over everything", identity{subject: "sub-linked", external: "E7", usernames: []string{"mail"}},
+			"linked@acme.example", "",
+		},
 		{"externalId", identity{external: "E7"}, "ext", ""},
 		{"externalId in another letter case", identity{external: "e7"}, "", ReasonNotProvisioned},
 		{"externalId is not compared numerically", identity{external: "7"}, "", ReasonNotProvisioned},
@@ -62,7 +67,11 @@ func TestMatchUser(t *testing.T) {
 		{"folds to another name", named("straße"), "", ReasonNotProvisioned},
 		{"Kelvin sign", named("lin\u212aed"), "", ReasonNotProvisioned},
 		{"fullwidth", named("ｍail"), "", ReasonNotProvisioned},
-		{"name is an address that the provider denies", identity{usernames: []string{"name@acme.example"}, email: "name@acme.example", emailDenied: true}, "", ReasonNotProvisioned},
+		{
+			"name is an address that the provider denies",
+			identity{usernames: []string{"name@acme.example"}, email: "name@acme.example", emailDenied: true}, "",
+			ReasonNotProvisioned,
+		},
 		{"address", verified("Mail@Acme.example"), "mail", ""},
 		{"second address, second domain", verified("second@acme.test"), "mail", ""},
 		{"address is the userName", verified("name@acme.example"), "Name@acme.example", ""},
@@ -70,7 +79,12 @@ func TestMatchUser(t *testing.T) {
 		{"address shared by two users", verified("shared@acme.example"), "", ReasonNotProvisioned},
 		{"address of an invited user", verified("guest@acme.example"), "guest@acme.example", ""},
 		{"name of an invited user", named("guest@acme.example"), "", ReasonNotProvisioned},
-		{"name of an invited user in a foreign domain", identity{usernames: []string{"guest@elsewhere.example"}, email: "mallory@acme.example", emailVerified: true}, "", ReasonNotProvisioned},
+		{
+			"name of an invited user in a foreign domain",
+			identity{
+				usernames: []string{"guest@elsewhere.example"}, email: "mallory@acme.example", emailVerified: true,
+			}, "", ReasonNotProvisioned,
+		},
 		{"name of a just-in-time user", named("newcomer"), "", ReasonNotProvisioned},
 		{"address of a just-in-time user", verified("newcomer@acme.example"), "newcomer", ""},
 		{"address of a linked user", verified("linked@acme.example"), "", ReasonLinkConflict},
@@ -78,11 +92,23 @@ func TestMatchUser(t *testing.T) {
 		{"email address of the root user", verified("root@acme.example"), "", ReasonNotProvisioned},
 		{"address of an inactive user", verified("gone@acme.example"), "", ReasonInactive},
 		{"shared issuer, own domain", identity{shared: true, domain: "acme.example", external: "E7"}, "ext", ""},
-		{"shared issuer, linked, own domain", identity{subject: "sub-linked", shared: true, domain: "acme.test"}, "linked@acme.example", ""},
-		{"shared issuer, linked, left the organization", identity{subject: "sub-linked", shared: true}, "", ReasonForeignAccount},
+		{
+			"shared issuer, linked, own domain", identity{subject: "sub-linked", shared: true, domain: "acme.test"},
+			"linked@acme.example", "",
+		},
+		{
+			"shared issuer, linked, left the organization", identity{subject: "sub-linked", shared: true}, "",
+			ReasonForeignAccount,
+		},
 		{"shared issuer, no domain", identity{shared: true, external: "E7"}, "", ReasonForeignAccount},
-		{"shared issuer, foreign domain", identity{shared: true, domain: "elsewhere.example", external: "E7"}, "", ReasonForeignAccount},
-		{"shared issuer, look-alike of the domain", identity{shared: true, domain: "\uff41cme.example", external: "E7"}, "", ReasonForeignAccount},
+		{
+			"shared issuer, foreign domain", identity{shared: true, domain: "elsewhere.example", external: "E7"}, "",
+			ReasonForeignAccount,
+		},
+		{
+			"shared issuer, look-alike of the domain",
+			identity{shared: true, domain: "\uff41cme.example", external: "E7"}, "", ReasonForeignAccount,
+		},
 		{"shared issuer, domain in capitals", identity{shared: true, domain: "ACME.example", external: "E7"}, "ext", ""},
 		{"nothing", identity{}, "", ReasonNotProvisioned},
 	}
@@ -109,7 +135,8 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
 	l.mustApply(&command.PutConnection{
-		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true, Domains: []string{"acme.test", "unproved.example"},
+		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true,
+		Domains:            []string{"acme.test", "unproved.example"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 	})
 	scim, invited := directory.SourceSCIM, directory.SourceInvited
@@ -146,7 +173,8 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 		conn, _ := o.Connection(test.via)
 		test.id.issuer, test.id.subject = conn.Issuer, "sub-unknown"
 		user, refusal := matchUser(o, conn, &test.id)
-		if refusal == nil && string(user.ID) != test.want || refusal != nil && (test.want != "" || refusal.Reason.Class() != ClassNotProvisioned) {
+		if refusal == nil && string(user.ID) != test.want ||
+			refusal != nil && (test.want != "" || refusal.Reason.Class() != ClassNotProvisioned) {
 			t.Errorf("%s: %v, %v", name, user, refusal)
 		}
 		if test.id.emailVerified && test.want == "" {
@@ -204,7 +232,8 @@ func TestEmailDomain(t *testing.T) {
 	for address, want := range map[string]string{
 		"a@corp.example": "corp.example", " A@CORP.example ": "corp.example", "a@sub.corp.example": "sub.corp.example",
 		"a": "", "@corp.example": "", "a@": "", "a@b@corp.example": "", "a,b@corp.example": "", "a＠corp.example": "",
-		"a@corp.example.": "", "a@corp": "", "a@corp..example": "", "a b@corp.example": "", "ａ@corp.example": "", "a@cörp.example": "",
+		"a@corp.example.": "", "a@corp": "", "a@corp..example": "", "a b@corp.example": "", "ａ@corp.example": "",
+		"a@cörp.example": "",
 	} {
 		if got := emailDomain(address); got != want {
 			t.Errorf("%q: %q, want %q", address, got, want)
@@ -221,7 +250,8 @@ func TestIdentityFromClaims(t *testing.T) {
 	if id := identityFromClaims(claims, entra); id.external != "O1" || !id.emailVerified || id.shared {
 		t.Errorf("entra: %+v", id)
 	}
-	if id := identityFromClaims(claims, idp.ByIssuer("https://idp.example/login.microsoftonline.com")); id.external != "pairwise" || id.emailVerified {
+	if id := identityFromClaims(claims,
+		idp.ByIssuer("https://idp.example/login.microsoftonline.com")); id.external != "pairwise" || id.emailVerified {
 		t.Errorf("generic: %+v", id)
 	}
 	if id := identityFromClaims(claims, idp.ByIssuer("https://accounts.google.com")); !id.shared || id.domain != "" {

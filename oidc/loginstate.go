@@ -55,8 +55,14 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	if !isRetryable(refusal) {
 		return
 	}
-	retry := &StartRequest{Connection: login.Connection, ReturnTo: refusal.ReturnTo, Requirements: AuthRequirements{Select: login.SelectAccount}, retries: 1}
-	if s.deps.Now().Sub(time.Unix(login.Started, 0)) < transactionLifetime { // an older state comes from a bookmark or the browser history
+	retry := &StartRequest{
+		Connection:   login.Connection,
+		ReturnTo:     refusal.ReturnTo,
+		Requirements: AuthRequirements{Select: login.SelectAccount},
+		retries:      1,
+	}
+	if s.deps.Now().Sub(time.Unix(login.Started, 0)) < transactionLifetime {
+		// an older state comes from a bookmark or the browser history
 		retry.retries = login.Retries + 1
 	}
 	switch {

@@ -8,7 +8,8 @@ import (
 
 // FuzzLoginState checks that only a state sealed by this region can be decrypted.
 func FuzzLoginState(f *testing.F) {
-	s, want := &Service{box: seal.GenerateKeyring().Box("login transaction", "eu", "c")}, loginState{Connection: "c", ReturnTo: "/a", Started: 1}
+	s := &Service{box: seal.GenerateKeyring().Box("login transaction", "eu", "c")}
+	want := loginState{Connection: "c", ReturnTo: "/a", Started: 1}
 	sealed, err := s.sealState(want)
 	if err != nil {
 		f.Fatal(err)

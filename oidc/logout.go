@@ -67,7 +67,9 @@ func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (Logout
 
 // buildLogoutRedirect builds the logout request for the identity provider. If that fails, it returns the zero value,
 // and the user is still signed out locally.
-func (s *Service) buildLogoutRedirect(ctx context.Context, connection *directory.Connection, session directory.SessionID, hint string) LogoutRedirect {
+func (s *Service) buildLogoutRedirect(
+	ctx context.Context, connection *directory.Connection, session directory.SessionID, hint string,
+) LogoutRedirect {
 	ctx, cancel := context.WithTimeout(ctx, logoutDiscoveryTimeout)
 	defer cancel()
 	meta, refusal := s.metadata(ctx, connection.Issuer)
@@ -227,6 +229,7 @@ func (s *Service) reportLogout(ctx context.Context, method logoutMethod, id dire
 		s.logRefusal(ctx, "logout refused", refusal, id)
 		return refusal
 	}
-	s.deps.Logger.InfoContext(ctx, "identity provider ended sessions", slog.String("how", string(method)), slog.String("connection", string(id)))
+	s.deps.Logger.InfoContext(ctx, "identity provider ended sessions", slog.String("how", string(method)),
+		slog.String("connection", string(id)))
 	return nil
 }

@@ -37,7 +37,9 @@ func TestSealHint_bindsToSessionIssuerAndRegion(t *testing.T) {
 		"altered":       func() (string, bool) { return s.openHint("session", testIssuer, value[:40]+"AAAA"+value[44:]) },
 		"none":          func() (string, bool) { return s.openHint("session", testIssuer, "") },
 		"not base64":    func() (string, bool) { return s.openHint("session", testIssuer, "*") },
-		"too long":      func() (string, bool) { return s.openHint("session", testIssuer, strings.Repeat("A", maxSealedHint+1)) },
+		"too long": func() (string, bool) {
+			return s.openHint("session", testIssuer, strings.Repeat("A", maxSealedHint+1))
+		},
 	} {
 		if token, ok := open(); ok {
 			t.Errorf("%s: opened %q", name, token)
@@ -231,7 +233,8 @@ func FuzzReadSubject(f *testing.F) {
 	f.Add([]byte(`{"subject":{"format":"email","email":"a@b.example"}}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		subject, ok := parseSubject(body)
-		if ok && (subject.format == "" || subject.value == "" || (subject.format == formatIssuerSubject) != (subject.issuer != "")) {
+		if ok && (subject.format == "" || subject.value == "" ||
+			(subject.format == formatIssuerSubject) != (subject.issuer != "")) {
 			t.Errorf("%q is %+v", body, subject)
 		}
 	})
@@ -299,10 +302,13 @@ func (l *ledger) addOutsider(name, external string) {
 			Slug: "evil", Name: "Evil", Domains: []string{"evil.example"}, Profile: directory.ProfileInterop,
 		}},
 		&command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-			Active: true, UserName: name, UserNameKey: directory.Fold(name), ExternalID: external, Emails: []string{name}, Attributes: "{}",
+			Active: true, UserName: name, UserNameKey: directory.Fold(name), ExternalID: external,
+			Emails: []string{name}, Attributes: "{}",
 		}},
 	} {
-		if _, err := l.Propose(context.Background(), command.Command{Organization: "evil", Actor: "operator", Payload: p}); err != nil {
+		if _, err := l.Propose(context.Background(), command.Command{
+			Organization: "evil", Actor: "operator", Payload: p,
+		}); err != nil {
 			l.tb.Fatal(err)
 		}
 	}

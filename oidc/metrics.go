@@ -67,7 +67,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		checkUnavailable: checks.WithLabelValues("unavailable"),
 	}
 	m.initSeries()
-	reg.MustRegister(checks, touches, m.starts, m.signins, m.logouts, m.previousSecret, m.olderCertificate, m.created, m.recorded)
+	reg.MustRegister(checks, touches, m.starts, m.signins, m.logouts, m.previousSecret, m.olderCertificate, m.created,
+		m.recorded)
 	return m
 }
 

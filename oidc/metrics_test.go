@@ -16,7 +16,8 @@ func TestMetrics_startAtZero(t *testing.T) {
 	}
 	outcomes := map[string]bool{"ok": true}
 	nonCallbackReasons := 0 // reasons that cannot occur in a callback
-	for _, constant := range regexp.MustCompile(`(?m)^\tReason\w+ +Reason = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
+	for _, constant := range regexp.MustCompile(`(?m)^\tReason\w+ +Reason = "(\w+)"`).FindAllStringSubmatch(
+		string(source), -1) {
 		outcomes[constant[1]] = true
 		if _, known := reasonClasses[Reason(constant[1])]; !known {
 			t.Errorf("reason %s has no class", constant[1])

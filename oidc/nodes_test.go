@@ -59,7 +59,8 @@ func (r *region) takeFetchCounts() (discovery, keys int) {
 func (r *region) wantFetches(step string, discovery, keys int) {
 	r.t.Helper()
 	if d, k := r.takeFetchCounts(); d != discovery || k != keys {
-		r.t.Errorf("%s: fetched the discovery document %d times and the keys %d times, want %d and %d", step, d, k, discovery, keys)
+		r.t.Errorf("%s: fetched the discovery document %d times and the keys %d times, want %d and %d", step, d, k,
+			discovery, keys)
 	}
 }
 
@@ -177,7 +178,9 @@ func TestNodes_recordEndpointChangeOnce(t *testing.T) {
 	r.flushAllNodes()
 	p, _ := r.FSM.View().Provider(r.provider.Issuer())
 	host := strings.TrimPrefix(r.provider.Issuer(), "http://")
-	want := directory.ProviderMove{Endpoint: "authorization_endpoint", From: host, To: "foreign.example", At: directory.Time(r.Now().UnixMicro())}
+	want := directory.ProviderMove{
+		Endpoint: "authorization_endpoint", From: host, To: "foreign.example", At: directory.Time(r.Now().UnixMicro()),
+	}
 	if len(p.Moves) != 1 || p.Moves[0] != want {
 		t.Fatalf("moves %+v", p.Moves)
 	}

@@ -54,7 +54,9 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	cmd.SessionDetails = command.SessionDetails{
 		Idle: p.policy.SessionIdle, Methods: id.methods, Agent: p.agent, Address: p.address,
 	}
-	cmd.ProviderSID, cmd.Context, cmd.Algorithm = id.sid, id.context, id.signed.algorithm
+	cmd.ProviderSID = id.sid
+	cmd.Context = id.context
+	cmd.Algorithm = id.signed.algorithm
 	cmd.Authed = directory.Time(time.Unix(id.authTime, 0).UnixMicro())
 	if p.level >= command.ThirdLevel {
 		cmd.Measures = id.measures

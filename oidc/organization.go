@@ -45,7 +45,8 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 	if _, ok := view.OrganizationBySlug(slug); ok || normalized == "" {
 		return slug
 	}
-	if o, ok := view.OrganizationByDomain(cmp.Or(directory.EmailDomain(exact), exact)); ok && (includeLocal || hasSingleSignOn(view, o)) {
+	if o, ok := view.OrganizationByDomain(cmp.Or(directory.EmailDomain(exact), exact)); ok &&
+		(includeLocal || hasSingleSignOn(view, o)) {
 		return o.Record().Slug
 	}
 	var exactMatches, looseMatches []string

@@ -54,7 +54,8 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 		// An address is routed to a connection even if none is authoritative for it. Assume that the user has an
 		// account there, unless the user is already linked through an enabled connection.
 		fallback := routed != nil && routed.ID == connection.ID && !usable
-		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) && !hasLinkOnConnection(o, connection, user) {
+		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) &&
+			!hasLinkOnConnection(o, connection, user) {
 			attempts = append(attempts, simulatedSignIn{start, connection, presumedIdentity(o, connection, user)})
 		}
 	}
@@ -69,7 +70,8 @@ func presumedIdentity(o *state.Organization, connection *directory.Connection, u
 		email: cmp.Or(user.Email(), user.UserName), emailVerified: true, shared: providerProfile(connection).DomainClaim != "",
 	}
 	id.domain = emailDomain(id.email)
-	if org := o.Record(); !isOrganizationDomain(org, id.domain) && len(org.Domains) > 0 && hasLinkOnConnection(o, connection, user) {
+	if org := o.Record(); !isOrganizationDomain(org, id.domain) && len(org.Domains) > 0 &&
+		hasLinkOnConnection(o, connection, user) {
 		id.domain = org.Domains[0] // the account has signed in before, so it is in one of the domains
 	}
 	return id
@@ -77,7 +79,10 @@ func presumedIdentity(o *state.Organization, connection *directory.Connection, u
 
 // canSignIn reports whether a user can get a session, either without an identity provider or through one of the given
 // attempts.
-func canSignIn(view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []simulatedSignIn, now directory.Time) bool {
+func canSignIn(
+	view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []simulatedSignIn,
+	now directory.Time,
+) bool {
 	o, ok := view.Organization(organization)
 	if !ok {
 		return false

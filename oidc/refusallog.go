@@ -124,7 +124,9 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 // one named in the request is used. If that connection does not exist, the refusal appears only in the node's log and
 // metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
-	row.Reason, row.Reference, row.User = string(refusal.Reason), refusal.Reference, refusal.logUser
+	row.Reason = string(refusal.Reason)
+	row.Reference = refusal.Reference
+	row.User = refusal.logUser
 	row.Connection, row.Measures = cmp.Or(refusal.logConnection, requested), refusal.diagnostics()
 	if row.Email = cmp.Or(directory.Fold(refusal.logEmail), row.Email); !strings.Contains(row.Email, "@") {
 		row.Email = "" // could be a password that was typed into the wrong field
@@ -132,7 +134,8 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested
 	key := logKey{connection: row.Connection}
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err == nil {
-		if connection, known := view.Connection(row.Connection); known { // resolve now, since the connection may be deleted before the flush
+		if connection, known := view.Connection(row.Connection); known {
+			// resolve now, since the connection may be deleted before the flush
 			key = logKey{organization: connection.Organization}
 		}
 	}
@@ -183,7 +186,10 @@ func (s *Service) queueRefusalCommands(view *state.View, organization directory.
 	slices.SortStableFunc(rows, func(a, b directory.SignIn) int { return cmp.Compare(a.At, b.At) })
 	for batch := range slices.Chunk(rows, directory.MaxRefusalBatch) {
 		s.refusals.unsent = append(s.refusals.unsent, command.Command{
-			RequestID: seal.NewRequestID(), Organization: organization, Actor: serviceActor, Payload: &command.RecordRefusals{Rows: batch},
+			RequestID:    seal.NewRequestID(),
+			Organization: organization,
+			Actor:        serviceActor,
+			Payload:      &command.RecordRefusals{Rows: batch},
 		})
 	}
 }

@@ -24,7 +24,9 @@ func (f *flow) flushAndListRefusals() []*directory.SignIn {
 
 // unsolicitedCallback returns a callback for acme's connection whose state belongs to no sign-in.
 func unsolicitedCallback() Callback {
-	return Callback{Connection: connection, Values: url.Values{"state": {"x"}, "code": {"y"}}, UserAgent: flowAgent, Address: "192.0.2.7"}
+	return Callback{
+		Connection: connection, Values: url.Values{"state": {"x"}, "code": {"y"}}, UserAgent: flowAgent, Address: "192.0.2.7",
+	}
 }
 
 // Each refusal appears in the organization's sign-in log under the reference from the error page, with only the details
@@ -56,7 +58,9 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	first := f.flushAndListRefusals()
 	f.restart()
 	f.provider.Close()
-	_, err = f.service.Start(t.Context(), StartRequest{Email: "nobody@acme.example", UserAgent: "curl", Address: "198.51.100.9"})
+	_, err = f.service.Start(t.Context(), StartRequest{
+		Email: "nobody@acme.example", UserAgent: "curl", Address: "198.51.100.9",
+	})
 	wantRefusal(err, ReasonProviderDown, "provider connection   198.51.100.9")
 
 	// Refusals that belong to no organization.

@@ -63,7 +63,8 @@ func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, tok
 	if refusal != nil {
 		return refusal
 	}
-	tokenID, expires, reason := validateRevocationClaims(claims, s.deps.Now(), connection, s.deps.Region.RevocationURI(connection.ID))
+	tokenID, expires, reason := validateRevocationClaims(claims, s.deps.Now(), connection,
+		s.deps.Region.RevocationURI(connection.ID))
 	if reason != "" {
 		return refuse(reason, nil)
 	}
@@ -90,7 +91,9 @@ func (s *Service) revokeUser(ctx context.Context, id directory.ConnectionID, tok
 
 // validateRevocationClaims validates the claims of a revocation JWT and returns its ID and expiry. The returned reason
 // is empty if the claims are valid.
-func validateRevocationClaims(claims claimSet, now time.Time, connection *directory.Connection, audience string) (id string, expires time.Time, reason Reason) {
+func validateRevocationClaims(
+	claims claimSet, now time.Time, connection *directory.Connection, audience string,
+) (id string, expires time.Time, reason Reason) {
 	for _, forbidden := range []string{"nonce", "at_hash", "c_hash", "events"} {
 		if claims.has(forbidden) {
 			return "", expires, ReasonTokenType // an ID token or a logout token
@@ -110,7 +113,8 @@ func validateRevocationClaims(claims claimSet, now time.Time, connection *direct
 	if !issuedBy(claims, connection.Issuer) {
 		return "", expires, ReasonTokenIssuer
 	}
-	if client, _ := claims.stringClaim("sub"); !hasOnlyAudience(claims, audience) || claims.has("sub") && client != connection.ClientID {
+	if client, _ := claims.stringClaim("sub"); !hasOnlyAudience(claims, audience) ||
+		claims.has("sub") && client != connection.ClientID {
 		return "", expires, ReasonTokenAudience
 	}
 	return id, expires, ""
@@ -176,7 +180,8 @@ func (s *subjectID) findUser(o *state.Organization, connection *directory.Connec
 // ReasonSubjectProtected if several users match or the address is the root user's.
 func findSubjectByEmail(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
 	isManaged := func(user *directory.User) bool {
-		return user.Source == directory.SourceSCIM && !belongsToOtherConnection(o, connection, address) || hasLinkOnConnection(o, connection, user)
+		return user.Source == directory.SourceSCIM && !belongsToOtherConnection(o, connection, address) ||
+			hasLinkOnConnection(o, connection, user)
 	}
 	if user, ok := o.UserByName(address); ok && isManaged(user) {
 		return user, ""

@@ -16,7 +16,8 @@ func TestResolve(t *testing.T) {
 	cookie := l.openSession("alice", "sub-alice")
 	s := l.newService()
 	principal, err := s.Resolve(t.Context(), cookie)
-	if err != nil || principal.User.ID != "alice" || principal.Organization.ID != acme || principal.Session.Connection != connection {
+	if err != nil || principal.User.ID != "alice" || principal.Organization.ID != acme ||
+		principal.Session.Connection != connection {
 		t.Fatalf("%+v, %v", principal, err)
 	}
 	for _, bad := range []string{"", "x", cookie + "x", cookie[:len(cookie)-1]} {

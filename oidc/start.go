@@ -26,7 +26,8 @@ type StartRequest struct {
 	Email            string // its domain selects the connection, also within an organization; sent as login_hint
 	OrganizationSlug string
 	Connection       directory.ConnectionID
-	Issuer           string           // for IdP-initiated sign-in (Core §4); on its own, must match exactly one enabled connection
+	// for IdP-initiated sign-in (Core §4); on its own, must match exactly one enabled connection
+	Issuer           string
 	LoginHint        string           // supplied by the IdP, and only ever sent back to it
 	ReturnTo         string           // destination after sign-in, or target_link_uri; unsafe values become "/"
 	Requirements     AuthRequirements // requirements of the application that requested the sign-in
@@ -57,7 +58,10 @@ func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error)
 	if refusal != nil {
 		s.logRefusal(ctx, "sign-in not started", refusal, req.Connection)
 		s.recordRefusal(ctx, refusal, req.Connection, directory.SignIn{
-			Method: directory.SignInProvider, Email: directory.Fold(strings.TrimSpace(req.Email)), Agent: BrowserFamily(req.UserAgent), Address: req.Address,
+			Method:  directory.SignInProvider,
+			Email:   directory.Fold(strings.TrimSpace(req.Email)),
+			Agent:   BrowserFamily(req.UserAgent),
+			Address: req.Address,
 		})
 		return Redirect{}, refusal
 	}
@@ -75,7 +79,11 @@ func (s *Service) start(ctx context.Context, req StartRequest) (Redirect, *Refus
 	}
 	now, returnTo := s.deps.Now(), SanitizeReturnTo(req.ReturnTo)
 	state, err := s.sealState(loginState{
-		Connection: connection.ID, ReturnTo: returnTo, SelectAccount: req.Requirements.Select, Retries: req.retries, Started: now.Unix(),
+		Connection:    connection.ID,
+		ReturnTo:      returnTo,
+		SelectAccount: req.Requirements.Select,
+		Retries:       req.retries,
+		Started:       now.Unix(),
 	})
 	if err != nil {
 		return Redirect{}, refuse(ReasonInternal, err).withConnection(connection.ID)

@@ -36,7 +36,8 @@ func (s *Service) ForTestSignIn(ledger interface {
 	state.Viewer
 }, name string) *Service {
 	deps := s.deps
-	deps.Proposer, deps.Viewer, deps.Logger, deps.Metrics = ledger, ledger, slog.New(slog.DiscardHandler), NewMetrics(prometheus.NewRegistry())
+	deps.Proposer, deps.Viewer, deps.Logger, deps.Metrics = ledger, ledger, slog.New(slog.DiscardHandler), NewMetrics(
+		prometheus.NewRegistry())
 	sandbox := New(deps)
 	sandbox.test = &testSignIn{name: name}
 	return sandbox

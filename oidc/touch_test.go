@@ -24,7 +24,8 @@ const minute = directory.Time(60_000_000)
 func TestSession_lifetimeFollowsPolicyAndSessionExpiry(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
-	if session := f.mustSignIn("alice@acme.example"); session.Idle != 0 || session.Expires-session.Created != directory.DefaultSessionLifetime {
+	if session := f.mustSignIn("alice@acme.example"); session.Idle != 0 ||
+		session.Expires-session.Created != directory.DefaultSessionLifetime {
 		t.Errorf("by default %+v", session)
 	}
 	f.setSignInPolicy(directory.SignInPolicy{SessionLifetime: 90 * minute, SessionIdle: 20 * minute})

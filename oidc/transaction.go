@@ -31,16 +31,17 @@ type transaction struct {
 	Region            string                 `json:"region"`
 	Connection        directory.ConnectionID `json:"conn"`
 	ConnectionVersion uint64                 `json:"rev"`
-	Trust             string                 `json:"trust,omitempty"` // see Connection.TrustFingerprint; empty if started by a node running the first release
-	Issuer            string                 `json:"iss"`
-	State             string                 `json:"state"`
-	Nonce             string                 `json:"nonce"`
-	Verifier          string                 `json:"pkce"`
-	RedirectURI       string                 `json:"uri"`
-	ReturnTo          string                 `json:"to"`
-	Fresh             bool                   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
-	Started           int64                  `json:"iat"`             // Unix seconds, like Expires
-	Expires           int64                  `json:"exp"`
+	// see Connection.TrustFingerprint; empty if started by a node running the first release
+	Trust       string `json:"trust,omitempty"`
+	Issuer      string `json:"iss"`
+	State       string `json:"state"`
+	Nonce       string `json:"nonce"`
+	Verifier    string `json:"pkce"`
+	RedirectURI string `json:"uri"`
+	ReturnTo    string `json:"to"`
+	Fresh       bool   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
+	Started     int64  `json:"iat"`             // Unix seconds, like Expires
+	Expires     int64  `json:"exp"`
 }
 
 func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }

@@ -23,7 +23,9 @@ func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
 			put.SecretExpires = 1 << 60
 		}, ""},
 		"request parameters": {func(put *command.PutConnection) {
-			put.Scopes, put.Prompt, put.ResponseMode = []string{"groups"}, "consent", directory.ResponseFormPost
+			put.Scopes = []string{"groups"}
+			put.Prompt = "consent"
+			put.ResponseMode = directory.ResponseFormPost
 		}, ""},
 		"client auth method":  {func(put *command.PutConnection) { put.AuthMethod = directory.AuthPost }, ""},
 		"client":              {func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
@@ -73,7 +75,9 @@ func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 		"updated on every attempt": {maxOpenAttempts, func(*command.PutConnection) {}, ReasonConnectionChanged},
 		"client":                   {1, func(put *command.PutConnection) { put.ClientID = "another" }, ReasonConnectionChanged},
 		"domains include the user": {1, func(put *command.PutConnection) { put.Domains = []string{"acme.example"} }, ""},
-		"domains exclude the user": {1, func(put *command.PutConnection) { put.Domains = []string{"acme.test"} }, ReasonNotProvisioned},
+		"domains exclude the user": {
+			1, func(put *command.PutConnection) { put.Domains = []string{"acme.test"} }, ReasonNotProvisioned,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlow(t, command.SecondLevel)

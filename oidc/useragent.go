@@ -25,7 +25,8 @@ var (
 // the user than a session list needs.
 func BrowserFamily(userAgent string) string {
 	userAgent = userAgent[:min(len(userAgent), maxUserAgent)]
-	browser, system := matchAgent(browserPatterns, userAgent), matchAgent(osPatterns, userAgent)
+	browser := matchAgent(browserPatterns, userAgent)
+	system := matchAgent(osPatterns, userAgent)
 	switch {
 	case browser == "":
 		return system

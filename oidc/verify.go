@@ -45,7 +45,9 @@ type tokenExpectations struct {
 //
 // The pinned algorithm is checked afterward, by checkPinnedAlgorithm, because only an otherwise valid token proves that
 // the identity provider offers a different algorithm.
-func (s *Service) verifyToken(ctx context.Context, p *provider.Provider, raw string, want tokenExpectations) (claims claimSet, alg string, refusal *Refusal) {
+func (s *Service) verifyToken(
+	ctx context.Context, p *provider.Provider, raw string, want tokenExpectations,
+) (claims claimSet, alg string, refusal *Refusal) {
 	alg, id, refusal := checkTokenFormat(raw, want.algorithms)
 	if refusal != nil {
 		return nil, "", refusal

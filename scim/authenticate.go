@@ -79,7 +79,9 @@ func parseBearer(header string) (token string, ok bool) {
 	return token, ok && token != ""
 }
 
-func (e *Engine) lookupActor(ctx context.Context, org directory.OrganizationID, hash directory.Hash, f state.Freshness) (Actor, error) {
+func (e *Engine) lookupActor(
+	ctx context.Context, org directory.OrganizationID, hash directory.Hash, f state.Freshness,
+) (Actor, error) {
 	view, err := e.Viewer.View(ctx, f)
 	if err != nil {
 		return Actor{}, err
@@ -122,9 +124,14 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	case directory.SCIMBlockedByPlan:
 		plan := settings.Allows(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
-			"this organization's plan %s does not include SCIM; ask the service operator to change the plan", quoteName(cmp.Or(plan.Name, "(none)")))}
+			"this organization's plan %s does not include SCIM; ask the service operator to change the plan",
+			quoteName(cmp.Or(plan.Name, "(none)")))}
 	case directory.SCIMBlockedByPause:
-		return &Error{Status: statusUnavailable, RetryAfter: pausedRetrySeconds, Detail: "SCIM is paused for this organization; existing users and groups are not affected, try again later"}
+		return &Error{
+			Status:     statusUnavailable,
+			RetryAfter: pausedRetrySeconds,
+			Detail:     "SCIM is paused for this organization; existing users and groups are not affected, try again later",
+		}
 	}
 	return nil
 }
@@ -138,13 +145,21 @@ const movedRetrySeconds = 30
 func (e *Engine) movedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {
-		return &Error{Status: statusUnavailable, RetryAfter: movedRetrySeconds, Detail: "this organization has moved to another cluster at the same address; try again, and contact the service operator if the problem persists"}
+		return &Error{
+			Status:     statusUnavailable,
+			RetryAfter: movedRetrySeconds,
+			Detail:     "this organization has moved to another cluster at the same address; try again, and contact the service operator if the problem persists",
+		}
 	}
 	destination := to.Name
 	if to.ID == e.Region.ID {
 		destination = "another cluster in " + to.Name
 	}
-	return &Error{Status: statusMisdirected, Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", destination, to.SCIMBase(move.Organization))}
+	return &Error{
+		Status: statusMisdirected,
+		Detail: fmt.Sprintf("this organization has moved to %s; use the base URL %s", destination,
+			to.SCIMBase(move.Organization)),
+	}
 }
 
 func quoteName(name string) string { return `"` + name + `"` }
@@ -152,7 +167,8 @@ func quoteName(name string) string { return `"` + name + `"` }
 func (e *Engine) wrongRegionError(id string) error {
 	for _, region := range e.Regions {
 		if region.ID == id {
-			return unauthenticatedError(fmt.Sprintf("this token belongs to region %s (%s); use the base URL that begins with %s, or create a new token if the organization has moved",
+			return unauthenticatedError(fmt.Sprintf(
+				"this token belongs to region %s (%s); use the base URL that begins with %s, or create a new token if the organization has moved",
 				region.ID, region.Name, region.SCIMBase("")))
 		}
 	}

@@ -31,14 +31,18 @@ func TestAuthenticate(t *testing.T) {
 		{ID: "refresh", Hash: directory.Hash(refreshHash), Kind: directory.TokenRefresh, Client: "client"},
 	}})
 
-	for _, header := range []string{"Bearer " + access.Reveal(), "Bearer " + w.token, "bearer  " + w.token + " ", "Bearer " + expiring.Reveal(),
-		"Bearer Bearer " + w.token, "Bearer bearer: <" + w.token + ">", `Bearer "` + w.token + `"`} {
+	for _, header := range []string{
+		"Bearer " + access.Reveal(), "Bearer " + w.token, "bearer  " + w.token + " ",
+		"Bearer " + expiring.Reveal(),
+		"Bearer Bearer " + w.token, "Bearer bearer: <" + w.token + ">", `Bearer "` + w.token + `"`,
+	} {
 		actor, err := w.Authenticate(t.Context(), w.org, scim.Caller{Authorization: header})
 		if err != nil || actor.Organization != w.org || actor.Profile != directory.ProfileInterop || actor.Token == "" {
 			t.Errorf("%.10s…: %+v, %v", header, actor, err)
 		}
 	}
-	if actor, err := w.Authenticate(t.Context(), other, bearerCaller(otherToken)); err != nil || actor.Profile != directory.ProfileStrict {
+	if actor, err := w.Authenticate(t.Context(), other, bearerCaller(otherToken)); err != nil ||
+		actor.Profile != directory.ProfileStrict {
 		t.Errorf("the other organization: %+v, %v", actor, err)
 	}
 
@@ -108,7 +112,10 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMRequested }, 404, 0, "it is requested"},
 		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }, 404, 0, "it is approved"},
 	} {
-		org, token := w.createOrganizationWith(t, func(f *command.OrganizationFields) { f.Profile = directory.ProfileStrict; c.change(f) })
+		org, token := w.createOrganizationWith(t, func(f *command.OrganizationFields) {
+			f.Profile = directory.ProfileStrict
+			c.change(f)
+		})
 		_, err := w.Authenticate(t.Context(), org, bearerCaller(token))
 		if c.status == 0 {
 			if err != nil {

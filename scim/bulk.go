@@ -34,9 +34,10 @@ type bulkOperation struct {
 	version string
 	data    any
 
-	id         directory.ResourceID // ID of the resource that a POST creates; assigned up front so that other operations can refer to it
-	references map[string]bool      // bulkIds that the operation refers to; computed on first use
-	done       bool                 // started or finished
+	// ID of the resource that a POST creates; assigned up front so that other operations can refer to it
+	id         directory.ResourceID
+	references map[string]bool // bulkIds that the operation refers to; computed on first use
+	done       bool            // started or finished
 	status     int
 	location   string
 	etag       string
@@ -72,7 +73,10 @@ func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response,
 
 func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 	if len(body) > MaxBulkBytes {
-		return nil, &Error{Status: statusTooLarge, Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkBytes) + " bytes (maxPayloadSize)"}
+		return nil, &Error{
+			Status: statusTooLarge,
+			Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkBytes) + " bytes (maxPayloadSize)",
+		}
 	}
 	o, err := r.parseMessage(body, BulkRequestURN)
 	if err != nil {
@@ -83,7 +87,10 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 		return nil, badRequest(schema.InvalidSyntax, "Operations must be a list with at least one operation")
 	}
 	if len(list) > MaxBulkOperations {
-		return nil, &Error{Status: statusTooLarge, Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkOperations) + " operations (maxOperations)"}
+		return nil, &Error{
+			Status: statusTooLarge,
+			Detail: "a bulk request may have at most " + strconv.Itoa(MaxBulkOperations) + " operations (maxOperations)",
+		}
 	}
 	job := &bulkJob{request: r, posts: make(map[string]*bulkOperation)}
 	if v := getMember(o, "failOnErrors"); v != nil {
@@ -112,8 +119,11 @@ func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 		return s
 	}
 	operation := &bulkOperation{
-		method: strings.ToUpper(stringMember("method")), path: stringMember("path"), bulkID: stringMember("bulkId"), version: stringMember("version"),
-		data: getMember(o, "data"),
+		method:  strings.ToUpper(stringMember("method")),
+		path:    stringMember("path"),
+		bulkID:  stringMember("bulkId"),
+		version: stringMember("version"),
+		data:    getMember(o, "data"),
 	}
 	if operation.method == "POST" && operation.bulkID != "" {
 		if _, repeated := j.posts[operation.bulkID]; repeated {

@@ -29,7 +29,8 @@ func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 		if operation.done {
 			continue
 		}
-		if len(steps) == j.maxBatchSize() || operation.method != first.operation.method || len(referencedBulkIDs(operation)) > 0 {
+		if len(steps) == j.maxBatchSize() || operation.method != first.operation.method ||
+			len(referencedBulkIDs(operation)) > 0 {
 			break
 		}
 		next := j.newStep(ctx, operation)

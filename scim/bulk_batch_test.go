@@ -67,7 +67,8 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 		operations := randomOperations(rng)
 		limit := rng.IntN(3) * rng.IntN(8)
 		sequential, batched := newTestEnv(t), newTestEnv(t)
-		ids, batchedIDs := sequential.createExistingUsers(t), batched.createExistingUsers(t)
+		ids := sequential.createExistingUsers(t)
+		batchedIDs := batched.createExistingUsers(t)
 		batched.ledger.BeforeApply(func(command.Command) error {
 			time.Sleep(rand.N(100 * time.Microsecond))
 			return nil
@@ -104,7 +105,8 @@ func (w *testEnv) createExistingUsers(t *testing.T) map[string]string {
 	ids := make(map[string]string)
 	for i := range existingUserCount {
 		name := fmt.Sprint("old", i)
-		ids[name] = w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":"x%d"}`, userURN, name, i%3))
+		ids[name] = w.create(t, scim.Users,
+			fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":"x%d"}`, userURN, name, i%3))
 	}
 	return ids
 }
@@ -119,7 +121,9 @@ func randomOperations(rng *rand.Rand) []operationFunc {
 	for len(operations) < 40 {
 		method := rng.IntN(4)
 		for range 1 + rng.IntN(8) {
-			old, name, rest := fmt.Sprint("old", rng.IntN(existingUserCount)), fmt.Sprint("new", rng.IntN(6)), rng.IntN(4)
+			old := fmt.Sprint("old", rng.IntN(existingUserCount))
+			name := fmt.Sprint("new", rng.IntN(6))
+			rest := rng.IntN(4)
 			if rng.IntN(4) == 0 {
 				name = strings.ToUpper(fmt.Sprint("old", rng.IntN(existingUserCount)))
 			}

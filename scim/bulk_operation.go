@@ -89,7 +89,8 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 	case "DELETE":
 		s.run = func(ctx context.Context) (Response, error) { return s.delete(ctx, id, c) }
 	default:
-		return badRequest(schema.InvalidSyntax, "method must be POST, PUT, PATCH or DELETE, not %s", schema.Quote(s.operation.method))
+		return badRequest(schema.InvalidSyntax, "method must be POST, PUT, PATCH or DELETE, not %s",
+			schema.Quote(s.operation.method))
 	}
 	return nil
 }
@@ -136,7 +137,9 @@ func (j *bulkJob) resolveString(text string) (string, error) {
 		}
 		post, ok := j.posts[id]
 		if !ok || post.failure != nil || !post.done {
-			return "", &Error{Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " does not refer to a created resource"}
+			return "", &Error{
+				Status: statusConflict, Detail: "the bulkId " + schema.Quote(id) + " does not refer to a created resource",
+			}
 		}
 		segments[i] = string(post.id)
 	}

@@ -25,7 +25,8 @@ func (w *testEnv) sendBulk(t *testing.T, operations ...string) bulkResponse {
 
 func (w *testEnv) sendBulkWithErrorLimit(t *testing.T, failOnErrors int, operations ...string) (a bulkResponse) {
 	t.Helper()
-	body := fmt.Sprintf(`{"schemas":[%q],"failOnErrors":%d,"Operations":[%s]}`, scim.BulkRequestURN, failOnErrors, strings.Join(operations, ","))
+	body := fmt.Sprintf(`{"schemas":[%q],"failOnErrors":%d,"Operations":[%s]}`, scim.BulkRequestURN, failOnErrors,
+		strings.Join(operations, ","))
 	r, err := w.Bulk(t.Context(), w.actor, []byte(body))
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +60,9 @@ func TestBulk_resolvesForwardAndCircularReferences(t *testing.T) {
 	if got := a.statuses(); !slices.Equal(got, []string{"201", "201", "200", "201"}) {
 		t.Fatalf("statuses %v: %+v", got, a)
 	}
-	groupA, groupB, userID := w.groupID(t, "A"), w.groupID(t, "B"), a.Operations[3].Location[len(a.Operations[3].Location)-36:]
+	groupA := w.groupID(t, "A")
+	groupB := w.groupID(t, "B")
+	userID := a.Operations[3].Location[len(a.Operations[3].Location)-36:]
 	if page := w.get(t, scim.Groups, groupA); len(page.Members) != 2 || page.Meta.Version != a.Operations[0].Version {
 		t.Errorf("A is %+v, its result has version %s", page, a.Operations[0].Version)
 	}
@@ -98,7 +101,8 @@ func TestBulk_reportsErrorsPerOperation(t *testing.T) {
 	if n := w.currentOrganization().GroupCount(directory.SourceSCIM); n != 0 {
 		t.Errorf("%d groups", n)
 	}
-	if got := w.sendBulkWithErrorLimit(t, 2, bulkPost("Users", "1", userJSON("TAKEN")), bulkPost("Users", "2", userJSON("taken")), bulkPost("Users", "3", userJSON("z"))); len(got.Operations) != 2 {
+	if got := w.sendBulkWithErrorLimit(t, 2, bulkPost("Users", "1", userJSON("TAKEN")),
+		bulkPost("Users", "2", userJSON("taken")), bulkPost("Users", "3", userJSON("z"))); len(got.Operations) != 2 {
 		t.Errorf("processing continued after two failures: %+v", got)
 	}
 }
@@ -111,12 +115,19 @@ func TestBulk_rejectsInvalidRequests(t *testing.T) {
 		status int
 		detail string
 	}{
-		"many":                 {fmt.Sprintf(`{"schemas":[%q],"Operations":[%s]}`, scim.BulkRequestURN, strings.Join(many, ",")), 413, "1000"},
-		"large":                {`{}` + strings.Repeat(" ", scim.MaxBulkBytes), 413, "1048576"},
-		"empty":                {fmt.Sprintf(`{"schemas":[%q],"Operations":[]}`, scim.BulkRequestURN), 400, "Operations"},
-		"not an object":        {fmt.Sprintf(`{"schemas":[%q],"Operations":[1]}`, scim.BulkRequestURN), 400, "object"},
-		"twice":                {fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPost("Users", "1", "{}"), bulkPost("Users", "1", "{}")), 400, "twice"},
-		"invalid failOnErrors": {fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors"},
+		"many": {
+			fmt.Sprintf(`{"schemas":[%q],"Operations":[%s]}`, scim.BulkRequestURN, strings.Join(many, ",")), 413, "1000",
+		},
+		"large":         {`{}` + strings.Repeat(" ", scim.MaxBulkBytes), 413, "1048576"},
+		"empty":         {fmt.Sprintf(`{"schemas":[%q],"Operations":[]}`, scim.BulkRequestURN), 400, "Operations"},
+		"not an object": {fmt.Sprintf(`{"schemas":[%q],"Operations":[1]}`, scim.BulkRequestURN), 400, "object"},
+		"twice": {
+			fmt.Sprintf(`{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN, bulkPost("Users", "1", "{}"),
+				bulkPost("Users", "1", "{}")), 400, "twice",
+		},
+		"invalid failOnErrors": {
+			fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors",
+		},
 	} {
 		_, err := w.Bulk(t.Context(), w.actor, []byte(c.body))
 		if err == nil || scim.ToError(err).Status != c.status || !strings.Contains(scim.ToError(err).Detail, c.detail) {

@@ -36,7 +36,8 @@ func isDeactivation(v any) bool {
 			return isActivePath(path) && isFalse(getMember(v, "value"))
 		}
 		for key, value := range v {
-			nested := strings.EqualFold(key, "Operations") || strings.EqualFold(key, "value") || strings.EqualFold(key, schema.UserURN)
+			nested := strings.EqualFold(key, "Operations") || strings.EqualFold(key, "value") ||
+				strings.EqualFold(key, schema.UserURN)
 			if isActivePath(key) && isFalse(value) || nested && isDeactivation(value) {
 				return true
 			}

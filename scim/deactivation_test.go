@@ -14,7 +14,8 @@ const unknownPath = `{"op":"replace","path":"noSuchAttribute[","value":"x"}`
 
 func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
-	anna, left := w.create(t, scim.Users, userJSON("anna")), w.create(t, scim.Users, userJSON("left"))
+	anna := w.create(t, scim.Users, userJSON("anna"))
+	left := w.create(t, scim.Users, userJSON("left"))
 	const deactivate = `{"op":"replace","path":"active","value":false}`
 	w.patch(t, scim.Users, left, deactivate)
 	check := func(request string, want bool) {
@@ -41,13 +42,15 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 		_, _ = w.tryPatch(scim.Users, c.id, c.operation+","+unknownPath, scim.Conditions{})
 		check(c.operation, c.want)
 	}
-	_, _ = w.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN), scim.Conditions{})
+	_, _ = w.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN),
+		scim.Conditions{})
 	check("PUT with a duplicate name", true)
 	_, _ = w.replace(scim.Users, anna, userJSON("left"), scim.Conditions{})
 	check("PUT without active", false)
 	_, _ = w.Delete(t.Context(), w.actor, scim.Users, anna, scim.Conditions{IfMatch: `W/"999"`})
 	check("DELETE with a stale version", true)
-	w.sendBulk(t, fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
+	w.sendBulk(t,
+		fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
 	if rows := w.syncRows(t); rows[len(rows)-1].Method != directory.SyncPatch {
 		t.Errorf("the last entry is not from the bulk request: %+v", rows[len(rows)-1])
 	}

@@ -29,12 +29,14 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 	kinds := [][]scim.Kind{{scim.Users}, {scim.Users}, {scim.Groups}, {scim.Users, scim.Groups}}[w.IntN(4)]
 	q := scim.Query{HasCursor: true, HasCount: true, Count: 1 + w.IntN(6)}
 	if w.IntN(2) == 0 {
-		q.Filter, q.HasFilter = w.choose("meta.created pr", `displayName pr or externalId pr`, `not (id eq "x")`), true
+		q.Filter = w.choose("meta.created pr", `displayName pr or externalId pr`, `not (id eq "x")`)
+		q.HasFilter = true
 	}
 	if w.IntN(3) > 0 {
 		q.SortBy, q.SortOrder = w.choose("displayName", "externalId", "meta.created", "id"), w.choose("", "descending")
 		if kinds[0] == scim.Users && len(kinds) == 1 {
-			q.SortBy = w.choose("userName", "emails", "emails.value", "title", "active", "name.familyName", schema.EnterpriseURN+":department")
+			q.SortBy = w.choose("userName", "emails", "emails.value", "title", "active", "name.familyName",
+				schema.EnterpriseURN+":department")
 		}
 	}
 	before := w.queryIDs(t, kinds, q)
@@ -97,8 +99,9 @@ func (w *randomEnv) changeRandomResource(t testing.TB) string {
 		return id
 	}
 	name := map[scim.Kind]string{scim.Users: "title", scim.Groups: "externalId"}[kind]
-	r := w.patch(t, kind, id, fmt.Sprintf(`{"op":"replace","path":%q,"value":%q},{"op":"replace","path":"displayName","value":"%s.%d"}`,
-		name, w.randomWord(), w.randomWord(), w.Uint32()))
+	r := w.patch(t, kind, id,
+		fmt.Sprintf(`{"op":"replace","path":%q,"value":%q},{"op":"replace","path":"displayName","value":"%s.%d"}`,
+			name, w.randomWord(), w.randomWord(), w.Uint32()))
 	r.Release()
 	return id
 }

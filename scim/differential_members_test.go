@@ -47,7 +47,8 @@ func checkMembership(t *testing.T, seed uint64) {
 				got[g.Type][g.Value] = true
 			}
 			if !maps.Equal(got["direct"], direct) || !maps.Equal(got["indirect"], indirect) {
-				t.Fatalf("seed %d, step %d: %s: user %s is in %v, want %v and %v", seed, step, action, id, got, direct, indirect)
+				t.Fatalf("seed %d, step %d: %s: user %s is in %v, want %v and %v", seed, step, action, id, got, direct,
+					indirect)
 			}
 		}
 	}
@@ -86,7 +87,8 @@ func (c membershipModel) groupsOf(member string) (direct, indirect map[string]bo
 // applyRandomChange applies one random change to both the model and the engine, and returns its description.
 func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users map[string]bool) string {
 	t.Helper()
-	groups, candidates := slices.Sorted(maps.Keys(model)), slices.Sorted(maps.Keys(users))
+	groups := slices.Sorted(maps.Keys(model))
+	candidates := slices.Sorted(maps.Keys(users))
 	candidates = append(candidates, groups...)
 	if len(groups) == 0 || len(groups) < 4 && w.IntN(6) == 0 {
 		members := w.pickSome(candidates)
@@ -101,7 +103,8 @@ func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users
 	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // a group cannot contain itself
 	if w.IntN(12) == 0 {
 		members := w.pickSome(candidates)
-		r, err := w.Replace(context.Background(), w.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)), scim.Query{}, scim.Conditions{})
+		r, err := w.Replace(context.Background(), w.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)),
+			scim.Query{}, scim.Conditions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -38,7 +38,9 @@ func newRandomEnv(t testing.TB, seed uint64, users, groups int) *randomEnv {
 
 // sampleWords is the small vocabulary for random strings. Some of the words differ only in case, width or Unicode
 // composition.
-var sampleWords = []string{"jo", "Jo", "JOAN", "joanna", "Straße", "STRASSE", "ｊｏ", "é", "e\u0301", "É", "ﬁn", "a b", "z", "Ω", "ω"}
+var sampleWords = []string{
+	"jo", "Jo", "JOAN", "joanna", "Straße", "STRASSE", "ｊｏ", "é", "e\u0301", "É", "ﬁn", "a b", "z", "Ω", "ω",
+}
 
 func (w *randomEnv) randomWord() string { return sampleWords[w.IntN(len(sampleWords))] }
 
@@ -58,7 +60,10 @@ func (w *randomEnv) randomUser(i int) string {
 	for _, name := range []string{"emails", "phoneNumbers"} {
 		list, primary := []any{}, w.IntN(4)
 		for i := range w.IntN(4) {
-			list = append(list, schema.Object{"value": w.randomWord() + w.choose("@x", "@X", ""), "type": w.choose("work", "home", "Other"), "primary": i == primary})
+			list = append(list, schema.Object{
+				"value": w.randomWord() + w.choose("@x", "@X", ""), "type": w.choose("work", "home", "Other"),
+				"primary": i == primary,
+			})
 		}
 		o[name] = list
 	}
@@ -122,10 +127,16 @@ func (w *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 		scim.Groups: {"id", "displayName", "externalId", "members.value", "members"},
 	}[kind]
 	others := map[scim.Kind][]string{
-		scim.Users: {"displayName", "title", "name.familyName", "active", "meta.created", "meta.lastModified", "emails.type", "emails.primary",
-			"phoneNumbers.value", "groups.display", "groups.type", schema.EnterpriseURN + ":department", schema.EnterpriseURN + ":manager",
-			schema.UserURN + ":userName", "meta.resourceType", "meta.version", "schemas"},
-		scim.Groups: {"members.display", "members.type", "meta.created", "meta.location", schema.GroupURN + ":displayName", "meta"},
+		scim.Users: {
+			"displayName", "title", "name.familyName", "active", "meta.created", "meta.lastModified",
+			"emails.type", "emails.primary",
+			"phoneNumbers.value", "groups.display", "groups.type", schema.EnterpriseURN + ":department",
+			schema.EnterpriseURN + ":manager",
+			schema.UserURN + ":userName", "meta.resourceType", "meta.version", "schemas",
+		},
+		scim.Groups: {
+			"members.display", "members.type", "meta.created", "meta.location", schema.GroupURN + ":displayName", "meta",
+		},
 	}[kind]
 	name := w.choose(indexed...)
 	if w.IntN(3) == 0 {
@@ -153,7 +164,8 @@ func (w *randomEnv) randomOperand(t testing.TB, name string) string {
 		if name == "groups.value" || w.IntN(4) == 0 {
 			kind = scim.Groups
 		}
-		return w.choose(existingValue(kind, "id"), existingValue(kind, "id"), strings.ToUpper(existingValue(kind, "id")), "nobody")
+		return w.choose(existingValue(kind, "id"), existingValue(kind, "id"),
+			strings.ToUpper(existingValue(kind, "id")), "nobody")
 	case strings.HasPrefix(name, "meta."):
 		return existingValue(scim.Users, name)
 	case strings.EqualFold(name, "userName") && w.IntN(2) == 0:
@@ -177,7 +189,8 @@ func (w *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) string
 	case depth > 0 && n == 5:
 		return "(" + w.randomFilter(t, kind, depth-1) + ")"
 	case n == 6 && kind == scim.Users:
-		return fmt.Sprintf("emails[type eq %q and value %s %q]", w.choose("work", "HOME"), w.choose("eq", "eq", "sw"), w.randomWord()+w.choose("@x", ""))
+		return fmt.Sprintf("emails[type eq %q and value %s %q]", w.choose("work", "HOME"), w.choose("eq", "eq", "sw"),
+			w.randomWord()+w.choose("@x", ""))
 	case n == 7 && kind == scim.Groups:
 		return fmt.Sprintf("members[value eq %q%s]", w.randomOperand(t, "id"), w.choose("", ` and type eq "User"`))
 	}
@@ -207,11 +220,14 @@ func checkAgainstFullScan(t *testing.T, seed uint64) {
 		text := w.randomFilter(t, kinds[w.IntN(len(kinds))], 2)
 		sortBy, sortOrder := "", ""
 		if w.IntN(2) == 0 {
-			sortBy, sortOrder = w.choose("userName", "displayName", "emails", "title", "meta.created", "active", "externalId", "name.familyName", "id"), w.choose("ascending", "descending", "")
+			sortBy, sortOrder = w.choose("userName", "displayName", "emails", "title", "meta.created", "active",
+				"externalId", "name.familyName", "id"), w.choose("ascending", "descending", "")
 		}
 		where := fmt.Sprintf("seed %d: %v: %s, sortBy %s %s", seed, kinds, text, sortBy, sortOrder)
 		want, wantErr := w.naiveList(t, kinds, text, sortBy, sortOrder)
-		got, err := w.listAllPages(t, kinds, scim.Query{Filter: text, HasFilter: true, SortBy: sortBy, SortOrder: sortOrder}, 1+w.IntN(9), len(want))
+		got, err := w.listAllPages(t, kinds, scim.Query{
+			Filter: text, HasFilter: true, SortBy: sortBy, SortOrder: sortOrder,
+		}, 1+w.IntN(9), len(want))
 		if (err != nil) != (wantErr != nil) || err != nil && scim.ToError(err).ScimType != scim.ToError(wantErr).ScimType {
 			t.Fatalf("%s: got %v, want %v", where, err, wantErr)
 		}
@@ -351,7 +367,10 @@ func naiveCompare(a, b any) int {
 
 // trickyFragments are strings that case folding, trimming or the alternative spellings in the ledger's search index
 // could mishandle.
-var trickyFragments = []string{"jo", "JO", " ", "\t", "\u00a0", "a\nb", "Müller", "mueller", "MULLER", "u\u0308", "ß", "SS", "ﬃ", "ſ", "\u212a", "İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½"}
+var trickyFragments = []string{
+	"jo", "JO", " ", "\t", "\u00a0", "a\nb", "Müller", "mueller", "MULLER", "u\u0308", "ß", "SS", "ﬃ", "ſ", "\u212a",
+	"İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½",
+}
 
 func (w *randomEnv) randomTrickyString(minFragments int) string {
 	text := w.choose("", " ")
@@ -366,7 +385,9 @@ func (w *randomEnv) randomTrickyString(minFragments int) string {
 func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	w := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
-		o := schema.Object{"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(w.randomTrickyString(0), i, w.randomTrickyString(0))}
+		o := schema.Object{
+			"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(w.randomTrickyString(0), i, w.randomTrickyString(0)),
+		}
 		if i%3 > 0 {
 			o["displayName"] = w.randomTrickyString(1)
 		}
@@ -374,14 +395,17 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 			o["name"] = schema.Object{"formatted": w.randomTrickyString(1)}
 		}
 		if i%5 > 0 {
-			o["emails"] = []any{schema.Object{"value": w.randomTrickyString(1)}, schema.Object{"value": w.randomTrickyString(1) + "@x"}}
+			o["emails"] = []any{
+				schema.Object{"value": w.randomTrickyString(1)}, schema.Object{"value": w.randomTrickyString(1) + "@x"},
+			}
 		}
 		o[schema.EnterpriseURN] = schema.Object{"manager": schema.Object{"value": "m", "displayName": w.randomTrickyString(1)}}
 		w.create(t, scim.Users, string(schema.Marshal(w.types[scim.Users], o)))
 	}
 	all, found := w.allResources(t, scim.Users), 0
 	for range 800 {
-		text := fmt.Sprintf("%s %s %s", w.choose("displayName", "userName", "emails.value", "emails"), w.choose("co", "sw", "ew"),
+		text := fmt.Sprintf("%s %s %s", w.choose("displayName", "userName", "emails.value", "emails"),
+			w.choose("co", "sw", "ew"),
 			schema.AppendString(nil, w.randomTrickyString(1)))
 		if w.IntN(4) == 0 {
 			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, w.choose(trickyFragments...)))
@@ -396,7 +420,8 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 				want = append(want, schema.String(o, "id"))
 			}
 		}
-		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage, len(want))
+		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage,
+			len(want))
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: got %d, want %d (%v)", text, len(got), len(want), err)
 		}
@@ -411,10 +436,13 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 // index trims names and replaces newlines with spaces.
 func TestList_substringFiltersHandleWhitespace(t *testing.T) {
 	w := newRandomEnv(t, 1, 100, 0)
-	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"rare@x","displayName":" Zoë\n Quist "}`, schema.UserURN))
+	id := w.create(t, scim.Users,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"rare@x","displayName":" Zoë\n Quist "}`, schema.UserURN))
 	for text, want := range map[string]int{
-		`displayName co "quist "`: 1, `displayName sw " zoe\u0308"`: 1, `displayName co "Ë\n q"`: 1, `displayName ew "QUIST "`: 1, `displayName co "\n"`: 1,
-		`displayName co "zoe"`: 0, `displayName co "ë  q"`: 0, `displayName sw "zoë"`: 0, `displayName co "rare"`: 0, `userName ew "RARE@x"`: 1,
+		`displayName co "quist "`: 1, `displayName sw " zoe\u0308"`: 1, `displayName co "Ë\n q"`: 1,
+		`displayName ew "QUIST "`: 1, `displayName co "\n"`: 1,
+		`displayName co "zoe"`: 0, `displayName co "ë  q"`: 0, `displayName sw "zoë"`: 0, `displayName co "rare"`: 0,
+		`userName ew "RARE@x"`:                            1,
 		`userName ew "rare@x" and displayName co "quist"`: 1, `not (displayName co "quist") and userName co "rare"`: 0,
 	} {
 		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, 10, want)

@@ -97,7 +97,9 @@ func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID
 }
 
 // ResourceType returns the resource type with the given name, from those that ResourceTypes lists for the actor.
-func (e *Engine) ResourceType(ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query) (Response, error) {
+func (e *Engine) ResourceType(
+	ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query,
+) (Response, error) {
 	docs, err := e.resourceTypeDocs(ctx, org, a)
 	if err != nil {
 		return Response{}, err
@@ -138,7 +140,9 @@ func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Act
 func (e *Engine) Me(a Actor) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncGet, opGet, kinds)
 	defer r.finish(&resp, &err)
-	return Response{}, &Error{Status: statusNotImplemented, Detail: "/Me is not supported because a SCIM token does not belong to a user"}
+	return Response{}, &Error{
+		Status: statusNotImplemented, Detail: "/Me is not supported because a SCIM token does not belong to a user",
+	}
 }
 
 // typesFor returns the resource types that are visible to an actor.
@@ -151,7 +155,9 @@ func (e *Engine) typesFor(ctx context.Context, a Actor) (*resourceTypes, error) 
 	return v.types, err
 }
 
-func (e *Engine) resourceTypeDocs(ctx context.Context, org directory.OrganizationID, a Actor) ([]schema.ResourceTypeDoc, error) {
+func (e *Engine) resourceTypeDocs(
+	ctx context.Context, org directory.OrganizationID, a Actor,
+) ([]schema.ResourceTypeDoc, error) {
 	t, err := e.typesFor(ctx, a)
 	if err != nil {
 		return nil, err
@@ -187,7 +193,9 @@ type documentList[T any] struct {
 }
 
 func newDocumentList[T any](docs []T) documentList[T] {
-	return documentList[T]{Schemas: []string{ListURN}, TotalResults: len(docs), StartIndex: 1, ItemsPerPage: len(docs), Resources: docs}
+	return documentList[T]{
+		Schemas: []string{ListURN}, TotalResults: len(docs), StartIndex: 1, ItemsPerPage: len(docs), Resources: docs,
+	}
 }
 
 // discoveryResponse returns a response with a discovery document. Filters are forbidden on discovery endpoints (RFC

@@ -38,9 +38,14 @@ func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (ap
 	if err != nil {
 		return api.ScimRehearsal{}, err
 	}
-	tempLedger := &dryRunLedger{try: e.Try, view: v, organization: o.Record().ID, staged: make(map[directory.ChangeID]stagedMembers)}
+	tempLedger := &dryRunLedger{
+		try: e.Try, view: v, organization: o.Record().ID, staged: make(map[directory.ChangeID]stagedMembers),
+	}
 	dry := Engine{e.Deps, e.sharedState, true}
-	dry.Proposer, dry.Viewer, dry.Recorder, dry.Metrics = tempLedger, tempLedger, nil, nil
+	dry.Proposer = tempLedger
+	dry.Viewer = tempLedger
+	dry.Recorder = nil
+	dry.Metrics = nil
 	response, err := dry.dispatch(ctx, actor, t)
 	out := api.ScimRehearsal{Effects: tempLedger.effects}
 	if err != nil {
@@ -109,7 +114,9 @@ func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Respon
 	case t.Method == "DELETE" && hasID:
 		return e.Delete(ctx, a, kind, id, c)
 	}
-	return Response{}, &Error{Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not allowed on " + schema.Quote(t.Path)}
+	return Response{}, &Error{
+		Status: statusMethodNotAllowed, Detail: schema.Quote(t.Method) + " is not allowed on " + schema.Quote(t.Path),
+	}
 }
 
 // bulkPath is the path of the bulk endpoint, relative to the base URL.
@@ -126,7 +133,8 @@ func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.Sci
 	seq, ordinal, ok := directory.ParsePair(call.ID)
 	row, found := o.SyncRow(seq, ordinal)
 	if !ok || !found {
-		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "", "sync log entry %q not found; it may have expired", call.ID)
+		return api.ScimRehearsal{}, directory.Errorf(directory.KindNotFound, "",
+			"sync log entry %q not found; it may have expired", call.ID)
 	}
 	t, err := requestFromRow(row)
 	if err != nil {
@@ -156,7 +164,8 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 		t.Body, complete = nil, true
 	case directory.SyncPatch:
 		if ops := row.Operations; strings.HasPrefix(ops, "[") && strings.HasSuffix(ops, "]") && !strings.Contains(ops, "…") {
-			t.Body, complete = []byte(`{"schemas":["`+patch.URN+`"],"Operations":`+ops+`}`), true
+			t.Body = []byte(`{"schemas":["` + patch.URN + `"],"Operations":` + ops + `}`)
+			complete = true
 		} else {
 			complete = complete && row.Failed()
 		}
@@ -166,7 +175,8 @@ func requestFromRow(row *directory.SyncRow) (api.ScimTrial, error) {
 		}
 	case directory.SyncPut:
 	default:
-		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "", "only requests from the identity provider can be replayed")
+		return api.ScimTrial{}, directory.Errorf(directory.KindInvalid, "",
+			"only requests from the identity provider can be replayed")
 	}
 	if row.Status == statusPreconditionFailed { // If-Match is not logged, and the request has a different meaning without it
 		complete = false

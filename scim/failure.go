@@ -29,7 +29,12 @@ func (r *request) recordFailure(err error) {
 // syncRow returns the sync log row for a request that wrote nothing.
 func (r *request) syncRow() directory.SyncRow {
 	return directory.SyncRow{
-		At: r.now(), Actor: r.actorName(), Resource: r.kind.String(), ID: directory.ResourceID(r.id), Name: r.name, SyncNote: r.note,
+		At:       r.now(),
+		Actor:    r.actorName(),
+		Resource: r.kind.String(),
+		ID:       directory.ResourceID(r.id),
+		Name:     r.name,
+		SyncNote: r.note,
 	}
 }
 
@@ -50,7 +55,9 @@ func (r *request) failureRow(scimErr *Error) directory.SyncRow {
 		row.Name, _ = getMember(o, nameAttribute(r.kind)).(string)
 	}
 	if user, ok := r.userLeftActive(); ok {
-		row.ID, row.Name, row.Detail = user.ID, user.UserName, directory.NotDeactivated+row.Detail
+		row.ID = user.ID
+		row.Name = user.UserName
+		row.Detail = directory.NotDeactivated + row.Detail
 	}
 	row.Document = t.redactedJSON(body)
 	return row
@@ -58,7 +65,8 @@ func (r *request) failureRow(scimErr *Error) directory.SyncRow {
 
 // redactDetail removes the quoted values from an error detail that mentions a secret attribute.
 func (t *resourceTypes) redactDetail(text string) string {
-	first, last := strings.IndexByte(text, '"'), strings.LastIndexByte(text, '"')
+	first := strings.IndexByte(text, '"')
+	last := strings.LastIndexByte(text, '"')
 	if first < 0 || last == first || !t.mentionsSecret(text) {
 		return text
 	}

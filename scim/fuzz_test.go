@@ -17,7 +17,8 @@ import (
 func requireClientError(t *testing.T, input string, err error) *scim.Error {
 	t.Helper()
 	scimErr := scim.ToError(err)
-	if scimErr.Status < 400 || scimErr.Status >= 500 || scimErr.Detail == "" || scimErr.Status == 400 && scimErr.ScimType == "" || !json.Valid(scimErr.Body()) {
+	if scimErr.Status < 400 || scimErr.Status >= 500 || scimErr.Detail == "" ||
+		scimErr.Status == 400 && scimErr.ScimType == "" || !json.Valid(scimErr.Body()) {
 		t.Fatalf("%.300q: got %+v (%v), want a client error", input, scimErr, err)
 	}
 	return scimErr
@@ -88,7 +89,8 @@ func checkPage(t *testing.T, raw string, r scim.Response) {
 	if err := json.Unmarshal(r.Body, &p); err != nil {
 		t.Fatalf("%q: %v in %s", raw, err, r.Body)
 	}
-	if p.TotalResults == nil || p.ItemsPerPage == nil || p.Resources == nil || len(p.Resources) != *p.ItemsPerPage || *p.ItemsPerPage > *p.TotalResults {
+	if p.TotalResults == nil || p.ItemsPerPage == nil || p.Resources == nil || len(p.Resources) != *p.ItemsPerPage ||
+		*p.ItemsPerPage > *p.TotalResults {
 		t.Fatalf("%q gives %.400s", raw, r.Body)
 	}
 }
@@ -102,7 +104,9 @@ func FuzzCursor(f *testing.F) {
 		f.Fatal(err)
 	}
 	issued := decodeBody(f, r).NextCursor
-	for _, text := range []string{issued, issued + issued, issued[:len(issued)-1], issued + "=", issued + "\n", "A", "...", "%00", issued[1:]} {
+	for _, text := range []string{
+		issued, issued + issued, issued[:len(issued)-1], issued + "=", issued + "\n", "A", "...", "%00", issued[1:],
+	} {
 		f.Add(text, 0, byte(0))
 	}
 	f.Add(issued, 7, byte(1))
@@ -146,7 +150,8 @@ func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 	} {
 		changed := q
 		change(&changed)
-		if _, err := w.List(context.Background(), w.actor, scim.Users, changed); err == nil || scim.ToError(err).ScimType != schema.InvalidCursor {
+		if _, err := w.List(context.Background(), w.actor, scim.Users, changed); err == nil ||
+			scim.ToError(err).ScimType != schema.InvalidCursor {
 			t.Fatalf("with another %s: %v", name, err)
 		}
 	}
@@ -155,7 +160,8 @@ func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 	}
 	count := q
 	count.Count++
-	if _, err := w.List(context.Background(), w.actor, scim.Users, count); err == nil || scim.ToError(err).ScimType != schema.InvalidCount {
+	if _, err := w.List(context.Background(), w.actor, scim.Users, count); err == nil ||
+		scim.ToError(err).ScimType != schema.InvalidCount {
 		t.Fatalf("with another count: %v", err)
 	}
 }
@@ -175,9 +181,12 @@ func FuzzBulk(f *testing.F) {
 	}
 	for _, operations := range []string{
 		bulkPost("Groups", "a", groupJSON("a", "bulkId:b")) + "," + bulkPost("Groups", "b", groupJSON("b", "bulkId:a")),
-		bulkPost("Users", "a", userJSON("bulkId:a")) + `,{"method":"patch","path":"/Users/bulkId:a","data":{"Operations":[{"op":"add","path":"title","value":"bulkId:a"}]}}`,
-		bulkPost("Users", "a", `{"userName":"x","manager":"bulkId:b"}`) + "," + bulkPost("Users", "b", `{"userName":"y","manager":"bulkId:a"}`),
-		bulkPost("Groups", "a", groupJSON("a", "bulkId:a")) + `,{"method":"DELETE","path":"/Groups/bulkId:a"},{"method":"DELETE","path":"/Groups/bulkId:a"}`,
+		bulkPost("Users", "a", userJSON("bulkId:a")) +
+			`,{"method":"patch","path":"/Users/bulkId:a","data":{"Operations":[{"op":"add","path":"title","value":"bulkId:a"}]}}`,
+		bulkPost("Users", "a", `{"userName":"x","manager":"bulkId:b"}`) + "," +
+			bulkPost("Users", "b", `{"userName":"y","manager":"bulkId:a"}`),
+		bulkPost("Groups", "a", groupJSON("a", "bulkId:a")) +
+			`,{"method":"DELETE","path":"/Groups/bulkId:a"},{"method":"DELETE","path":"/Groups/bulkId:a"}`,
 		`{"method":"PUT","path":"//Users//x","version":"W/\"1\"","data":[]},{"method":"","path":""},{"path":"/Me"},{"method":"POST","path":"/Bulk","bulkId":"c"}`,
 	} {
 		f.Add([]byte(`{"schemas":["` + scim.BulkRequestURN + `"],"failOnErrors":2,"Operations":[` + operations + `]}`))

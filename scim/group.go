@@ -114,11 +114,12 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	}
 	var result command.Result
 	if err = v.checkGroupName(&fields, "", len(members)); err == nil {
-		result, err = r.proposeWithMembers(ctx, recordIDs(members), nil, func(add, _ []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
-			return r.propose(ctx, &command.CreateGroup{
-				ID: id, Source: directory.SourceSCIM, GroupFields: fields, Members: add, Staged: staged,
+		result, err = r.proposeWithMembers(ctx, recordIDs(members), nil,
+			func(add, _ []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
+				return r.propose(ctx, &command.CreateGroup{
+					ID: id, Source: directory.SourceSCIM, GroupFields: fields, Members: add, Staged: staged,
+				})
 			})
-		})
 	}
 	if err != nil {
 		return Response{}, retryIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", fields.DisplayName, err))
@@ -193,13 +194,16 @@ func (v *view) diffMembers(current record, members []record, update *command.Upd
 
 // updateGroup proposes one command that changes both attributes and members. It proposes nothing if the update is
 // empty. An update whose members were computed from the view must expect the group's version in that view.
-func (r *request) updateGroup(ctx context.Context, v *view, u command.UpdateGroup) (result command.Result, changed bool, err error) {
+func (r *request) updateGroup(
+	ctx context.Context, v *view, u command.UpdateGroup,
+) (result command.Result, changed bool, err error) {
 	n := len(u.Add) + len(u.Remove)
 	if u.Fields == nil && n == 0 {
 		return command.Result{}, false, nil
 	}
 	if slices.Contains(u.Add, u.ID) {
-		return command.Result{}, false, schema.NewError(schema.InvalidValue, "members", "members: a group cannot be its own member")
+		return command.Result{}, false, schema.NewError(schema.InvalidValue, "members",
+			"members: a group cannot be its own member")
 	}
 	name := ""
 	if u.Fields != nil {
@@ -211,11 +215,14 @@ func (r *request) updateGroup(ctx context.Context, v *view, u command.UpdateGrou
 		r.note.Changes = append(r.note.Changes, "members")
 	}
 	if err == nil {
-		result, err = r.proposeWithMembers(ctx, u.Add, u.Remove, func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
-			update := u
-			update.Add, update.Remove, update.Staged = add, remove, staged
-			return r.propose(ctx, &update)
-		})
+		result, err = r.proposeWithMembers(ctx, u.Add, u.Remove,
+			func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error) {
+				update := u
+				update.Add = add
+				update.Remove = remove
+				update.Staged = staged
+				return r.propose(ctx, &update)
+			})
 	}
 	if err != nil {
 		return result, false, retryIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", name, err))

@@ -51,7 +51,9 @@ func (w *testEnv) createOrganization(t testing.TB, profile directory.Profile) (d
 }
 
 // createOrganizationWith is like createOrganization, but lets the caller change the organization's fields.
-func (w *testEnv) createOrganizationWith(t testing.TB, change func(*command.OrganizationFields)) (directory.OrganizationID, string) {
+func (w *testEnv) createOrganizationWith(
+	t testing.TB, change func(*command.OrganizationFields),
+) (directory.OrganizationID, string) {
 	t.Helper()
 	org := directory.OrganizationID(seal.NewID())
 	fields := command.OrganizationFields{Slug: "o-" + string(org[:8]), Name: "Organization", SCIM: directory.SCIMActive}
@@ -85,7 +87,9 @@ func (w *testEnv) createHiddenUser(t testing.TB, source directory.Source, userNa
 
 // acceptInvitation accepts an invitation by registering a passkey for the invited user.
 func (w *testEnv) acceptInvitation(address string) {
-	w.ledger.MustApply(w.org, &command.PutPasskey{Email: address, Handle: address, Passkey: directory.Passkey{ID: address, PublicKey: "key"}})
+	w.ledger.MustApply(w.org, &command.PutPasskey{
+		Email: address, Handle: address, Passkey: directory.Passkey{ID: address, PublicKey: "key"},
+	})
 }
 
 // memberIDs returns the sorted IDs of a group's members.

@@ -34,7 +34,9 @@ func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields comma
 	return fields, leftOut, err
 }
 
-func (e *Engine) parseImported(o *state.Organization, kind Kind, resource []byte) (t *resourceTypes, parsed schema.Object, leftOut []string, err error) {
+func (e *Engine) parseImported(
+	o *state.Organization, kind Kind, resource []byte,
+) (t *resourceTypes, parsed schema.Object, leftOut []string, err error) {
 	if t, err = e.types.get(o); err != nil {
 		return nil, nil, nil, err
 	}

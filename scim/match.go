@@ -54,9 +54,12 @@ func (r *request) listMatches(ctx context.Context, v *view, q *compiledQuery, po
 // collect adds the matches of one resource type.
 func (m *matcher) collect(p *plan, s filter.Sort) error {
 	candidates, scan := p.candidates(m.v.Organization)
-	attrs, seen := collectNeededAttributes(m.v.types.byKind[p.kind], p.kind, p.rest, s), 0
+	attrs := collectNeededAttributes(m.v.types.byKind[p.kind], p.kind, p.rest, s)
+	seen := 0
 	if !scan && m.q.sortText == "" {
-		candidates = slices.Values(slices.SortedFunc(candidates, func(a, b record) int { return cmp.Compare(a.number, b.number) }))
+		candidates = slices.Values(slices.SortedFunc(candidates, func(a, b record) int {
+			return cmp.Compare(a.number, b.number)
+		}))
 	}
 	for r := range candidates {
 		if seen++; seen%1024 == 0 && m.ctx.Err() != nil {
@@ -76,7 +79,8 @@ func (m *matcher) collect(p *plan, s filter.Sort) error {
 			}
 		}
 		if m.budget < 0 {
-			return badRequest(schema.TooMany, "the query would examine more than %d resources; add an eq filter on one of these attributes: %s",
+			return badRequest(schema.TooMany,
+				"the query would examine more than %d resources; add an eq filter on one of these attributes: %s",
 				maxScan, indexedAttributes[p.kind])
 		}
 	}

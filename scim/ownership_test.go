@@ -21,13 +21,18 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 		before, _ := w.currentOrganization().User(hidden)
 		provisioned := w.create(t, scim.Users, userJSON("mine"))
 		g := w.create(t, scim.Groups, groupJSON("g", provisioned))
-		w.ledger.MustApply(w.org, &command.UpdateGroup{ID: directory.ResourceID(g), Mode: command.MembersDelta, Add: []directory.ResourceID{hidden}})
+		w.ledger.MustApply(w.org, &command.UpdateGroup{
+			ID: directory.ResourceID(g), Mode: command.MembersDelta, Add: []directory.ResourceID{hidden},
+		})
 
 		_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Owner@Example.com")), scim.Query{})
-		if scimErr := wantError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail, "not provisioned through SCIM") || !strings.Contains(scimErr.Detail, "domicile user convert ") || strings.Contains(scimErr.Detail, string(hidden)) {
+		if scimErr := wantError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail,
+			"not provisioned through SCIM") || !strings.Contains(scimErr.Detail, "domicile user convert ") ||
+			strings.Contains(scimErr.Detail, string(hidden)) {
 			t.Errorf("the detail is %q", scimErr.Detail)
 		}
-		_, err = w.tryPatch(scim.Users, provisioned, `{"op":"replace","path":"userName","value":"owner@example.com"}`, scim.Conditions{})
+		_, err = w.tryPatch(scim.Users, provisioned, `{"op":"replace","path":"userName","value":"owner@example.com"}`,
+			scim.Conditions{})
 		wantError(t, err, 409, "uniqueness")
 		_, err = w.Get(t.Context(), w.actor, scim.Users, string(hidden), scim.Query{}, scim.Conditions{})
 		wantError(t, err, 404, "")
@@ -37,7 +42,8 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 		wantError(t, err, 404, "")
 		_, err = w.Delete(t.Context(), w.actor, scim.Users, string(hidden), scim.Conditions{})
 		wantError(t, err, 404, "")
-		_, err = w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+string(hidden)+`"}]}`, scim.Conditions{})
+		_, err = w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+string(hidden)+`"}]}`,
+			scim.Conditions{})
 		wantError(t, err, 400, "invalidValue")
 		for _, operations := range []string{
 			`{"op":"remove","path":"members","value":[{"value":"` + string(hidden) + `"}]}`,
@@ -68,8 +74,12 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	w := newTestEnv(t)
 	hidden := w.createHiddenUser(t, directory.SourceInvited, "ann@example.com")
-	w.ledger.MustApply(w.org, &command.PutTeam{ID: "payments", TeamFields: directory.TeamFields{Name: "Payments"}, NameKey: "payments"})
-	w.ledger.MustApply(w.org, &command.ChangeGrants{Put: []command.Grant{{User: hidden, Team: "payments", Role: directory.RoleAdministrator}}})
+	w.ledger.MustApply(w.org, &command.PutTeam{
+		ID: "payments", TeamFields: directory.TeamFields{Name: "Payments"}, NameKey: "payments",
+	})
+	w.ledger.MustApply(w.org, &command.ChangeGrants{
+		Put: []command.Grant{{User: hidden, Team: "payments", Role: directory.RoleAdministrator}},
+	})
 	ann := w.create(t, scim.Users, `{"schemas":["`+userURN+`"],"userName":"ann","emails":[{"value":"Ann@Example.com"}]}`)
 	o := w.currentOrganization()
 	provisioned, _ := o.User(directory.ResourceID(ann))

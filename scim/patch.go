@@ -12,7 +12,9 @@ import (
 )
 
 // Patch handles PATCH on a single resource (RFC 7644 §3.5.2). The body is validated before the resource is looked up.
-func (e *Engine) Patch(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (resp Response, err error) {
+func (e *Engine) Patch(
+	ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions,
+) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPatch, opPatch, kind)
 	defer r.finish(&resp, &err)
 	r.body.raw = body
@@ -63,7 +65,9 @@ func (r *request) patch(ctx context.Context, id string, q *Query, c Conditions) 
 	})
 }
 
-func (r *request) patchUser(ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions) (Response, error) {
+func (r *request) patchUser(
+	ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions,
+) (Response, error) {
 	response, err := r.putUser(ctx, v, current, change.Attributes, opts.selection)
 	if err == nil && opts.minimal {
 		response.Release()
@@ -75,7 +79,9 @@ func (r *request) patchUser(ctx context.Context, v *view, current record, change
 // patchGroup applies a change to a group with one command. A change that only adds or removes members by ID does not
 // depend on the current members, so it expects no version. This lets many clients change the same group concurrently
 // (invariant 5).
-func (r *request) patchGroup(ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions, c Conditions) (Response, error) {
+func (r *request) patchGroup(
+	ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions, c Conditions,
+) (Response, error) {
 	update := command.UpdateGroup{ID: current.id}
 	if c.IfMatch != "" {
 		update.ExpectVersion = current.version
@@ -165,7 +171,9 @@ func (v *view) matchingMembers(current record, n filter.Node, add []record) []re
 // groupPatchResponse returns the response to a PATCH of a group. By default, a small group is returned in the body, and
 // a large one gets a 204. The view from before the write is enough to recognize a large group, so only a response with
 // members has to wait for a newer view.
-func (r *request) groupPatchResponse(ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions) (Response, error) {
+func (r *request) groupPatchResponse(
+	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
+) (Response, error) {
 	large := v.MembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
 	switch {
 	case opts.minimal || large && !opts.full:

@@ -121,7 +121,8 @@ var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 // searchSubstring returns the case-folded substring that a comparison requires in a name or email address, or "" if the
 // search index does not apply. Surrounding spaces are trimmed, as they are in the index.
 func searchSubstring(kind Kind, compare *filter.Compare, value string) string {
-	if kind != Users || value == "" || !compare.Op.IsSubstring() || !slices.Contains(searchableAttributes, compare.Ref.String()) {
+	if kind != Users || value == "" || !compare.Op.IsSubstring() ||
+		!slices.Contains(searchableAttributes, compare.Ref.String()) {
 		return ""
 	}
 	return strings.TrimSpace(strings.ReplaceAll(directory.Fold(value), "\n", " "))

@@ -39,7 +39,9 @@ const maxQueryBytes = 16 << 10
 func ParseQuery(raw string) (Query, error) {
 	var q Query
 	if len(raw) > maxQueryBytes {
-		return q, badRequest(schema.InvalidValue, "the query string has %d bytes, but at most %d are allowed; use POST /.search for longer queries", len(raw), maxQueryBytes)
+		return q, badRequest(schema.InvalidValue,
+			"the query string has %d bytes, but at most %d are allowed; use POST /.search for longer queries", len(raw),
+			maxQueryBytes)
 	}
 	for raw != "" {
 		var pair string

@@ -104,7 +104,8 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	}
 	for start := 1; start <= 11; start++ {
 		page := w.list(t, scim.Users, fmt.Sprintf("startIndex=%d&count=3", start))
-		if want := visible[min(start-1, 10):min(start+2, 10)]; page.TotalResults != 10 || !slices.Equal(resourceIDs(page), want) {
+		if want := visible[min(start-1, 10):min(start+2, 10)]; page.TotalResults != 10 ||
+			!slices.Equal(resourceIDs(page), want) {
 			t.Errorf("startIndex %d gives %v of %d, want %v", start, resourceIDs(page), page.TotalResults, want)
 		}
 	}
@@ -135,13 +136,15 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 			t.Errorf("request for the root user: got %v, want 404", err)
 		}
 	}
-	if members := w.memberIDs(t, w.create(t, scim.Groups, groupJSON("g", visible[0], id))); !slices.Equal(members, visible[:1]) {
+	if members := w.memberIDs(t, w.create(t, scim.Groups, groupJSON("g", visible[0], id))); !slices.Equal(members,
+		visible[:1]) {
 		t.Errorf("the root user became a member: %v", members)
 	}
 	_, err := w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("h", id)), scim.Query{})
 	wantError(t, err, 400, "invalidValue")
 	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("ROOT")), scim.Query{})
-	if scimErr := scim.ToError(err); scimErr.Status != 409 || strings.Contains(scimErr.Detail, id) || !strings.Contains(scimErr.Detail, "not provisioned") {
+	if scimErr := scim.ToError(err); scimErr.Status != 409 || strings.Contains(scimErr.Detail, id) ||
+		!strings.Contains(scimErr.Detail, "not provisioned") {
 		t.Errorf("duplicate name: got %+v", scimErr)
 	}
 }
@@ -246,7 +249,9 @@ func (w *testEnv) groupID(t testing.TB, name string) string {
 // TestCursors_surviveDeletions checks that cursor pagination returns every resource exactly once, even if resources are
 // deleted between pages.
 func TestCursors_surviveDeletions(t *testing.T) {
-	for _, order := range []string{"", "&sortBy=userName", "&sortBy=title&sortOrder=descending", "&" + filterQuery("active eq true")} {
+	for _, order := range []string{
+		"", "&sortBy=userName", "&sortBy=title&sortOrder=descending", "&" + filterQuery("active eq true"),
+	} {
 		t.Run(order, func(t *testing.T) {
 			w := newTestEnv(t)
 			var all []string
@@ -288,7 +293,9 @@ func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
 	}
 	next := w.list(t, scim.Users, "cursor=&count=2").NextCursor
 	secret, hash := seal.MintToken("dom_us_")
-	w.ledger.MustApply(w.org, &command.CreateToken{Tokens: []command.NewToken{{ID: "second", Hash: directory.Hash(hash), Name: "n", Hint: "h"}}})
+	w.ledger.MustApply(w.org, &command.CreateToken{
+		Tokens: []command.NewToken{{ID: "second", Hash: directory.Hash(hash), Name: "n", Hint: "h"}},
+	})
 	second, err := w.Authenticate(t.Context(), w.org, bearerCaller(secret.Reveal()))
 	if err != nil {
 		t.Fatal(err)

@@ -57,7 +57,10 @@ func (r record) decode(rt *schema.ResourceType) (schema.Object, error) {
 
 // afterWrite returns the record as it is after a write, without waiting for this node to apply the write.
 func (r record) afterWrite(attributes string, result command.Result) record {
-	r.attributes, r.created, r.modified, r.version = attributes, result.Created, result.Modified, result.Version
+	r.attributes = attributes
+	r.created = result.Created
+	r.modified = result.Modified
+	r.version = result.Version
 	return r
 }
 

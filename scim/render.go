@@ -142,7 +142,9 @@ func (v *view) members(r *record) iter.Seq[record] {
 }
 
 // resolveNumbers returns an iterator over the visible records with the given ledger numbers.
-func resolveNumbers(o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool)) iter.Seq[record] {
+func resolveNumbers(
+	o *state.Organization, numbers iter.Seq[directory.Number], find func(*state.Organization, directory.Number) (record, bool),
+) iter.Seq[record] {
 	return func(yield func(record) bool) {
 		for n := range numbers {
 			if r, ok := find(o, n); ok && !yield(r) {
@@ -278,7 +280,8 @@ func (v *view) addAttribute(o schema.Object, r *record, name string) {
 			return
 		}
 		direct := slices.Collect(v.GroupsOf(r.number))
-		if links := v.linkObjects(resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber), "direct"); len(links) > 0 {
+		if links := v.linkObjects(resolveNumbers(v.Organization, slices.Values(direct), findGroupByNumber),
+			"direct"); len(links) > 0 {
 			indirect := v.linkObjects(slices.Values(indirectGroups(v.Organization, direct)), "indirect")
 			o[name] = append(links, indirect...)
 		}

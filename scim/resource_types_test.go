@@ -26,7 +26,8 @@ const (
 // defineSchema adds a custom extension schema to an organization.
 func (w *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, resource, urn, attributes string) {
 	t.Helper()
-	s, err := schema.ParseExtension(fmt.Appendf(nil, `{"id":%q,"name":"N","description":"D","attributes":[%s]}`, urn, attributes))
+	s, err := schema.ParseExtension(fmt.Appendf(nil, `{"id":%q,"name":"N","description":"D","attributes":[%s]}`, urn,
+		attributes))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,18 +47,30 @@ const (
 // stored document and the response, for every way of clearing them.
 func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	w := newTestEnv(t)
-	w.defineSchema(t, w.org, "User", deskURN, deskAttributes+`,{"name":"seat","type":"complex","multiValued":true,"description":"d","subAttributes":[{"name":"value"},{"name":"type"}]}`)
-	full := fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"floors":["1"],"seat":[{"value":"A","type":"window"}]}}`, userURN, deskURN)
+	w.defineSchema(t, w.org, "User", deskURN,
+		deskAttributes+
+			`,{"name":"seat","type":"complex","multiValued":true,"description":"d","subAttributes":[{"name":"value"},{"name":"type"}]}`)
+	full := fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"floors":["1"],"seat":[{"value":"A","type":"window"}]}}`,
+		userURN, deskURN)
 	put := func(extension string) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:%s}`, userURN, deskURN, extension)
 	}
 	id := w.create(t, scim.Users, full)
 	for _, c := range []struct{ method, body string }{
-		{"PUT", put(`""`)}, {"PUT", put(`[]`)}, {"PUT", put(`null`)}, {"PUT", put(`{"floors":[""],"seat":[{"type":"aisle","value":null}]}`)},
+		{"PUT", put(`""`)},
+		{"PUT", put(`[]`)},
+		{"PUT", put(`null`)},
+		{"PUT", put(`{"floors":[""],"seat":[{"type":"aisle","value":null}]}`)},
 		{"PATCH", `{"op":"replace","value":{"` + deskURN + `":{"floors":"","seat":[{"type":"aisle"}]}}}`},
 		{"PATCH", `{"op":"add","path":"` + deskURN + `","value":""}`},
-		{"PATCH", `{"op":"add","path":"` + deskURN + `:floors","value":""},{"op":"remove","path":"` + deskURN + `seat","value":{"type":"window"}}`},
-		{"PATCH", `{"op":"remove","path":"` + deskURN + `.seat[type eq \"window\"].value"},{"op":"remove","path":"floors","value":"1"}`},
+		{
+			"PATCH", `{"op":"add","path":"` + deskURN + `:floors","value":""},{"op":"remove","path":"` + deskURN +
+				`seat","value":{"type":"window"}}`,
+		},
+		{
+			"PATCH", `{"op":"remove","path":"` + deskURN +
+				`.seat[type eq \"window\"].value"},{"op":"remove","path":"floors","value":"1"}`,
+		},
 	} {
 		for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileEntra, directory.ProfileStrict} {
 			w.actor.Profile = profile
@@ -99,7 +112,8 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		strings.Contains(text, "hush") || strings.Contains(text, "secret-pin") {
 		t.Errorf("the user is %s", text)
 	}
-	r, err = w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{Attributes: []string{badgeURN + ":note"}}, scim.Conditions{})
+	r, err = w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{Attributes: []string{badgeURN + ":note"}},
+		scim.Conditions{})
 	if err != nil || !strings.Contains(string(r.Body), "hush") || strings.Contains(string(r.Body), "floors") {
 		t.Errorf("response with a requested attribute: %s, %v", r.Body, err)
 	}
@@ -117,8 +131,11 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	if page := w.list(t, scim.Groups, filterQuery(siteURN+`:city sw "be"`)); page.TotalResults != 1 {
 		t.Error("the group is not found")
 	}
-	w.patch(t, scim.Users, id, `{"op":"add","path":"`+deskURN+`:floors","value":["3"]},{"op":"replace","value":{"`+badgeURN+`":{"number":8,"pin":"secret-pin"}}}`)
-	if page := w.list(t, scim.Users, filterQuery(deskURN+`:floors eq "3" and `+badgeURN+`:number eq 8`)); page.TotalResults != 1 {
+	w.patch(t, scim.Users, id,
+		`{"op":"add","path":"`+deskURN+`:floors","value":["3"]},{"op":"replace","value":{"`+badgeURN+
+			`":{"number":8,"pin":"secret-pin"}}}`)
+	if page := w.list(t, scim.Users,
+		filterQuery(deskURN+`:floors eq "3" and `+badgeURN+`:number eq 8`)); page.TotalResults != 1 {
 		t.Error("the PATCH had no effect")
 	}
 	w.patch(t, scim.Groups, g, `{"op":"remove","path":"`+siteURN+`"}`)
@@ -130,10 +147,13 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if page := w.list(t, scim.Users, filterQuery(badgeURN+`:since pr and not (`+badgeURN+`:number pr)`)); page.TotalResults != 1 {
+	if page := w.list(t, scim.Users,
+		filterQuery(badgeURN+`:since pr and not (`+badgeURN+`:number pr)`)); page.TotalResults != 1 {
 		t.Error("the PUT must keep the immutable value and remove the others")
 	}
-	_, err = w.replace(scim.Users, id, fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"since":"2021-01-01T00:00:00Z","pin":"secret-pin"}}`, userURN, badgeURN), scim.Conditions{})
+	_, err = w.replace(scim.Users, id,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"since":"2021-01-01T00:00:00Z","pin":"secret-pin"}}`,
+			userURN, badgeURN), scim.Conditions{})
 	wantError(t, err, 400, "mutability")
 	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(strings.Replace(body, `7`, `"seven"`, 1)), scim.Query{})
 	wantError(t, err, 400, "invalidValue")
@@ -142,7 +162,8 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		if text := fmt.Sprintf("%+v", row); strings.Contains(text, "secret-pin") {
 			t.Errorf("the sync log has a secret: %s", text)
 		}
-		if row.Method == directory.SyncPut && !row.Failed() && !slices.Equal(row.Changes, []string{badgeURN + ":note", badgeURN + ":number", deskURN + ":floors"}) {
+		if row.Method == directory.SyncPut && !row.Failed() &&
+			!slices.Equal(row.Changes, []string{badgeURN + ":note", badgeURN + ":number", deskURN + ":floors"}) {
 			t.Errorf("the PUT changed %q", row.Changes)
 		}
 	}
@@ -167,7 +188,8 @@ func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
 		want  bool
 	}{{w.actor, true}, {scim.Actor{}, false}} {
 		all, err := w.Schemas(t.Context(), w.org, c.actor, scim.Query{})
-		if err != nil || strings.Contains(string(all.Body), badgeURN) != c.want || !strings.Contains(string(all.Body), userURN) {
+		if err != nil || strings.Contains(string(all.Body), badgeURN) != c.want ||
+			!strings.Contains(string(all.Body), userURN) {
 			t.Errorf("Schemas: %v, %.300s", err, all.Body)
 		}
 		if _, err := w.Schema(t.Context(), w.org, c.actor, strings.ToUpper(badgeURN), scim.Query{}); (err == nil) != c.want {
@@ -208,7 +230,8 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 	}
 	for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileStrict} {
 		w.actor, w.actor.Profile = actor, profile
-		id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q,%q],"userName":%q,%[2]q:{"number":1}}`, userURN, badgeURN, profile))
+		id := w.create(t, scim.Users,
+			fmt.Sprintf(`{"schemas":[%q,%q],"userName":%q,%[2]q:{"number":1}}`, userURN, badgeURN, profile))
 		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1`)); page.TotalResults != 1 {
 			t.Errorf("%s: the POST dropped the custom attribute", profile)
 		}
@@ -232,10 +255,13 @@ func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
 		w.defineSchema(t, w.org, "User", deskURN, deskAttributes)
 		w.patch(t, scim.Users, id, `{"op":"add","path":"title","value":"T"}`)
 	})
-	if _, err := w.replace(scim.Users, id, fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"number":1},%q:{"floors":["1"]}}`, userURN, badgeURN, deskURN), scim.Conditions{}); err != nil {
+	if _, err := w.replace(scim.Users, id,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"number":1},%q:{"floors":["1"]}}`, userURN, badgeURN,
+			deskURN), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1 and `+deskURN+`:floors eq "1"`)); page.TotalResults != 1 {
+	if page := w.list(t, scim.Users,
+		filterQuery(badgeURN+`:number eq 1 and `+deskURN+`:floors eq "1"`)); page.TotalResults != 1 {
 		t.Error("the new schema's values are lost")
 	}
 }
@@ -256,14 +282,17 @@ func TestCustomSchemas_supportConcurrentOrganizations(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if _, err := w.Create(context.Background(), actor, scim.Users, fmt.Appendf(nil, `{"schemas":[%q],"userName":"%d",%q:{"city":"c"}}`, userURN, j, urn), scim.Query{}); err != nil {
+				if _, err := w.Create(context.Background(), actor, scim.Users,
+					fmt.Appendf(nil, `{"schemas":[%q],"userName":"%d",%q:{"city":"c"}}`, userURN, j, urn),
+					scim.Query{}); err != nil {
 					t.Error(err)
 				}
 				r, err := w.List(context.Background(), actor, scim.Users, scim.Query{Filter: urn + ` pr`, HasFilter: true})
 				if err == nil {
 					r.Release()
 				}
-				r, err = w.List(context.Background(), actor, scim.Users, scim.Query{Filter: urn + `:city eq "C"`, HasFilter: true})
+				r, err = w.List(context.Background(), actor, scim.Users,
+					scim.Query{Filter: urn + `:city eq "C"`, HasFilter: true})
 				if err != nil || !strings.Contains(string(r.Body), `"totalResults":1`) {
 					t.Errorf("%s: %v", urn, err)
 				}

@@ -82,7 +82,8 @@ func (c Conditions) checkIfMatch(version uint64) error {
 		return nil
 	}
 	return &Error{Status: statusPreconditionFailed,
-		Detail: "the resource has changed: it is at version " + etag(version) + ", but If-Match specifies " + describeTags(c.IfMatch)}
+		Detail: "the resource has changed: it is at version " + etag(version) + ", but If-Match specifies " +
+			describeTags(c.IfMatch)}
 }
 
 // describeTags shortens a list of entity tags for an error message. It adds no quotes, because the tags are already

@@ -26,12 +26,15 @@ func TestRootAddress_causesConflictWithAdvice(t *testing.T) {
 
 	withEmail := fmt.Sprintf(`{"schemas":[%q],"userName":"cy","emails":[{"value":"root@acme.example"}]}`, userURN)
 	errs := make(map[string]error)
-	_, errs["POST with the name"] = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Root@acme.example")), scim.Query{})
+	_, errs["POST with the name"] = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Root@acme.example")),
+		scim.Query{})
 	_, errs["POST with the address"] = w.Create(t.Context(), w.actor, scim.Users, []byte(withEmail), scim.Query{})
 	_, errs["PUT"] = w.replace(scim.Users, other, withEmail, scim.Conditions{})
-	_, errs["PATCH"] = w.tryPatch(scim.Users, other, `{"op":"replace","path":"userName","value":"root@acme.example"}`, scim.Conditions{})
+	_, errs["PATCH"] = w.tryPatch(scim.Users, other, `{"op":"replace","path":"userName","value":"root@acme.example"}`,
+		scim.Conditions{})
 	for name, err := range errs {
-		if scimErr := scim.ToError(err); scimErr.Status != 409 || scimErr.ScimType != "uniqueness" || !strings.Contains(scimErr.Detail, "--root-email") {
+		if scimErr := scim.ToError(err); scimErr.Status != 409 || scimErr.ScimType != "uniqueness" ||
+			!strings.Contains(scimErr.Detail, "--root-email") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -40,7 +40,8 @@ const maxConcurrentParts = 8
 
 // stage stores a membership change in the ledger. It has no effect until a command refers to the returned ID.
 func (r *request) stage(ctx context.Context, add, remove []directory.ResourceID) (directory.ChangeID, error) {
-	change, total := directory.ChangeID(seal.NewRequestID()), len(add)+len(remove)
+	change := directory.ChangeID(seal.NewRequestID())
+	total := len(add) + len(remove)
 	parts, ctx := errgroup.WithContext(ctx)
 	parts.SetLimit(maxConcurrentParts)
 	for len(add)+len(remove) > 0 && ctx.Err() == nil {
@@ -62,7 +63,8 @@ func isStagingExpired(err error) bool {
 // staged. It returns any other error unchanged.
 func retryIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
-		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err, "too many large membership changes are pending")
+		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,
+			"too many large membership changes are pending")
 	}
 	return err
 }

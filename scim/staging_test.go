@@ -27,9 +27,12 @@ func (w *testEnv) populate(t testing.TB, n int) []string {
 				id := directory.ResourceID(fmt.Sprintf("%036d", i))
 				ids[i] = string(id)
 				name := fmt.Sprintf("u%d", i)
-				w.ledger.MustApply(w.org, &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
-					Active: true, UserName: name, UserNameKey: name, Attributes: userJSON(name),
-				}})
+				w.ledger.MustApply(w.org, &command.CreateUser{
+					ID: id, Source: directory.SourceSCIM,
+					UserFields: command.UserFields{
+						Active: true, UserName: name, UserNameKey: name, Attributes: userJSON(name),
+					},
+				})
 			}
 		})
 	}
@@ -73,14 +76,16 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 		t.Fatalf("%d members", len(got))
 	}
 	w.allowGroupSizes(t, largeChange)
-	if _, err := w.Replace(t.Context(), w.actor, scim.Groups, g, []byte(groupJSON("h", users[largeChange:]...)), q, scim.Conditions{}); err != nil {
+	if _, err := w.Replace(t.Context(), w.actor, scim.Groups, g, []byte(groupJSON("h", users[largeChange:]...)), q,
+		scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.memberIDs(t, g); !slices.Equal(got, users[largeChange:]) {
 		t.Fatalf("%d members", len(got))
 	}
 	w.allowGroupSizes(t, largeChange, 2*largeChange)
-	w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users)+`},{"op":"replace","path":"displayName","value":"i"}`)
+	w.patch(t, scim.Groups, g,
+		`{"op":"add","path":"members","value":`+memberValuesJSON(users)+`},{"op":"replace","path":"displayName","value":"i"}`)
 	w.patch(t, scim.Groups, g, `{"op":"Remove","path":"members","value":`+memberValuesJSON(users[:largeChange])+`}`)
 	if got := w.memberIDs(t, g); !slices.Equal(got, users[largeChange:]) {
 		t.Fatalf("%d members", len(got))
@@ -113,7 +118,9 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 				return nil
 			}
 			times--
-			w.ledger.MustApply(w.org, &command.UpdateGroup{ID: directory.ResourceID(w.groupID(t, "other")), Mode: command.MembersDelta, Staged: create.Staged})
+			w.ledger.MustApply(w.org, &command.UpdateGroup{
+				ID: directory.ResourceID(w.groupID(t, "other")), Mode: command.MembersDelta, Staged: create.Staged,
+			})
 			return nil
 		})
 	}
@@ -149,7 +156,9 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 		t.Errorf("%d changes are staged, want 0", n)
 	}
 	for i := range directory.MaxStagedChanges {
-		w.ledger.MustApply(w.org, &command.StageMembers{Change: directory.ChangeID{byte(i + 1)}, Add: []directory.ResourceID{directory.ResourceID(users[0])}})
+		w.ledger.MustApply(w.org, &command.StageMembers{
+			Change: directory.ChangeID{byte(i + 1)}, Add: []directory.ResourceID{directory.ResourceID(users[0])},
+		})
 	}
 	_, err = w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("x", users...)), scim.Query{})
 	if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != 30 {

@@ -33,7 +33,8 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	t.Helper()
 	w := newTestEnv(t)
 	w.Recorder = synclog.NewRecorder(w.ledger, w.Now, nil)
-	w.actor.RequestID, w.actor.Client = "request-1", "Okta SCIM Client 1.0.0"
+	w.actor.RequestID = "request-1"
+	w.actor.Client = "Okta SCIM Client 1.0.0"
 	return w
 }
 
@@ -41,14 +42,17 @@ func newTestEnvWithRecorder(t testing.TB) *testEnv {
 // and reads add none.
 func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
-	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))
-	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"Boss"},{"op":"replace","path":"password","value":"secret-2"}`)
+	id := w.create(t, scim.Users,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))
+	w.patch(t, scim.Users, id,
+		`{"op":"Replace","path":"title","value":"Boss"},{"op":"replace","path":"password","value":"secret-2"}`)
 	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"Boss"}`) // no-op
 	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	g := w.create(t, scim.Groups, groupJSON("team", id))
-	w.patch(t, scim.Groups, g, `{"op":"remove","path":"members","value":[{"value":"`+id+`"}]},{"op":"replace","path":"displayName","value":"crew"}`)
+	w.patch(t, scim.Groups, g,
+		`{"op":"remove","path":"members","value":[{"value":"`+id+`"}]},{"op":"replace","path":"displayName","value":"crew"}`)
 	w.list(t, scim.Users, filterQuery(`title eq "x"`))
 	if _, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{}); err != nil {
 		t.Fatal(err)
@@ -61,7 +65,10 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 	}
 	want := []row{
 		{directory.SyncPost, "User", "anna", nil, []string{"textForBoolean"}, ""},
-		{directory.SyncPatch, "User", "anna", []string{"title"}, []string{"operationCase"}, `[{"op":"replace","path":"title","value":"Boss"}]`},
+		{
+			directory.SyncPatch, "User", "anna", []string{"title"}, []string{"operationCase"},
+			`[{"op":"replace","path":"title","value":"Boss"}]`,
+		},
 		{directory.SyncPut, "User", "anna", []string{"nickName", "title"}, nil, ""},
 		{directory.SyncPost, "Group", "team", nil, nil, ""},
 		{directory.SyncPatch, "Group", "crew", []string{"displayName", "members"}, []string{"removeByValue"},
@@ -77,7 +84,8 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 		if fmt.Sprint(got) != fmt.Sprint(want[i]) {
 			t.Errorf("row %d is %+v\nwant %+v", i, got, want[i])
 		}
-		if r.Actor != "token:"+string(w.actor.Token) || r.Request != "request-1" || r.Client != "Okta SCIM Client 1.0.0" || !r.Changed || r.Failed() {
+		if r.Actor != "token:"+string(w.actor.Token) || r.Request != "request-1" ||
+			r.Client != "Okta SCIM Client 1.0.0" || !r.Changed || r.Failed() {
 			t.Errorf("row %d: %+v", i, r)
 		}
 		if strings.Contains(fmt.Sprintf("%+v", r), "secret-") {
@@ -90,14 +98,19 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 // if the request changes nothing else.
 func TestSyncLog_listsIgnoredInput(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
-	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","shoeSize":43,"emails":[{"value":"a@x","colour":"red"}]}`, userURN))
+	id := w.create(t, scim.Users,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","shoeSize":43,"emails":[{"value":"a@x","colour":"red"}]}`, userURN))
 	w.create(t, scim.Groups, groupJSON("crew", id, "nobody"))
 	long := "urn:example:params:scim:schemas:extension:somebody-else:and-a-very-long-name:2.0:User"
-	w.patch(t, scim.Users, id, `{"op":"replace","value":{"`+long+`":{"Hat":1},"`+long+`:Hat":1,"`+userURN+`Shoe":1,"`+schema.EnterpriseURN+`":{"Glove":1},"EMAILS":[{"value":"a@x","Colour":1},{"value":"b@x","Colour":2}]}}`)
+	w.patch(t, scim.Users, id,
+		`{"op":"replace","value":{"`+long+`":{"Hat":1},"`+long+`:Hat":1,"`+userURN+`Shoe":1,"`+schema.EnterpriseURN+
+			`":{"Glove":1},"EMAILS":[{"value":"a@x","Colour":1},{"value":"b@x","Colour":2}]}}`)
 	w.patch(t, scim.Users, id, `{"op":"replace","value":{"hatSize":"L"}}`)
 	w.patch(t, scim.Users, id, `{"op":"replace","value":{"userName":"anna"}}`)
 	w.patch(t, scim.Users, id, `{"op":"add","path":"emails","value":{"type":"home","primary":true}}`)
-	if _, err := w.replace(scim.Users, id, fmt.Sprintf(`{"schemas":[%q],"userName":"anna","emails":[{"value":"a@x"},{"value":"b@x"}],"gloveSize":"M"}`, userURN), scim.Conditions{}); err != nil {
+	if _, err := w.replace(scim.Users, id,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","emails":[{"value":"a@x"},{"value":"b@x"}],"gloveSize":"M"}`,
+			userURN), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
@@ -105,9 +118,12 @@ func TestSyncLog_listsIgnoredInput(t *testing.T) {
 		got = append(got, fmt.Sprint(r.Method, " ", r.Name, " ", r.Changed, " ", r.LeftOut, " ", r.Quirks))
 	}
 	want := []string{
-		`POST anna true [emails.colour shoeSize] [unknownAttribute]`, `POST crew true [members[value eq "nobody"]] [unknownMember]`,
-		`PATCH anna true [emails.Colour ` + long + ` ` + long + `:Hat ` + userURN + `Shoe ` + schema.EnterpriseURN + `:Glove] [unknownAttribute]`,
-		`PATCH anna false [hatSize] [unknownAttribute]`, `PATCH anna false [] [singleForList labelsOnly]`, `PUT anna false [gloveSize] [unknownAttribute]`,
+		`POST anna true [emails.colour shoeSize] [unknownAttribute]`,
+		`POST crew true [members[value eq "nobody"]] [unknownMember]`,
+		`PATCH anna true [emails.Colour ` + long + ` ` + long + `:Hat ` + userURN + `Shoe ` + schema.EnterpriseURN +
+			`:Glove] [unknownAttribute]`,
+		`PATCH anna false [hatSize] [unknownAttribute]`, `PATCH anna false [] [singleForList labelsOnly]`,
+		`PUT anna false [gloveSize] [unknownAttribute]`,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
@@ -125,16 +141,22 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 			t.Error("the request was accepted")
 		}
 	}
-	wantRejected(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"schemas":["`+userURN+`"],"userName":"ANNA","password":"secret-1"}`), scim.Query{}))
+	wantRejected(w.Create(t.Context(), w.actor, scim.Users,
+		[]byte(`{"schemas":["`+userURN+`"],"userName":"ANNA","password":"secret-1"}`), scim.Query{}))
 	wantRejected(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"userName":`), scim.Query{}))
-	wantRejected(w.tryPatch(scim.Users, id, `{"op":"replace","path":"password","value":"secret-2"},{"op":"replace","path":"active","value":"perhaps"}`, scim.Conditions{}))
+	wantRejected(w.tryPatch(scim.Users, id,
+		`{"op":"replace","path":"password","value":"secret-2"},{"op":"replace","path":"active","value":"perhaps"}`,
+		scim.Conditions{}))
 	wantRejected(w.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{IfMatch: `W/"1"`}))
 	wantRejected(w.replace(scim.Users, "nobody", userJSON("x"), scim.Conditions{}))
 	wantRejected(w.Delete(t.Context(), w.actor, scim.Groups, "nobody", scim.Conditions{}))
 	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName eq "a" or`, HasFilter: true}))
 	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `password eq "secret-3"`, HasFilter: true}))
-	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `title eq "x" "password secret-4"`, HasFilter: true}))
-	wantRejected(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{})) // an existence check, which is not logged
+	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{
+		Filter: `title eq "x" "password secret-4"`, HasFilter: true,
+	}))
+	// an existence check, which is not logged
+	wantRejected(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{}))
 	_ = w.RecordRejection(w.actor, "POST", "/Users", &scim.Error{Status: 415, Detail: "send JSON"})
 	_ = w.RecordRejection(w.actor, "HEAD", "/Users/1", &scim.Error{Status: 404, Detail: "not here"})
 	_ = w.RecordRejection(w.actor, "PUT", "/Groups/1", &scim.Error{Status: 429, Detail: "slowly"})
@@ -147,7 +169,8 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 		`400 invalidSyntax POST User// `,
 		`400 invalidValue PATCH User/` + id + `/ {"Operations":[{"op":"replace","path":"password","value":"(not kept)"},` +
 			`{"op":"replace","path":"active","value":"perhaps"}],"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"]}`,
-		`412  PATCH User/` + id + `/anna [{"op":"add","path":"title","value":"x"}] {"Operations":[{"op":"add","path":"title","value":"x"}],` +
+		`412  PATCH User/` + id +
+			`/anna [{"op":"add","path":"title","value":"x"}] {"Operations":[{"op":"add","path":"title","value":"x"}],` +
 			`"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"]}`,
 		`404  PUT User/nobody/x {"schemas":["` + userURN + `"],"userName":"x"}`,
 		`404  DELETE Group/nobody/ `,
@@ -163,7 +186,8 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 	for i, r := range rows {
 		text := fmt.Sprintf("%d %s %s %s/%s/%s %s", r.Status, r.ScimType, r.Method, r.Resource, r.ID, r.Name, r.Document)
 		if r.Operations != "" || strings.Contains(want[i], "GET") {
-			text = fmt.Sprintf("%d %s %s %s/%s/%s %s %s", r.Status, r.ScimType, r.Method, r.Resource, r.ID, r.Name, r.Operations, r.Document)
+			text = fmt.Sprintf("%d %s %s %s/%s/%s %s %s", r.Status, r.ScimType, r.Method, r.Resource, r.ID, r.Name,
+				r.Operations, r.Document)
 		}
 		if text != want[i] {
 			t.Errorf("row %d is %s\nwant %s", i, text, want[i])
@@ -193,7 +217,9 @@ func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 		}
 	}
 	slices.Sort(got)
-	if want := []string{"DELETE   404", "PATCH User anna 0", "POST User Anna 409", "POST User anna 0"}; !slices.Equal(got, want) {
+	if want := []string{
+		"DELETE   404", "PATCH User anna 0", "POST User Anna 409", "POST User anna 0",
+	}; !slices.Equal(got, want) {
 		t.Errorf("rows %q", got)
 	}
 }
@@ -202,7 +228,8 @@ func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 // nothing.
 func TestDryRun(t *testing.T) {
 	w := newTestEnvWithRecorder(t)
-	a, b := w.create(t, scim.Users, userJSON("anna")), w.create(t, scim.Users, userJSON("bert"))
+	a := w.create(t, scim.Users, userJSON("anna"))
+	b := w.create(t, scim.Users, userJSON("bert"))
 	g := w.create(t, scim.Groups, groupJSON("team", a))
 	before, seq := len(w.syncRows(t)), w.ledger.FSM.View().Seq()
 	patchBody := func(operations string) string {
@@ -214,23 +241,46 @@ func TestDryRun(t *testing.T) {
 		body    string // substring of the response body
 		effects string
 	}{
-		"create":         {api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(userJSON("new"))}, 201, `"userName":"new"`, "POST User/new true [] [] []"},
+		"create": {
+			api.ScimTrial{Method: "POST", Path: "/Users", Body: []byte(userJSON("new"))}, 201, `"userName":"new"`,
+			"POST User/new true [] [] []",
+		},
 		"duplicate name": {api.ScimTrial{Method: "POST", Path: "Users", Body: []byte(userJSON("ANNA"))}, 409, "uniqueness", ""},
-		"patch": {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"Add","path":"title","value":"T"}`))}, 200, `"title":"T"`,
+		"patch": {api.ScimTrial{
+			Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"Add","path":"title","value":"T"}`)),
+		}, 200, `"title":"T"`,
 			"PATCH User/anna true [title] [] []"},
-		"no-op":            {api.ScimTrial{Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"add","path":"active","value":true}`))}, 200, "anna", ""},
-		"members":          {api.ScimTrial{Method: "PUT", Path: "/Groups/" + g, Body: []byte(groupJSON("crew", b))}, 200, b, "PUT Group/crew true [displayName members] [" + b + "] [" + a + "]"},
-		"delete":           {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a}, 204, "", "DELETE User/anna true [] [] []"},
-		"stale":            {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a, IfMatch: `W/"0"`}, 412, "If-Match", ""},
-		"not found":        {api.ScimTrial{Method: "GET", Path: "/Users/nobody"}, 404, "nobody", ""},
-		"list":             {api.ScimTrial{Method: "GET", Path: "/Users?" + filterQuery(`userName eq "bert"`)}, 200, `"totalResults":1`, ""},
-		"root":             {api.ScimTrial{Method: "GET", Path: "/"}, 200, `"totalResults":3`, ""},
-		"search":           {api.ScimTrial{Method: "POST", Path: "/.search", Body: []byte(`{"filter":"displayName eq \"team\""}`)}, 200, `"totalResults":1`, ""},
+		"no-op": {
+			api.ScimTrial{
+				Method: "PATCH", Path: "/Users/" + a, Body: []byte(patchBody(`{"op":"add","path":"active","value":true}`)),
+			}, 200, "anna", "",
+		},
+		"members": {
+			api.ScimTrial{Method: "PUT", Path: "/Groups/" + g, Body: []byte(groupJSON("crew", b))},
+			200,
+			b,
+			"PUT Group/crew true [displayName members] [" + b + "] [" + a + "]",
+		},
+		"delete":    {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a}, 204, "", "DELETE User/anna true [] [] []"},
+		"stale":     {api.ScimTrial{Method: "DELETE", Path: "/Users/" + a, IfMatch: `W/"0"`}, 412, "If-Match", ""},
+		"not found": {api.ScimTrial{Method: "GET", Path: "/Users/nobody"}, 404, "nobody", ""},
+		"list": {
+			api.ScimTrial{Method: "GET", Path: "/Users?" + filterQuery(`userName eq "bert"`)}, 200, `"totalResults":1`, "",
+		},
+		"root": {api.ScimTrial{Method: "GET", Path: "/"}, 200, `"totalResults":3`, ""},
+		"search": {
+			api.ScimTrial{Method: "POST", Path: "/.search", Body: []byte(`{"filter":"displayName eq \"team\""}`)}, 200,
+			`"totalResults":1`, "",
+		},
 		"unknown endpoint": {api.ScimTrial{Method: "GET", Path: "/Printers"}, 404, "Printers", ""},
 		"method":           {api.ScimTrial{Method: "DELETE", Path: "/Users"}, 405, "DELETE", ""},
 		"query":            {api.ScimTrial{Method: "GET", Path: "/Users?count=x"}, 400, "count", ""},
-		"bulk": {api.ScimTrial{Method: "POST", Path: "/Bulk", Body: fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN,
-			bulkPost("Users", "n", userJSON("new")), bulkPost("Groups", "h", groupJSON("h", "bulkId:n")))}, 200, `"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
+		"bulk": {api.ScimTrial{
+			Method: "POST", Path: "/Bulk",
+			Body: fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s,%s]}`, scim.BulkRequestURN,
+				bulkPost("Users", "n", userJSON("new")), bulkPost("Groups", "h", groupJSON("h", "bulkId:n"))),
+		}, 200,
+			`"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
 	} {
 		got, err := w.DryRun(t.Context(), api.Call{Organization: string(w.org)}, c.request)
 		if err != nil {
@@ -243,7 +293,8 @@ func TestDryRun(t *testing.T) {
 			if name == "bulk" && len(f.Added) == 1 {
 				added = "[*]" // the ID is random
 			}
-			effects = append(effects, fmt.Sprintf("%s %s/%s %t %v %s %v", f.Method, f.Resource, f.Name, f.Changed, f.Attributes, added, f.Removed))
+			effects = append(effects,
+				fmt.Sprintf("%s %s/%s %t %v %s %v", f.Method, f.Resource, f.Name, f.Changed, f.Attributes, added, f.Removed))
 		}
 		if got.Status != c.status || !strings.Contains(string(got.Body), c.body) || strings.Join(effects, " ") != c.effects {
 			t.Errorf("%s: %d %s\n%q", name, got.Status, got.Body, effects)
@@ -252,7 +303,8 @@ func TestDryRun(t *testing.T) {
 	if len(w.syncRows(t)) != before || w.ledger.FSM.View().Seq() != seq {
 		t.Error("a dry run changed the ledger or the sync log")
 	}
-	if _, err := w.DryRun(t.Context(), api.Call{Organization: "nowhere"}, api.ScimTrial{Method: "GET"}); directory.KindOf(err) != directory.KindNotFound {
+	if _, err := w.DryRun(t.Context(), api.Call{Organization: "nowhere"},
+		api.ScimTrial{Method: "GET"}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("an unknown organization: %v", err)
 	}
 }
@@ -271,12 +323,20 @@ func TestReplay(t *testing.T) {
 		{SyncNote: directory.SyncNote{Method: directory.SyncRename}},
 		{Resource: "User", SyncNote: directory.SyncNote{Method: directory.SyncPut}},
 		{Resource: "User", SyncNote: directory.SyncNote{Method: directory.SyncGet}},
-		{Resource: "User", ID: "1", SyncNote: directory.SyncNote{Method: directory.SyncPatch, Operations: `[{"op":"add","path":"title","value":"…`}},
+		{
+			Resource: "User", ID: "1",
+			SyncNote: directory.SyncNote{Method: directory.SyncPatch, Operations: `[{"op":"add","path":"title","value":"…`},
+		},
 	}})
-	want := []string{"POST 201", "PATCH 404", "PUT 404", "DELETE 404", "POST 201", "GET 400", "PATCH invalid", "rename invalid", "PUT invalid", "GET invalid", "PATCH invalid"}
+	want := []string{
+		"POST 201", "PATCH 404", "PUT 404", "DELETE 404", "POST 201", "GET 400", "PATCH invalid", "rename invalid",
+		"PUT invalid", "GET invalid", "PATCH invalid",
+	}
 	var got []string
 	for _, row := range w.syncRows(t) {
-		r, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(row.Seq, row.Ordinal)}, api.None{})
+		r, err := w.Replay(t.Context(), api.Call{
+			Organization: string(w.org), ID: directory.FormatPair(row.Seq, row.Ordinal),
+		}, api.None{})
 		text := fmt.Sprintf("%s %d", row.Method, r.Status)
 		if err != nil {
 			text = row.Method.String() + " " + directory.KindOf(err).String()
@@ -291,7 +351,8 @@ func TestReplay(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
-	if _, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(1<<40, 0)}, api.None{}); directory.KindOf(err) != directory.KindNotFound {
+	if _, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(1<<40, 0)},
+		api.None{}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("replaying a missing row: %v", err)
 	}
 }

@@ -136,7 +136,9 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 // resolveCreateConflict handles a new user that conflicts with an existing one. If the existing user was imported, the
 // identity provider adopts it. If it is inactive and has the same externalId, it is treated as the same person
 // returning and is reactivated, provided that the dialect allows this. In all other cases the conflict is returned.
-func (r *request) resolveCreateConflict(ctx context.Context, fields command.UserFields, q *Query, conflictErr error) (Response, error) {
+func (r *request) resolveCreateConflict(
+	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
+) (Response, error) {
 	v, err := r.loadView(ctx, state.Confirmed())
 	if err != nil {
 		return Response{}, err
@@ -150,7 +152,9 @@ func (r *request) resolveCreateConflict(ctx context.Context, fields command.User
 			return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, conflictErr)
 		}
 	}
-	result, err := r.propose(ctx, &command.ReplaceUser{ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: imported})
+	result, err := r.propose(ctx, &command.ReplaceUser{
+		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: imported,
+	})
 	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
 		return Response{}, directory.Unavailable(0, err, "the user was changed concurrently")
 	}

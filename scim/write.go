@@ -131,7 +131,9 @@ func (r *request) create(ctx context.Context, id directory.ResourceID, q *Query)
 }
 
 // Replace handles PUT on a single resource (RFC 7644 §3.5.1). It never creates a resource.
-func (e *Engine) Replace(ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions) (resp Response, err error) {
+func (e *Engine) Replace(
+	ctx context.Context, a Actor, kind Kind, id string, body []byte, q Query, c Conditions,
+) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPut, opReplace, kind)
 	defer r.finish(&resp, &err)
 	r.body.raw = body

@@ -66,7 +66,8 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 		}
 		n++
 		next := *replace
-		next.ExpectVersion, next.Attributes = 0, fmt.Sprintf(`{"schemas":[%q],"userName":"u","title":"%d","active":true}`, userURN, n)
+		next.ExpectVersion, next.Attributes = 0, fmt.Sprintf(
+			`{"schemas":[%q],"userName":"u","title":"%d","active":true}`, userURN, n)
 		w.ledger.MustApply(w.org, &next)
 		return nil
 	})
@@ -80,7 +81,8 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 // version, so that concurrent changes do not conflict.
 func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	w := newTestEnv(t)
-	a, b := w.create(t, scim.Users, userJSON("a")), w.create(t, scim.Users, userJSON("b"))
+	a := w.create(t, scim.Users, userJSON("a"))
+	b := w.create(t, scim.Users, userJSON("b"))
 	g := w.create(t, scim.Groups, groupJSON("g"))
 	w.injectConcurrentWrite(func() { w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+b+`"}]}`) })
 	before := w.ledger.FSM.View().Seq()
@@ -93,8 +95,9 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	}
 
 	for name, operations := range map[string]string{
-		"add existing members":     `{"op":"add","path":"members","value":[{"value":"` + a + `"},{"value":"` + b + `"}]}`,
-		"remove non-members":       `{"op":"remove","path":"members[value eq \"` + g + `\"]"},{"op":"remove","path":"members","value":[{"value":"nobody"}]}`,
+		"add existing members": `{"op":"add","path":"members","value":[{"value":"` + a + `"},{"value":"` + b + `"}]}`,
+		"remove non-members": `{"op":"remove","path":"members[value eq \"` + g +
+			`\"]"},{"op":"remove","path":"members","value":[{"value":"nobody"}]}`,
 		"same name":                `{"op":"replace","value":{"displayName":"g"}}`,
 		"the same list":            `{"op":"replace","path":"members","value":[{"value":"` + b + `"},{"value":"` + a + `"}]}`,
 		"a filter without matches": `{"op":"remove","path":"members[display eq \"z\"]"}`,
@@ -105,8 +108,10 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 			t.Errorf("%s: no-op %t, %s after %s", name, resp.NoOp, resp.ETag, r.ETag)
 		}
 	}
-	_, err := w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"nobody"},{"value":"noone"}]}`, scim.Conditions{})
-	if scimErr := wantError(t, err, 400, "invalidValue"); !strings.Contains(scimErr.Detail, "nobody") || !strings.Contains(scimErr.Detail, "noone") {
+	_, err := w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"nobody"},{"value":"noone"}]}`,
+		scim.Conditions{})
+	if scimErr := wantError(t, err, 400, "invalidValue"); !strings.Contains(scimErr.Detail, "nobody") ||
+		!strings.Contains(scimErr.Detail, "noone") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 	w.patch(t, scim.Groups, g, `{"op":"remove","path":"members[display eq \"A\"]"}`)
@@ -146,7 +151,9 @@ func TestMembers_concurrent(t *testing.T) {
 				}
 			}
 			// A concurrent rename expects a version. It must either succeed or fail with a retryable error.
-			if _, err := w.tryPatch(scim.Groups, g, fmt.Sprintf(`{"op":"replace","path":"displayName","value":"g%d"}`, i), scim.Conditions{}); err != nil && scim.ToError(err).Status != 503 {
+			if _, err := w.tryPatch(scim.Groups, g,
+				fmt.Sprintf(`{"op":"replace","path":"displayName","value":"g%d"}`, i), scim.Conditions{}); err != nil &&
+				scim.ToError(err).Status != 503 {
 				t.Error(err)
 			}
 		})
@@ -214,12 +221,14 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 // externalId unless the dialect is strict.
 func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	w := newTestEnv(t)
-	id := w.create(t, scim.Users, fmt.Sprintf(`{"schemas":[%q],"userName":"u","externalId":"e","active":false,"title":"T"}`, userURN))
+	id := w.create(t, scim.Users,
+		fmt.Sprintf(`{"schemas":[%q],"userName":"u","externalId":"e","active":false,"title":"T"}`, userURN))
 	r, err := w.replace(scim.Users, id, userJSON("u"), scim.Conditions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := string(r.Body); !strings.Contains(text, `"active":false`) || !strings.Contains(text, `"externalId":"e"`) || strings.Contains(text, `"title"`) {
+	if text := string(r.Body); !strings.Contains(text, `"active":false`) ||
+		!strings.Contains(text, `"externalId":"e"`) || strings.Contains(text, `"title"`) {
 		t.Errorf("the user is %s", text)
 	}
 	repeated, err := w.replace(scim.Users, id, userJSON("u"), scim.Conditions{IfMatch: r.ETag})
@@ -227,7 +236,8 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 		t.Errorf("repeated PUT: %+v, %v", repeated, err)
 	}
 	w.actor.Profile = directory.ProfileStrict
-	if r, err = w.replace(scim.Users, id, userJSON("u"), scim.Conditions{}); err != nil || strings.Contains(string(r.Body), "externalId") {
+	if r, err = w.replace(scim.Users, id, userJSON("u"), scim.Conditions{}); err != nil ||
+		strings.Contains(string(r.Body), "externalId") {
 		t.Errorf("strict: %s, %v", r.Body, err)
 	}
 	_, err = w.tryPatch(scim.Users, id, `{"op":"remove","path":"active"}`, scim.Conditions{})
@@ -266,7 +276,8 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	if err != nil || r.Status != 200 || bytes.Contains(r.Body, []byte("members")) {
 		t.Errorf("without members: %d, %v", r.Status, err)
 	}
-	r, err = w.tryPatch(scim.Users, users[0], `{"op":"add","path":"title","value":"x"}`, scim.Conditions{Prefer: "return=minimal"})
+	r, err = w.tryPatch(scim.Users, users[0], `{"op":"add","path":"title","value":"x"}`,
+		scim.Conditions{Prefer: "return=minimal"})
 	if err != nil || r.Status != 204 || r.Body != nil {
 		t.Errorf("user with return=minimal: %d, %v", r.Status, err)
 	}
@@ -287,7 +298,8 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 		t.Fatalf("%d members", n)
 	}
 	half := users[size/2:]
-	if _, err = w.Replace(t.Context(), w.actor, scim.Groups, g, []byte(groupJSON("g", half...)), q, scim.Conditions{}); err != nil {
+	if _, err = w.Replace(t.Context(), w.actor, scim.Groups, g, []byte(groupJSON("g", half...)), q,
+		scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := w.memberIDs(t, g); !slices.Equal(got, half) {
@@ -305,8 +317,13 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 	}
 	for i := range 9 {
 		name := fmt.Sprintf("more %d", i)
-		w.ledger.MustApply(w.org, &command.CreateGroup{ID: directory.ResourceID(name), Source: directory.SourceSCIM, Members: list,
-			GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: name, Attributes: `{"displayName":"` + name + `"}`}})
+		w.ledger.MustApply(w.org, &command.CreateGroup{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+			Members: list,
+			GroupFields: command.GroupFields{
+				DisplayName: name, DisplayNameKey: name, Attributes: `{"displayName":"` + name + `"}`,
+			},
+		})
 	}
 	_, err = w.List(t.Context(), w.actor, scim.Groups, scim.Query{Filter: `members[display ew "x"]`, HasFilter: true})
 	if scimErr := wantError(t, err, 400, "tooMany"); !strings.Contains(scimErr.Detail, "externalId") {
@@ -323,7 +340,8 @@ func TestUnavailable(t *testing.T) {
 	_, patchErr := w.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{})
 	_, deleteErr := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
 	for _, err := range []error{getErr, createErr, patchErr, deleteErr} {
-		if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != int(fsmtest.RetryAfter.Seconds()) || strings.Contains(scimErr.Detail, "test") {
+		if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != int(fsmtest.RetryAfter.Seconds()) ||
+			strings.Contains(scimErr.Detail, "test") {
 			t.Errorf("%+v", scimErr)
 		}
 	}
@@ -344,7 +362,8 @@ func TestConditions(t *testing.T) {
 		}
 	}
 	_, err = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{IfMatch: `W/"0"`})
-	if scimErr := wantError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail, `it is at version `+r.ETag+`, and If-Match wants W/"0"`) {
+	if scimErr := wantError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail,
+		`it is at version `+r.ETag+`, and If-Match wants W/"0"`) {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 	_, err = w.Delete(t.Context(), w.actor, scim.Users, "nobody", scim.Conditions{IfMatch: "*"})

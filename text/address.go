@@ -45,7 +45,8 @@ func toASCII(name string) (string, bool) {
 	}
 	name = strings.TrimSuffix(lowerASCII(strings.ReplaceAll(width.Fold.String(name), "。", ".")), ".")
 	encoded, err := idna.Lookup.ToASCII(name)
-	labels, original := strings.Split(encoded, "."), strings.Split(name, ".")
+	labels := strings.Split(encoded, ".")
+	original := strings.Split(name, ".")
 	if err != nil || len(labels) != len(original) {
 		return "", false
 	}
@@ -68,10 +69,13 @@ func ParseEmail(text string) (string, error) {
 	if _, inner, found := strings.Cut(address, "<"); found {
 		address, _, _ = strings.Cut(inner, ">")
 	}
-	if scheme, rest, found := strings.Cut(address, ":"); found && strings.EqualFold(strings.TrimFunc(scheme, IsBlank), "mailto") {
+	if scheme, rest, found := strings.Cut(address, ":"); found &&
+		strings.EqualFold(strings.TrimFunc(scheme, IsBlank), "mailto") {
 		address, _, _ = strings.Cut(rest, "?")
 	}
-	address = strings.TrimFunc(address, func(r rune) bool { return IsBlank(r) || strings.ContainsRune(quoteMarks+".,;:!?()<>[]。", r) })
+	address = strings.TrimFunc(address, func(r rune) bool {
+		return IsBlank(r) || strings.ContainsRune(quoteMarks+".,;:!?()<>[]。", r)
+	})
 	if at := strings.LastIndexByte(address, '@'); at > 0 {
 		domain, ok := toASCII(strings.TrimFunc(address[at+1:], IsBlank))
 		address = strings.TrimFunc(address[:at], IsBlank) + "@" + domain
@@ -151,7 +155,8 @@ func ParseURI(text string) (string, error) {
 // ParseContact parses a support URL or email address, and returns it as a link target.
 func ParseContact(text string) (string, error) {
 	input := trimInput(text)
-	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) { // keep the link as is, since it may include a subject
+	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) {
+		// keep the link as is, since it may include a subject
 		return input, nil
 	}
 	if !strings.Contains(input, "@") || strings.Contains(input, "/") {

@@ -11,9 +11,11 @@ import (
 
 // colorNames maps the basic CSS color names to their hex values.
 var colorNames = map[string]string{
-	"aqua": "0ff", "black": "000", "blue": "00f", "fuchsia": "f0f", "gray": "808080", "green": "008000", "grey": "808080", "lime": "0f0",
-	"maroon": "800000", "navy": "000080", "olive": "808000", "orange": "ffa500", "purple": "800080", "red": "f00", "silver": "c0c0c0",
-	"teal": "008080", "white": "fff", "yellow": "ff0",
+	"aqua": "0ff", "black": "000", "blue": "00f", "fuchsia": "f0f", "gray": "808080", "green": "008000",
+	"grey": "808080", "lime": "0f0",
+	"maroon": "800000", "navy": "000080", "olive": "808000", "orange": "ffa500", "purple": "800080", "red": "f00",
+	"silver": "c0c0c0",
+	"teal":   "008080", "white": "fff", "yellow": "ff0",
 }
 
 var (

@@ -96,7 +96,8 @@ func IsBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, 
 
 // quotes lists the pairs of quotation marks that keyboards and word processors produce in various locales.
 var quotes = [...]struct{ open, close string }{
-	{`"`, `"`}, {`'`, `'`}, {"`", "`"}, {"“", "”"}, {"„", "“"}, {"„", "”"}, {"”", "”"}, {"‘", "’"}, {"‚", "‘"}, {"’", "’"}, {"«", "»"}, {"»", "«"}, {"‹", "›"}, {"「", "」"},
+	{`"`, `"`}, {`'`, `'`}, {"`", "`"}, {"“", "”"}, {"„", "“"}, {"„", "”"}, {"”", "”"}, {"‘", "’"}, {"‚", "‘"},
+	{"’", "’"}, {"«", "»"}, {"»", "«"}, {"‹", "›"}, {"「", "」"},
 }
 
 // quoteMarks contains every character in quotes.
@@ -122,7 +123,8 @@ func unquote(text string) string {
 		if !opened {
 			continue
 		}
-		if inner, closed := strings.CutSuffix(inner, q.close); closed && !strings.Contains(inner, q.open) && !strings.Contains(inner, q.close) {
+		if inner, closed := strings.CutSuffix(inner, q.close); closed && !strings.Contains(inner, q.open) &&
+			!strings.Contains(inner, q.close) {
 			return inner
 		}
 	}

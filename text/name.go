@@ -16,7 +16,8 @@ func ParseName(text string) (string, error) {
 		switch {
 		case unicode.Is(unicode.Zs, r):
 			return ' '
-		case r == '\u200b' || r == '\u2060' || r == '\ufeff' || r == '\u00ad': // zero-width characters that no writing system needs
+		case r == '\u200b' || r == '\u2060' || r == '\ufeff' || r == '\u00ad':
+			// zero-width characters that no writing system needs
 			return -1
 		}
 		return r
@@ -85,10 +86,14 @@ func ParsePhone(text string) (string, error) {
 // semicolons or line breaks.
 func ParsePatterns(text string) ([]string, error) {
 	var all []string
-	for _, part := range strings.FieldsFunc(trimInput(text), func(r rune) bool { return strings.ContainsRune(",;，；、\n\r", r) }) {
+	for _, part := range strings.FieldsFunc(trimInput(text), func(r rune) bool {
+		return strings.ContainsRune(",;，；、\n\r", r)
+	}) {
 		name, _ := ParseName(part)
-		if strings.HasPrefix(name, "^") || strings.HasSuffix(name, "$") || strings.Contains(name, ".*") || strings.HasPrefix(name, "%") || strings.HasSuffix(name, "%") {
-			return nil, message.Errorf("%q is not a valid filter; use a group name with * for any text, such as %q", truncate(name), truncate(suggestPattern(name)))
+		if strings.HasPrefix(name, "^") || strings.HasSuffix(name, "$") || strings.Contains(name, ".*") ||
+			strings.HasPrefix(name, "%") || strings.HasSuffix(name, "%") {
+			return nil, message.Errorf("%q is not a valid filter; use a group name with * for any text, such as %q",
+				truncate(name), truncate(suggestPattern(name)))
 		}
 		if name != "" {
 			all = append(all, name)

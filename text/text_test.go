@@ -40,10 +40,14 @@ func TestKinds_normalizeOrRejectInput(t *testing.T) {
 
 func TestParsePatterns(t *testing.T) {
 	for given, want := range map[string]string{
-		"eng-*, it": "eng-* | it", "eng-*; it": "eng-* | it", "eng-*,it,": "eng-* | it", "eng-*\nit\n": "eng-* | it", "eng-*\r\nit": "eng-* | it", "Eng *": "Eng *",
-		" eng-* ": "eng-*", `"eng-*"`: "eng-*", "“eng-*”, „it“": "eng-* | it", "Site\u00a0A": "Site A", `"eng-*, it"`: "eng-* | it", "*": "*", "*-admins": "*-admins", "a*b*c": "a*b*c",
-		"R&D (Berlin)": "R&D (Berlin)", "100% remote": "100% remote", "C++": "C++", "it": "it", "": "", " ": "", ",": "", "cost-$5 off": "cost-$5 off",
-		"^eng-.*$": rejected, "eng%": rejected, "%eng": rejected, "eng-.*": rejected, "^eng": rejected, "eng$": rejected, "it, eng%": rejected, "%eng%": rejected, ".*": rejected, "'^eng-.*$'": rejected,
+		"eng-*, it": "eng-* | it", "eng-*; it": "eng-* | it", "eng-*,it,": "eng-* | it", "eng-*\nit\n": "eng-* | it",
+		"eng-*\r\nit": "eng-* | it", "Eng *": "Eng *",
+		" eng-* ": "eng-*", `"eng-*"`: "eng-*", "“eng-*”, „it“": "eng-* | it", "Site\u00a0A": "Site A",
+		`"eng-*, it"`: "eng-* | it", "*": "*", "*-admins": "*-admins", "a*b*c": "a*b*c",
+		"R&D (Berlin)": "R&D (Berlin)", "100% remote": "100% remote", "C++": "C++", "it": "it", "": "", " ": "",
+		",": "", "cost-$5 off": "cost-$5 off",
+		"^eng-.*$": rejected, "eng%": rejected, "%eng": rejected, "eng-.*": rejected, "^eng": rejected,
+		"eng$": rejected, "it, eng%": rejected, "%eng%": rejected, ".*": rejected, "'^eng-.*$'": rejected,
 	} {
 		got := rejected
 		if all, err := text.ParsePatterns(given); err == nil {
@@ -64,16 +68,22 @@ func TestParseDuration(t *testing.T) {
 	const day = 24 * time.Hour
 	for given, want := range map[string]time.Duration{
 		"0": 0, "90s": 90 * time.Second, "8760h": 365 * day, "365d": 365 * day, "2w": 14 * day, "1w2d12h": 9*day + 12*time.Hour,
-		"1.5d": 36 * time.Hour, ".5d": 12 * time.Hour, "-1h": -time.Hour, "1d250ms": day + 250*time.Millisecond, "0d": 0, "106751d": 106751 * day,
-		" 90m ": 90 * time.Minute, "1 d": day, "365days": 365 * day, "365 days": 365 * day, "1 day": day, "12 hours": 12 * time.Hour, `"7d"`: 7 * day,
-		"30\u00a0days": 30 * day, "1 day and 12 hours": 36 * time.Hour, "1 day, 12 hours": 36 * time.Hour, "2 Weeks": 14 * day, "7D": 7 * day, "12H": 12 * time.Hour,
+		"1.5d": 36 * time.Hour, ".5d": 12 * time.Hour, "-1h": -time.Hour, "1d250ms": day + 250*time.Millisecond,
+		"0d": 0, "106751d": 106751 * day,
+		" 90m ": 90 * time.Minute, "1 d": day, "365days": 365 * day, "365 days": 365 * day, "1 day": day,
+		"12 hours": 12 * time.Hour, `"7d"`: 7 * day,
+		"30\u00a0days": 30 * day, "1 day and 12 hours": 36 * time.Hour, "1 day, 12 hours": 36 * time.Hour,
+		"2 Weeks": 14 * day, "7D": 7 * day, "12H": 12 * time.Hour,
 		"45 min": 45 * time.Minute, "1h 30m": 90 * time.Minute, "90 sec": 90 * time.Second, "1 hr": time.Hour, "“2w”": 14 * day,
 	} {
 		if got, err := text.ParseDuration(given); err != nil || got != want {
 			t.Errorf("ParseDuration(%q) = %s, %v; want %s", given, got, err, want)
 		}
 	}
-	for _, given := range []string{"", " ", "1", "30", "d", "1y", "1 year", "3 months", "5M", "-1d", "1d-1h", "106752d", "99999999999999999999d", "1e3d", "٣d", "1d1", strings.Repeat("1d", 1000)} {
+	for _, given := range []string{
+		"", " ", "1", "30", "d", "1y", "1 year", "3 months", "5M", "-1d", "1d-1h", "106752d", "99999999999999999999d",
+		"1e3d", "٣d", "1d1", strings.Repeat("1d", 1000),
+	} {
 		if got, err := text.ParseDuration(given); err == nil {
 			t.Errorf("ParseDuration(%q) = %s, want an error", given, got)
 		}
@@ -82,14 +92,21 @@ func TestParseDuration(t *testing.T) {
 
 func TestParseTime(t *testing.T) {
 	for given, want := range map[string]string{
-		"2030-01-31T12:00:00Z": "2030-01-31T12:00:00Z", "2030-01-31T12:00:00+02:00": "2030-01-31T10:00:00Z", " 2030-01-31T12:00:00Z ": "2030-01-31T12:00:00Z",
-		"2030-01-31T12:00": "2030-01-31T12:00:00Z", "2030-01-31T12:00:30": "2030-01-31T12:00:30Z", "2030-01-31 12:00": "2030-01-31T12:00:00Z",
-		"2030-01-31 12:00:30": "2030-01-31T12:00:30Z", "2030-01-31 12:00 UTC": "2030-01-31T12:00:00Z", "2030-01-31 12:00Z": "2030-01-31T12:00:00Z", "2030-01-31 12:00:00+02:00": "2030-01-31T10:00:00Z",
-		"2030-01-31": "2030-02-01T00:00:00Z", "2030-1-31": "2030-02-01T00:00:00Z", "2030/01/31": "2030-02-01T00:00:00Z", "31.01.2030": "2030-02-01T00:00:00Z",
-		"31.1.2030": "2030-02-01T00:00:00Z", "31 Jan 2030": "2030-02-01T00:00:00Z", "31 January 2030": "2030-02-01T00:00:00Z", "Jan 31, 2030": "2030-02-01T00:00:00Z",
-		"January 31, 2030": "2030-02-01T00:00:00Z", "20300131": "2030-02-01T00:00:00Z", `"2030-01-31"`: "2030-02-01T00:00:00Z", "2030-12-31": "2031-01-01T00:00:00Z",
+		"2030-01-31T12:00:00Z": "2030-01-31T12:00:00Z", "2030-01-31T12:00:00+02:00": "2030-01-31T10:00:00Z",
+		" 2030-01-31T12:00:00Z ": "2030-01-31T12:00:00Z",
+		"2030-01-31T12:00":       "2030-01-31T12:00:00Z", "2030-01-31T12:00:30": "2030-01-31T12:00:30Z",
+		"2030-01-31 12:00":    "2030-01-31T12:00:00Z",
+		"2030-01-31 12:00:30": "2030-01-31T12:00:30Z", "2030-01-31 12:00 UTC": "2030-01-31T12:00:00Z",
+		"2030-01-31 12:00Z": "2030-01-31T12:00:00Z", "2030-01-31 12:00:00+02:00": "2030-01-31T10:00:00Z",
+		"2030-01-31": "2030-02-01T00:00:00Z", "2030-1-31": "2030-02-01T00:00:00Z", "2030/01/31": "2030-02-01T00:00:00Z",
+		"31.01.2030": "2030-02-01T00:00:00Z",
+		"31.1.2030":  "2030-02-01T00:00:00Z", "31 Jan 2030": "2030-02-01T00:00:00Z",
+		"31 January 2030": "2030-02-01T00:00:00Z", "Jan 31, 2030": "2030-02-01T00:00:00Z",
+		"January 31, 2030": "2030-02-01T00:00:00Z", "20300131": "2030-02-01T00:00:00Z",
+		`"2030-01-31"`: "2030-02-01T00:00:00Z", "2030-12-31": "2031-01-01T00:00:00Z",
 		"2028-02-29": "2028-03-01T00:00:00Z",
-		"":           rejected, "soon": rejected, "01/02/2030": rejected, "2030": rejected, "2029-02-29": rejected, "31.01.30": rejected, "12:00": rejected, "2030-01-31T25:00:00Z": rejected,
+		"":           rejected, "soon": rejected, "01/02/2030": rejected, "2030": rejected, "2029-02-29": rejected,
+		"31.01.30": rejected, "12:00": rejected, "2030-01-31T25:00:00Z": rejected,
 		"2030-01-31, 2030-02-01": rejected,
 	} {
 		got := rejected
@@ -108,8 +125,10 @@ func TestParseTime(t *testing.T) {
 func TestParseChoices(t *testing.T) {
 	allowed := []string{"sign-in", "domains", "changes_requested", "DELETE"}
 	for given, want := range map[string]string{
-		"sign-in": "sign-in", "Sign-In": "sign-in", "sign_in": "sign-in", "sign in": "sign-in", " sign-in ": "sign-in", `"sign-in"`: "sign-in",
-		"sign-in, domains": "sign-in | domains", "sign-in;domains": "sign-in | domains", "domains sign-in": "domains | sign-in", "“domains”": "domains", `"sign-in, domains"`: "sign-in | domains",
+		"sign-in": "sign-in", "Sign-In": "sign-in", "sign_in": "sign-in", "sign in": "sign-in", " sign-in ": "sign-in",
+		`"sign-in"`:        "sign-in",
+		"sign-in, domains": "sign-in | domains", "sign-in;domains": "sign-in | domains",
+		"domains sign-in": "domains | sign-in", "“domains”": "domains", `"sign-in, domains"`: "sign-in | domains",
 		"changes requested": "changes_requested", "Changes-Requested": "changes_requested", "delete": "DELETE",
 		"": rejected, "signin": rejected, "sign-in, teams": rejected, ",": rejected,
 	} {
@@ -151,7 +170,9 @@ func FuzzKinds(f *testing.F) {
 }
 
 func FuzzDuration(f *testing.F) {
-	for _, seed := range []string{"365d", "2w", "1w2d3h4m5s6ms7us8ns", "9223372036854775807ns", ".d", "1.d", "-2w", "1 day, 2 hours"} {
+	for _, seed := range []string{
+		"365d", "2w", "1w2d3h4m5s6ms7us8ns", "9223372036854775807ns", ".d", "1.d", "-2w", "1 day, 2 hours",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, given string) {

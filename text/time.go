@@ -64,8 +64,13 @@ func ParseDuration(text string) (time.Duration, error) {
 // timeLayouts and dateLayouts are the accepted formats for times and dates. Formats in which the month and day could be
 // confused are omitted.
 var (
-	timeLayouts = []string{"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02 15:04:05", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00", "2006-01-02T15:04Z07:00", "2006-01-02 15:04 UTC"}
-	dateLayouts = []string{"2006-1-2", "2006/1/2", "2.1.2006", "2 Jan 2006", "2 January 2006", "Jan 2, 2006", "January 2, 2006", "20060102"}
+	timeLayouts = []string{
+		"2006-01-02T15:04", "2006-01-02T15:04:05", "2006-01-02 15:04", "2006-01-02 15:04:05",
+		"2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00", "2006-01-02T15:04Z07:00", "2006-01-02 15:04 UTC",
+	}
+	dateLayouts = []string{
+		"2006-1-2", "2006/1/2", "2.1.2006", "2 Jan 2006", "2 January 2006", "Jan 2, 2006", "January 2, 2006", "20060102",
+	}
 )
 
 // ParseDate parses a date and returns the start of that day in UTC.
@@ -114,5 +119,6 @@ func parseTimeOrDate(text string, offsetDays int) (time.Time, error) {
 	if day, err := ParseDate(input); err == nil {
 		return day.AddDate(0, 0, offsetDays), nil
 	}
-	return time.Time{}, message.Errorf("%q is not a date or time; use a format like 2030-01-31 or 2030-01-31T12:00:00Z", truncate(input))
+	return time.Time{}, message.Errorf("%q is not a date or time; use a format like 2030-01-31 or 2030-01-31T12:00:00Z",
+		truncate(input))
 }

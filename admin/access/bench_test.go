@@ -72,7 +72,9 @@ func newBenchLedger(b *testing.B) *fsmtest.Ledger {
 func manualBenchSettings() directory.AccessSettings {
 	s := directory.AccessSettings{Mode: directory.AccessManual}
 	for i := range benchMappings {
-		s.Manual.Teams = append(s.Manual.Teams, directory.GroupTeam{Group: groupID(i * 10), Team: teamID(i), Role: directory.RoleMember})
+		s.Manual.Teams = append(s.Manual.Teams, directory.GroupTeam{
+			Group: groupID(i * 10), Team: teamID(i), Role: directory.RoleMember,
+		})
 		s.Manual.Roles = append(s.Manual.Roles, directory.GroupRole{Group: groupID(i), Role: directory.RoleAdministrator})
 	}
 	return s
@@ -98,7 +100,10 @@ func BenchmarkAccess(b *testing.B) {
 			b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N)/1000, "cpu-µs/op")
 		})
 	}
-	organization := func() *state.Organization { o, _ := l.FSM.View().Organization(acme); return o }
+	organization := func() *state.Organization {
+		o, _ := l.FSM.View().Organization(acme)
+		return o
+	}
 	for _, settings := range []directory.AccessSettings{{}, manualBenchSettings()} {
 		now := directory.Time(l.Now().UnixMicro())
 		save := func() {
@@ -123,8 +128,12 @@ func BenchmarkAccess(b *testing.B) {
 				return settings.Mode == directory.AccessAuto && t.Group == nil // such teams are empty in auto mode
 			})
 			for i := 0; b.Loop(); i++ {
-				call := api.Call{Organization: string(acme), ID: string(teams[i*7919%len(teams)].ID), Caller: api.Caller{Authority: api.Operator}}
-				if page, err := service.ListMembers(b.Context(), call, api.Paging{PageSize: 100}); err != nil || len(page.Members) != 100 {
+				call := api.Call{
+					Organization: string(acme), ID: string(teams[i*7919%len(teams)].ID),
+					Caller: api.Caller{Authority: api.Operator},
+				}
+				if page, err := service.ListMembers(b.Context(), call, api.Paging{PageSize: 100}); err != nil ||
+					len(page.Members) != 100 {
 					b.Fatal(len(page.Members), err)
 				}
 			}
@@ -136,7 +145,9 @@ func BenchmarkAccess(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				changed := dryRunAll(l.FSM.View(), &command.PutAccess{ExpectVersion: o.Rules().Settings().Version, Settings: other})
+				changed := dryRunAll(l.FSM.View(), &command.PutAccess{
+					ExpectVersion: o.Rules().Settings().Version, Settings: other,
+				})
 				access.Compare(o, changed, access.CompareOptions{Size: 100, Now: now})
 			}
 		})

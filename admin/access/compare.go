@@ -63,7 +63,12 @@ func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
 // returns totals for each team and role, and one page of the affected users.
 func Compare(before, after *state.Organization, opts CompareOptions) Difference {
 	c := comparison{
-		before: before, after: after, opts: opts, digest: sha256.New(), teams: make(map[directory.TeamID]*TeamDifference), roles: make(map[directory.RoleID]*RoleDifference),
+		before: before,
+		after:  after,
+		opts:   opts,
+		digest: sha256.New(),
+		teams:  make(map[directory.TeamID]*TeamDifference),
+		roles:  make(map[directory.RoleID]*RoleDifference),
 	}
 	if before == after {
 		c.People = collections.Count(before.AllUsers())
@@ -71,7 +76,9 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 	}
 	c.compareAutomaticTeams()
 	for user := range before.AllUsers() {
-		c.compareUser(&UserDifference{User: user, Before: before.Access(user, opts.Now), After: userAccess(after, user.Number, opts.Now)})
+		c.compareUser(&UserDifference{
+			User: user, Before: before.Access(user, opts.Now), After: userAccess(after, user.Number, opts.Now),
+		})
 	}
 	for user := range after.AllUsers() {
 		if _, existed := before.UserByNumber(user.Number); !existed {
@@ -141,7 +148,8 @@ func (c *comparison) teamName(id directory.TeamID) string {
 func (c *comparison) compareUser(p *UserDifference) {
 	c.People++
 	c.gains, c.loses = false, false
-	before, after := sortTeamsByID(p.Before.Teams), sortTeamsByID(p.After.Teams)
+	before := sortTeamsByID(p.Before.Teams)
+	after := sortTeamsByID(p.After.Teams)
 	for len(before) > 0 || len(after) > 0 {
 		switch {
 		case len(after) == 0 || len(before) > 0 && before[0].ID < after[0].ID:
@@ -246,7 +254,9 @@ func (c *comparison) result() Difference {
 	for _, team := range c.teams {
 		c.Teams = append(c.Teams, *team)
 	}
-	slices.SortFunc(c.Teams, func(a, b TeamDifference) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(c.Teams, func(a, b TeamDifference) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
+	})
 	for _, role := range c.roles {
 		c.Roles = append(c.Roles, *role)
 	}

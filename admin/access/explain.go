@@ -36,7 +36,8 @@ func (s *Service) Explain(ctx context.Context, call api.Call, in api.Explanation
 		return explainUnknownTeam(o, user, in.Of), nil
 	default:
 		ids := collections.Map(teams, func(t Team) string { return string(t.ID) + " (" + toAPITeamSummary(o, &t).Source + ")" })
-		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Of, len(ids), strings.Join(ids, ", "))
+		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Of,
+			len(ids), strings.Join(ids, ", "))
 	}
 	out.UserName, out.Outcome = user.UserName, explanationOutcome(o, user, &out)
 	return out, nil
@@ -59,10 +60,14 @@ func explanationOutcome(o *state.Organization, user *directory.User, e *api.Acce
 }
 
 func explainRole(o *state.Organization, access *directory.Access, role directory.RoleID) api.AccessExplanation {
-	reasons := slices.DeleteFunc(slices.Clone(access.Reasons), func(r directory.Reason) bool { // the owner role includes the administrator role
+	reasons := slices.DeleteFunc(slices.Clone(access.Reasons), func(r directory.Reason) bool {
+		// the owner role includes the administrator role
 		return r.Role != role && (role.Rank() == 0 || r.Role.Rank() < role.Rank())
 	})
-	out := api.AccessExplanation{Role: string(role), Access: newAccessRenderer(o).toAPIAccess(&directory.Access{Role: access.Role, Roles: access.Roles, Reasons: reasons})}
+	out := api.AccessExplanation{
+		Role:   string(role),
+		Access: newAccessRenderer(o).toAPIAccess(&directory.Access{Role: access.Role, Roles: access.Roles, Reasons: reasons}),
+	}
 	names := groupNames{o: o}
 	for _, m := range o.Rules().Settings().ActiveRules().Roles {
 		if m.Role == role {
@@ -74,7 +79,9 @@ func explainRole(o *state.Organization, access *directory.Access, role directory
 
 func explainTeam(o *state.Organization, access *directory.Access, team *Team) api.AccessExplanation {
 	memberships := slices.DeleteFunc(slices.Clone(access.Teams), func(t directory.TeamAccess) bool { return t.ID != team.ID })
-	out := api.AccessExplanation{TeamName: team.Name, Access: newAccessRenderer(o).toAPIAccess(&directory.Access{Teams: memberships})}
+	out := api.AccessExplanation{
+		TeamName: team.Name, Access: newAccessRenderer(o).toAPIAccess(&directory.Access{Teams: memberships}),
+	}
 	if team.Group != nil {
 		out.Groups = []string{team.Group.DisplayName}
 	}
@@ -93,7 +100,8 @@ func explainUnknownTeam(o *state.Organization, user *directory.User, name string
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
 	for _, group := range filteredOutGroups(o, user) {
 		if key := directory.Fold(name); key == directory.Fold(group.DisplayName) || key == directory.Fold(group.Formerly) {
-			out.Outcome, out.Access.WithoutTeam = "filtered", []api.GroupWithoutTeam{group}
+			out.Outcome = "filtered"
+			out.Access.WithoutTeam = []api.GroupWithoutTeam{group}
 			break
 		}
 	}

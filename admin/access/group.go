@@ -21,7 +21,8 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 	if err != nil {
 		return api.Groups{}, err
 	}
-	prefix, search := directory.Fold(in.Prefix), directory.Fold(strings.TrimSpace(in.Search))
+	prefix := directory.Fold(in.Prefix)
+	search := directory.Fold(strings.TrimSpace(in.Search))
 	key, number, _ := strings.Cut(after, "\x00")
 	_, last, _ := directory.ParsePair(number)
 	all := func(yield func(*directory.Group) bool) {
@@ -29,7 +30,8 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 			if !strings.HasPrefix(group.DisplayNameKey, prefix) {
 				return
 			}
-			if group.Source == directory.SourceSCIM && directory.ContainsSpelling(group.DisplayNameKey, search) && !yield(group) {
+			if group.Source == directory.SourceSCIM && directory.ContainsSpelling(group.DisplayNameKey, search) &&
+				!yield(group) {
 				return
 			}
 		}
@@ -40,7 +42,11 @@ func (s *Service) ListGroups(ctx context.Context, call api.Call, in api.GroupQue
 	groups, next := paging.Take(rows, size, func(g *directory.Group) string {
 		return g.DisplayNameKey + "\x00" + directory.FormatPair(0, uint32(g.Number))
 	})
-	return api.Groups{NextPage: next, Total: collections.Count(all), Groups: collections.Map(groups, func(g *directory.Group) api.Group { return toAPIGroup(o, g) })}, nil
+	return api.Groups{
+		NextPage: next,
+		Total:    collections.Count(all),
+		Groups:   collections.Map(groups, func(g *directory.Group) api.Group { return toAPIGroup(o, g) }),
+	}, nil
 }
 
 // toAPIGroup converts a group to its API form, including the teams and roles that the active group mappings assign to
@@ -61,7 +67,11 @@ func toAPIGroup(o *state.Organization, g *directory.Group) api.Group {
 		team, ok := FindTeam(o, mapping.Team)
 		if ok {
 			out.Teams = append(out.Teams, api.GroupTeam{
-				Group: string(g.ID), Name: g.DisplayName, Team: string(team.ID), TeamName: team.Name, Role: string(mapping.Role),
+				Group:    string(g.ID),
+				Name:     g.DisplayName,
+				Team:     string(team.ID),
+				TeamName: team.Name,
+				Role:     string(mapping.Role),
 			})
 		}
 	}

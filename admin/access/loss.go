@@ -21,8 +21,17 @@ import (
 
 func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {
 	out := api.Loss{
-		ID: strconv.FormatUint(l.Seq, 10), Begun: l.Begun.UTC(), Last: l.Last.UTC(), Actor: l.Actor, People: l.People, Memberships: l.Memberships,
-		Much: l.Notified, Partial: l.Partial, Restored: l.Restored + l.Regranted, RestoredBy: l.RestoredBy, Until: (l.Begun + directory.LossRetention).UTC(),
+		ID:          strconv.FormatUint(l.Seq, 10),
+		Begun:       l.Begun.UTC(),
+		Last:        l.Last.UTC(),
+		Actor:       l.Actor,
+		People:      l.People,
+		Memberships: l.Memberships,
+		Much:        l.Notified,
+		Partial:     l.Partial,
+		Restored:    l.Restored + l.Regranted,
+		RestoredBy:  l.RestoredBy,
+		Until:       (l.Begun + directory.LossRetention).UTC(),
 	}
 	if largest := LargestLossStep(o, l); largest != nil {
 		out.LossCause = toAPILossReason(largest)
@@ -63,7 +72,9 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	}
 	rows := collections.Filter(o.Losses(), func(l *directory.Loss) bool { return older(l.Seq, 0) && s.isVisible(l) })
 	losses, next := paging.Take(rows, size, func(l *directory.Loss) string { return directory.FormatPair(l.Seq, 0) })
-	return api.Losses{Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return toAPILoss(o, l) }), NextPage: next}, nil
+	return api.Losses{
+		Losses: collections.Map(losses, func(l *directory.Loss) api.Loss { return toAPILoss(o, l) }), NextPage: next,
+	}, nil
 }
 
 // isVisible reports whether the API shows a loss, which it does while access can still be restored or restored access
@@ -95,10 +106,15 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 	if err != nil {
 		return api.LossWithPeople{}, err
 	}
-	page, next := paging.Take(s.affectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string { return paging.FormatNumber(uint32(p.user.Number)) })
-	return api.LossWithPeople{Loss: toAPILoss(o, loss), Steps: summarizeSteps(o, loss), NextPage: next, Users: collections.Map(page, func(p affectedUser) api.LossOfUser {
-		return toAPIAffectedUser(o, loss, &p)
-	})}, nil
+	page, next := paging.Take(s.affectedUsers(o, loss, directory.Number(number)), size, func(p affectedUser) string {
+		return paging.FormatNumber(uint32(p.user.Number))
+	})
+	return api.LossWithPeople{
+		Loss: toAPILoss(o, loss), Steps: summarizeSteps(o, loss), NextPage: next,
+		Users: collections.Map(page, func(p affectedUser) api.LossOfUser {
+			return toAPIAffectedUser(o, loss, &p)
+		}),
+	}, nil
 }
 
 // summarizeSteps merges the steps of a loss that have the same cause and are close in time, because an identity
@@ -240,7 +256,9 @@ func withCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	if step == nil {
 		return item
 	}
-	item.At, item.Actor, item.Request = step.At.UTCOrNil(), step.Actor, step.Request
+	item.At = step.At.UTCOrNil()
+	item.Actor = step.Actor
+	item.Request = step.Request
 	item.LossCause = toAPILossReason(step)
 	return item
 }
@@ -284,7 +302,8 @@ func (p *currentAccess) describeAccess(loss *directory.Loss, step *directory.Los
 		for _, grant := range p.grants {
 			if grant.Loss == loss.Seq {
 				team, _ := p.o.StoredTeam(grant.Team)
-				items = append(items, toAPILostAccess(&directory.LossStep{Team: grant.Team, Role: grant.Role}, team, "restored"))
+				items = append(items,
+					toAPILostAccess(&directory.LossStep{Team: grant.Team, Role: grant.Role}, team, "restored"))
 			}
 		}
 		return items
@@ -319,7 +338,8 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 		return api.LossRestored{}, err
 	}
 	if loss.Expired(s.now()) {
-		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "", "this loss can no longer be restored; losses are kept for 30 days")
+		return api.LossRestored{}, directory.Errorf(directory.KindConflict, "",
+			"this loss can no longer be restored; losses are kept for 30 days")
 	}
 	part, err := parseLossPart(o, loss, &in)
 	if err != nil {
@@ -339,7 +359,8 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 		})
 		switch {
 		case len(in.Users) > 0 && !wanted[id], len(selected) == 0:
-		case p.deleted || !p.user.Active || !o.Rules().GroupsApplyTo(p.user) && !slices.ContainsFunc(selected, directory.LossFact.IsTeamOrRole):
+		case p.deleted || !p.user.Active ||
+			!o.Rules().GroupsApplyTo(p.user) && !slices.ContainsFunc(selected, directory.LossFact.IsTeamOrRole):
 			leftOut++
 		default:
 			ids = append(ids, p.user.ID)
@@ -348,7 +369,8 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	}
 	for _, id := range in.Users {
 		if wanted[id] {
-			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users", "user %q was not affected by this loss", directory.Truncate(id, 128))
+			return api.LossRestored{}, directory.Errorf(directory.KindInvalid, "users",
+				"user %q was not affected by this loss", directory.Truncate(id, 128))
 		}
 	}
 	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
@@ -364,7 +386,9 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 }
 
 // parseLossPart returns the part of a loss that a request selects.
-func parseLossPart(o *state.Organization, loss *directory.Loss, in *api.LossRestoration) (part directory.LossSelector, err error) {
+func parseLossPart(
+	o *state.Organization, loss *directory.Loss, in *api.LossRestoration,
+) (part directory.LossSelector, err error) {
 	part.From, part.Until = toLedgerTime(in.Since), toLedgerTime(in.Until)
 	if in.Until != nil {
 		part.Until = max(part.Until, 1)
@@ -372,7 +396,8 @@ func parseLossPart(o *state.Organization, loss *directory.Loss, in *api.LossRest
 	for i, name := range in.Groups {
 		found := findLossGroups(o, loss, strings.TrimSpace(name))
 		if len(found) == 0 {
-			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i), "no user lost access through group %q in this loss", directory.Truncate(name, 128))
+			return part, directory.Errorf(directory.KindInvalid, fmt.Sprintf("groups.%d", i),
+				"no user lost access through group %q in this loss", directory.Truncate(name, 128))
 		}
 		part.Groups = append(part.Groups, found...)
 	}
@@ -415,7 +440,8 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	find := newUserFinder(o)
 	for fact := range restoredFacts(o, loss, 0) {
 		p, ok := find(fact.User)
-		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) { // facts are sorted by user
+		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
+			// facts are sorted by user
 			ids = append(ids, p.user.ID)
 		}
 	}

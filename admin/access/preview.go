@@ -90,7 +90,10 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 	for i := range d.Page {
 		p := &d.Page[i]
 		out.Page = append(out.Page, api.PersonChange{
-			ID: string(p.User.ID), UserName: p.User.UserName, Before: renderer.toAPIAccess(&p.Before), After: renderer.toAPIAccess(&p.After),
+			ID:       string(p.User.ID),
+			UserName: p.User.UserName,
+			Before:   renderer.toAPIAccess(&p.Before),
+			After:    renderer.toAPIAccess(&p.After),
 		})
 	}
 	if d.More {

@@ -74,7 +74,8 @@ func referenceAccess(o *state.Organization, s *directory.AccessSettings, user *d
 		addRole(directory.RoleOwner)
 	}
 	for group := range o.AllGroups() {
-		if s.Waiting || user.Source != directory.SourceSCIM || !slices.Contains(slices.Collect(o.MembersOf(group.Number)), user.Number) {
+		if s.Waiting || user.Source != directory.SourceSCIM ||
+			!slices.Contains(slices.Collect(o.MembersOf(group.Number)), user.Number) {
 			continue
 		}
 		for _, mapping := range rules.Roles {
@@ -204,7 +205,9 @@ func TestCompare_matchesAppliedChange(t *testing.T) {
 		}
 		w.wantEqual("users on all pages", userIDsInPage(paged), userIDsInPage(want.Page))
 		same := access.Compare(changed, changed, opts)
-		w.wantEqual("difference between identical settings", []int{same.Gain, same.Lose, len(same.Teams), len(same.Roles)}, []int{0, 0, 0, 0})
+		w.wantEqual("difference between identical settings", []int{
+			same.Gain, same.Lose, len(same.Teams), len(same.Roles),
+		}, []int{0, 0, 0, 0})
 	})
 }
 
@@ -218,9 +221,11 @@ func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 // referenceDifference computes by brute force the difference between two states of an organization that have the same
 // users.
 func referenceDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
-	accessBefore, accessAfter := deriveAllAccess(before, now), deriveAllAccess(after, now)
+	accessBefore := deriveAllAccess(before, now)
+	accessAfter := deriveAllAccess(after, now)
 	old, current := teamsByScan(before), teamsByScan(after)
-	teams, roles := make(map[directory.TeamID]*access.TeamDifference), make(map[directory.RoleID]*access.RoleDifference)
+	teams := make(map[directory.TeamID]*access.TeamDifference)
+	roles := make(map[directory.RoleID]*access.RoleDifference)
 	for id, name := range old {
 		_, stays := current[id]
 		teams[id] = &access.TeamDifference{ID: id, Name: name, Removed: !stays}
@@ -298,11 +303,15 @@ func TestPutAccess_canBeUndone(t *testing.T) {
 		if changed == nil {
 			return
 		}
-		undo := &command.PutAccess{ExpectVersion: changed.Rules().Settings().Version, Settings: *changed.AccessHistory()[len(changed.AccessHistory())-1]}
+		undo := &command.PutAccess{
+			ExpectVersion: changed.Rules().Settings().Version,
+			Settings:      *changed.AccessHistory()[len(changed.AccessHistory())-1],
+		}
 		if changed = dryRunAll(w.FSM.View(), next, undo); changed == nil {
 			w.Fatal("restoring the previous settings was rejected")
 		}
-		w.wantEqual("access after changing and restoring the settings", deriveAllAccess(changed, w.now()), deriveAllAccess(o, w.now()))
+		w.wantEqual("access after changing and restoring the settings", deriveAllAccess(changed, w.now()),
+			deriveAllAccess(o, w.now()))
 	})
 }
 
@@ -342,7 +351,8 @@ func TestCommands_commuteForDifferentUsers(t *testing.T) {
 				continue
 			}
 			a, b := w.randomUserCommand(one), w.randomUserCommand(other)
-			first, second := dryRunAll(w.FSM.View(), a, b), dryRunAll(w.FSM.View(), b, a)
+			first := dryRunAll(w.FSM.View(), a, b)
+			second := dryRunAll(w.FSM.View(), b, a)
 			if first == nil || second == nil {
 				continue // one command was rejected, possibly because of the other
 			}
@@ -366,7 +376,9 @@ func TestMembers_matchesFullScan(t *testing.T) {
 			for more := true; more; { // simulate pages of one member
 				more = false
 				for user := range access.Members(o, id, after, w.now()) {
-					got, after, more = append(got, user.ID), user.Number, true
+					got = append(got, user.ID)
+					after = user.Number
+					more = true
 					break
 				}
 			}
@@ -404,7 +416,8 @@ func TestFilter_matchesFullScan(t *testing.T) {
 		o := w.organization()
 		for _, role := range []directory.RoleID{directory.RoleOwner, directory.RoleAdministrator, directory.RoleMember} {
 			f := access.Filter{Role: role}
-			found, want := make(map[directory.ResourceID]bool), make(map[directory.ResourceID]bool)
+			found := make(map[directory.ResourceID]bool)
+			want := make(map[directory.ResourceID]bool)
 			for user := range f.Candidates(o, 0, w.now()) {
 				if f.Matches(o, user, w.now()) {
 					found[user.ID] = true

@@ -87,7 +87,9 @@ func (w *randomOrg) randomGroup() *directory.Group {
 
 func (w *randomOrg) randomGroupFields() command.GroupFields {
 	name := oneOf(w, "Sales", "Sales Europe", "Design", "Board", "Staff")
-	return command.GroupFields{DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: fmt.Sprint("ext", w.IntN(9))}
+	return command.GroupFields{
+		DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: fmt.Sprint("ext", w.IntN(9)),
+	}
 }
 
 // randomCommand returns a command that changes users, groups or teams.
@@ -104,7 +106,10 @@ func (w *randomOrg) randomCommand() command.Payload {
 		fields := w.randomGroupFields()
 		return &command.UpdateGroup{ID: w.randomGroup().ID, Fields: &fields}
 	case n < 12:
-		return &command.PutTeam{ID: directory.TeamID(fmt.Sprint("team", w.IntN(4))), TeamFields: directory.TeamFields{Name: fmt.Sprint("Team ", w.IntN(4))}, NameKey: fmt.Sprint("team ", w.IntN(4))}
+		return &command.PutTeam{
+			ID:         directory.TeamID(fmt.Sprint("team", w.IntN(4))),
+			TeamFields: directory.TeamFields{Name: fmt.Sprint("Team ", w.IntN(4))}, NameKey: fmt.Sprint("team ", w.IntN(4)),
+		}
 	case n < 13:
 		return &command.DeleteTeam{ID: w.randomTeam()}
 	case n < 14:
@@ -112,7 +117,9 @@ func (w *randomOrg) randomCommand() command.Payload {
 	case n < 16:
 		return &command.RestoreUser{ID: w.randomUser()}
 	case n < 18:
-		return &command.ConvertUsers{IDs: []directory.ResourceID{w.randomUser()}, To: oneOf(w, directory.SourceSCIM, directory.SourceInvited)}
+		return &command.ConvertUsers{
+			IDs: []directory.ResourceID{w.randomUser()}, To: oneOf(w, directory.SourceSCIM, directory.SourceInvited),
+		}
 	default:
 		return w.randomUserCommand(w.randomUser())
 	}
@@ -143,7 +150,9 @@ func (w *randomOrg) randomPutAccess() *command.PutAccess {
 	current := w.organization().Rules().Settings()
 	next := directory.AccessSettings{
 		Mode: directory.AccessMode(w.IntN(2)), Waiting: w.IntN(10) == 0, OwnerByGroup: true,
-		Auto:   directory.AccessRules{DefaultRole: oneOf(w, "", "", directory.RoleAdministrator), TeamRole: oneOf(w, "", directory.RoleAdministrator)},
+		Auto: directory.AccessRules{
+			DefaultRole: oneOf(w, "", "", directory.RoleAdministrator), TeamRole: oneOf(w, "", directory.RoleAdministrator),
+		},
 		Manual: directory.AccessRules{DefaultRole: oneOf(w, "", "", directory.RoleMember)},
 	}
 	for _, name := range []string{"sales*", "*e*", "design", "board", "*s*a*", "none"} {
@@ -153,7 +162,9 @@ func (w *randomOrg) randomPutAccess() *command.PutAccess {
 	}
 	for range w.IntN(4) {
 		next.Auto.Roles = append(next.Auto.Roles, directory.GroupRole{Group: w.randomGroup().Origin(), Role: w.randomRole("")})
-		next.Manual.Roles = append(next.Manual.Roles, directory.GroupRole{Group: w.randomGroup().Origin(), Role: w.randomRole("")})
+		next.Manual.Roles = append(next.Manual.Roles, directory.GroupRole{
+			Group: w.randomGroup().Origin(), Role: w.randomRole(""),
+		})
 	}
 	var stored []directory.TeamID
 	for team := range w.organization().StoredTeamsFromName("") {
@@ -161,7 +172,9 @@ func (w *randomOrg) randomPutAccess() *command.PutAccess {
 	}
 	for range 6 {
 		if len(stored) > 0 {
-			next.Manual.Teams = append(next.Manual.Teams, directory.GroupTeam{Group: w.randomGroup().Origin(), Team: oneOf(w, stored...), Role: w.randomRole("any")})
+			next.Manual.Teams = append(next.Manual.Teams, directory.GroupTeam{
+				Group: w.randomGroup().Origin(), Team: oneOf(w, stored...), Role: w.randomRole("any"),
+			})
 		}
 	}
 	return &command.PutAccess{ExpectVersion: current.Version, Settings: next}

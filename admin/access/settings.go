@@ -23,7 +23,11 @@ func (s *Service) GetSettings(_ context.Context, _ api.Call, o *state.Organizati
 func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.AccessVersions, error) {
 	before := slices.Clone(o.AccessHistory())
 	slices.Reverse(before)
-	return api.AccessVersions{Versions: collections.Map(before, func(settings *directory.AccessSettings) api.Access { return toAPIAccessSettings(o, settings) })}, nil
+	return api.AccessVersions{
+		Versions: collections.Map(before, func(settings *directory.AccessSettings) api.Access {
+			return toAPIAccessSettings(o, settings)
+		}),
+	}, nil
 }
 
 // PutSettings applies new group mappings, provided that their effect still matches the preview. Otherwise, it returns
@@ -37,7 +41,8 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 		}
 		current, next := c.o.Rules().Settings(), &c.change.Settings
 		if in.Version != 0 && in.Version != current.Version {
-			staleErr = directory.Errorf(directory.KindStale, "version", "the group mappings have changed since you loaded them; review them again")
+			staleErr = directory.Errorf(directory.KindStale, "version",
+				"the group mappings have changed since you loaded them; review them again")
 			return nil
 		}
 		preview, err := s.preview(call, c, api.Paging{})
@@ -59,7 +64,9 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 		if err != nil {
 			return err
 		}
-		next.Actor, next.Modified, next.Version = call.Actor, result.Modified, result.Version
+		next.Actor = call.Actor
+		next.Modified = result.Modified
+		next.Version = result.Version
 		out = toAPIAccessSettings(c.o, next)
 		return nil
 	})
@@ -73,7 +80,8 @@ func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm 
 	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "confirm", "this change would make every user an %s; to continue, set confirm to %q", role, role)
+	return directory.Errorf(directory.KindInvalid, "confirm",
+		"this change would make every user an %s; to continue, set confirm to %q", role, role)
 }
 
 // mappingChange is a requested change of the group mappings, with the view and organization against which it was
@@ -89,7 +97,9 @@ func (c *mappingChange) isNoop() bool {
 }
 
 // parseMappingChange validates the requested group mappings and resolves the names of groups and teams in them to IDs.
-func (s *Service) parseMappingChange(ctx context.Context, call api.Call, in *api.AccessFields, convert []string) (*mappingChange, error) {
+func (s *Service) parseMappingChange(
+	ctx context.Context, call api.Call, in *api.AccessFields, convert []string,
+) (*mappingChange, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
 		return nil, err
@@ -102,14 +112,18 @@ func (s *Service) parseMappingChange(ctx context.Context, call api.Call, in *api
 	}
 	names := nameResolver{view: view, o: o, current: o.Rules().Settings(), groups: &groupNames{o: o}}
 	settings.Auto = directory.AccessRules{
-		DefaultRole: directory.RoleID(in.Auto.DefaultRole), Filter: names.resolveFilter("auto.filter", in.Auto.Filter), TeamRole: directory.RoleID(in.Auto.TeamRole),
-		Roles: names.resolveRoleMappings("auto.roles", in.Auto.Roles),
+		DefaultRole: directory.RoleID(in.Auto.DefaultRole),
+		Filter:      names.resolveFilter("auto.filter", in.Auto.Filter),
+		TeamRole:    directory.RoleID(in.Auto.TeamRole),
+		Roles:       names.resolveRoleMappings("auto.roles", in.Auto.Roles),
 	}
 	settings.Manual = directory.AccessRules{
 		DefaultRole: directory.RoleID(in.Manual.DefaultRole), Roles: names.resolveRoleMappings("manual.roles", in.Manual.Roles),
 		Teams: names.resolveTeamMappings("manual.teams", in.Manual.Teams),
 	}
-	settings.Guard = directory.Guard{People: in.Guard.People, Percent: in.Guard.Percent, Window: directory.Time(in.Guard.Window) * 1_000_000}
+	settings.Guard = directory.Guard{
+		People: in.Guard.People, Percent: in.Guard.Percent, Window: directory.Time(in.Guard.Window) * 1_000_000,
+	}
 	if err := cmp.Or(names.err, settings.Validate()); err != nil {
 		return nil, err
 	}
@@ -162,7 +176,9 @@ func (n *nameResolver) resolveTeamMappings(field string, list []api.GroupTeam) [
 	mappings := make([]directory.GroupTeam, len(list))
 	for i, m := range list {
 		mappings[i] = directory.GroupTeam{
-			Group: n.resolveGroup(field, m.Group, m.Name), Team: n.resolveTeam(field, m.Team, m.TeamName), Role: directory.RoleID(cmp.Or(m.Role, string(directory.RoleMember))),
+			Group: n.resolveGroup(field, m.Group, m.Name),
+			Team:  n.resolveTeam(field, m.Team, m.TeamName),
+			Role:  directory.RoleID(cmp.Or(m.Role, string(directory.RoleMember))),
 		}
 	}
 	return removeDuplicates(mappings)
@@ -181,8 +197,10 @@ func removeDuplicates[T comparable](list []T) []T {
 // checkNameMatches records an error if a mapping includes a name that differs from the actual name of the group or team
 // that it refers to. Otherwise, a user who edits only the name would not notice that the ID takes precedence.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
-	if name != "" && givenName != "" && directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
-		n.fail(field, "%s %s is named %q, not %q; correct the name, or use it instead of the ID", kind, directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
+	if name != "" && givenName != "" &&
+		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
+		n.fail(field, "%s %s is named %q, not %q; correct the name, or use it instead of the ID", kind,
+			directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }
 
@@ -214,7 +232,8 @@ func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 }
 
 func (n *nameResolver) isMapped(id directory.ResourceID) bool {
-	return slices.ContainsFunc(slices.Concat(n.current.Auto.Roles, n.current.Manual.Roles), func(m directory.GroupRole) bool { return m.Group == id }) ||
+	return slices.ContainsFunc(slices.Concat(n.current.Auto.Roles, n.current.Manual.Roles),
+		func(m directory.GroupRole) bool { return m.Group == id }) ||
 		slices.ContainsFunc(n.current.Manual.Teams, func(m directory.GroupTeam) bool { return m.Group == id })
 }
 
@@ -249,12 +268,18 @@ func toAPIAccessSettings(o *state.Organization, s *directory.AccessSettings) api
 				TeamRole: string(cmp.Or(s.Auto.TeamRole, directory.RoleMember)), Roles: toAPIGroupRoles(names, s.Auto.Roles),
 			},
 			Manual: api.ManualAccess{
-				DefaultRole: string(cmp.Or(s.Manual.DefaultRole, directory.RoleMember)), Roles: toAPIGroupRoles(names, s.Manual.Roles),
+				DefaultRole: string(cmp.Or(s.Manual.DefaultRole, directory.RoleMember)),
+				Roles:       toAPIGroupRoles(names, s.Manual.Roles),
 				Teams: collections.Map(s.Manual.Teams, func(m directory.GroupTeam) api.GroupTeam {
 					team, _ := FindTeam(o, m.Team)
 					group := names.lookup(m.Group)
 					return api.GroupTeam{
-						Group: string(m.Group), Name: group.name, Team: string(m.Team), TeamName: team.Name, Role: string(m.Role), GroupState: group.GroupState,
+						Group:      string(m.Group),
+						Name:       group.name,
+						Team:       string(m.Team),
+						TeamName:   team.Name,
+						Role:       string(m.Role),
+						GroupState: group.GroupState,
 					}
 				}),
 			},

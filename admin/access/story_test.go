@@ -28,10 +28,17 @@ type story struct {
 
 // newStory creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
 func newStory(t *testing.T, level uint64) *story {
-	s := &story{T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level), teams: make(map[string]directory.TeamID)}
+	s := &story{
+		T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level),
+		teams: make(map[string]directory.TeamID),
+	}
 	s.Stop(time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC))
-	s.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop}})
-	for name, source := range map[string]directory.Source{"Ada": directory.SourceSCIM, "Bob": directory.SourceSCIM, "Cleo": directory.SourceSCIM} {
+	s.MustApply(acme, &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop},
+	})
+	for name, source := range map[string]directory.Source{
+		"Ada": directory.SourceSCIM, "Bob": directory.SourceSCIM, "Cleo": directory.SourceSCIM,
+	} {
 		s.createUser(name, source)
 	}
 	s.createUser("Dan", directory.SourceInvited)
@@ -43,7 +50,9 @@ func newStory(t *testing.T, level uint64) *story {
 }
 
 func (s *story) createUser(name string, source directory.Source) {
-	s.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: newUserFields(name, true)})
+	s.MustApply(acme, &command.CreateUser{
+		ID: directory.ResourceID(name), Source: source, UserFields: newUserFields(name, true),
+	})
 }
 
 func newUserFields(name string, active bool) command.UserFields {
@@ -56,24 +65,43 @@ var sentences = []struct {
 	do      func(s *story, args ...string)
 }{
 	{`the provider makes group (\w+)(?: of (.+))?`, func(s *story, w ...string) { s.createGroup(w[0], w[0], w[1]) }},
-	{`the provider makes another group (\w+) of (.+)`, func(s *story, w ...string) { s.createGroup(w[0], "another "+w[0], w[1]) }},
+	{
+		`the provider makes another group (\w+) of (.+)`,
+		func(s *story, w ...string) { s.createGroup(w[0], "another "+w[0], w[1]) },
+	},
 	{`the provider renames group (\w+) to (\w+)`, func(s *story, w ...string) {
-		fields := command.GroupFields{DisplayName: w[1], DisplayNameKey: directory.Fold(w[1]), ExternalID: s.groupByName(w[0]).ExternalID}
+		fields := command.GroupFields{
+			DisplayName: w[1], DisplayNameKey: directory.Fold(w[1]), ExternalID: s.groupByName(w[0]).ExternalID,
+		}
 		s.MustApply(acme, &command.UpdateGroup{ID: s.groupByName(w[0]).ID, Fields: &fields})
 	}},
-	{`the provider deletes group (\w+)`, func(s *story, w ...string) { s.MustApply(acme, &command.DeleteGroup{ID: s.groupByName(w[0]).ID}) }},
+	{
+		`the provider deletes group (\w+)`,
+		func(s *story, w ...string) { s.MustApply(acme, &command.DeleteGroup{ID: s.groupByName(w[0]).ID}) },
+	},
 	{`the provider adds (.+) to group (\w+)`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.UpdateGroup{ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Add: s.parseMemberIDs(w[0])})
+		s.MustApply(acme, &command.UpdateGroup{
+			ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Add: s.parseMemberIDs(w[0]),
+		})
 	}},
 	{`the provider takes (.+) out of group (\w+)`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.UpdateGroup{ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Remove: s.parseMemberIDs(w[0])})
+		s.MustApply(acme, &command.UpdateGroup{
+			ID: s.groupByName(w[1]).ID, Mode: command.MembersDelta, Remove: s.parseMemberIDs(w[0]),
+		})
 	}},
 	{`the provider (deactivates|activates) (\w+)`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.ReplaceUser{ID: directory.ResourceID(w[1]), UserFields: newUserFields(w[1], w[0] == "activates")})
+		s.MustApply(acme, &command.ReplaceUser{
+			ID: directory.ResourceID(w[1]), UserFields: newUserFields(w[1], w[0] == "activates"),
+		})
 	}},
-	{`the provider deletes (\w+)`, func(s *story, w ...string) { s.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(w[0])}) }},
+	{
+		`the provider deletes (\w+)`,
+		func(s *story, w ...string) { s.MustApply(acme, &command.DeleteUser{ID: directory.ResourceID(w[0])}) },
+	},
 	{`the provider brings (\w+), who was invited`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(s.newID(w[0])), Source: directory.SourceSCIM, UserFields: newUserFields(w[0], true)})
+		s.MustApply(acme, &command.CreateUser{
+			ID: directory.ResourceID(s.newID(w[0])), Source: directory.SourceSCIM, UserFields: newUserFields(w[0], true),
+		})
 	}},
 	{`an owner invites (\w+) to team (\w+)`, func(s *story, w ...string) {
 		s.MustApply(acme, &command.CreateUser{
@@ -81,7 +109,10 @@ var sentences = []struct {
 			Invitation: command.Invitation{Grants: []command.Grant{{Team: s.teamID(w[1]), Role: directory.RoleMember}}},
 		})
 	}},
-	{`(\w+) is restored`, func(s *story, w ...string) { s.MustApply(acme, &command.RestoreUser{ID: directory.ResourceID(w[0])}) }},
+	{
+		`(\w+) is restored`,
+		func(s *story, w ...string) { s.MustApply(acme, &command.RestoreUser{ID: directory.ResourceID(w[0])}) },
+	},
 	{`(\w+) is taken from the provider`, func(s *story, w ...string) {
 		s.MustApply(acme, &command.ConvertUsers{IDs: s.parseMemberIDs(w[0]), To: directory.SourceInvited})
 	}},
@@ -90,26 +121,41 @@ var sentences = []struct {
 	}},
 
 	{`an owner makes team (\w+)`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.PutTeam{ID: directory.TeamID(s.newID("team")), TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0])})
+		s.MustApply(acme, &command.PutTeam{
+			ID: directory.TeamID(s.newID("team")), TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0]),
+		})
 	}},
 	{`an owner puts (\w+) into team (\w+)(?: as (\w+))?( for an hour)?`, func(s *story, w ...string) {
-		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrMember(w[2]), Expires: s.expiry(w[3])})
+		s.putGrant(command.Grant{
+			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Role: roleOrMember(w[2]), Expires: s.expiry(w[3]),
+		})
 	}},
 	{`an owner takes (\w+) out of team (\w+)`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(w[0]), Team: s.teamID(w[1])}}})
+		s.MustApply(acme, &command.ChangeGrants{
+			Drop: []command.Grant{{User: directory.ResourceID(w[0]), Team: s.teamID(w[1])}},
+		})
 	}},
 	{`an owner makes (\w+), who is in team (\w+), its (\w+)( for an hour)?`, func(s *story, w ...string) {
-		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Override: true, Role: roleOrMember(w[2]), Expires: s.expiry(w[3])})
+		s.putGrant(command.Grant{
+			User: directory.ResourceID(w[0]), Team: s.teamID(w[1]), Override: true, Role: roleOrMember(w[2]),
+			Expires: s.expiry(w[3]),
+		})
 	}},
 	{`an owner makes (\w+) (administrator|owner|billing)( for an hour)?`, func(s *story, w ...string) {
 		s.putGrant(command.Grant{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1]), Expires: s.expiry(w[2])})
 	}},
 	{`(\w+) is (administrator|owner|billing) by hand no more`, func(s *story, w ...string) {
-		s.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1])}}})
+		s.MustApply(acme, &command.ChangeGrants{
+			Drop: []command.Grant{{User: directory.ResourceID(w[0]), Role: roleOrMember(w[1])}},
+		})
 	}},
 
 	{`all groups make teams`, func(s *story, _ ...string) {
-		s.updateSettings(func(a *directory.AccessSettings) { a.Mode, a.Auto.Filter, a.Waiting = directory.AccessAuto, nil, false })
+		s.updateSettings(func(a *directory.AccessSettings) {
+			a.Mode = directory.AccessAuto
+			a.Auto.Filter = nil
+			a.Waiting = false
+		})
 	}},
 	{`only groups called (.+) make teams`, func(s *story, w ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) {
@@ -130,13 +176,17 @@ var sentences = []struct {
 		mapping := directory.GroupRole{Group: s.groupByName(w[0]).Origin(), Role: roleOrMember(w[1])}
 		s.updateSettings(func(a *directory.AccessSettings) {
 			in := a.ActiveRules()
-			in.Roles, a.OwnerByGroup = append(slices.Clip(in.Roles), mapping), true
+			in.Roles = append(slices.Clip(in.Roles), mapping)
+			a.OwnerByGroup = true
 		})
 	}},
 	{`everybody is (\w+)`, func(s *story, w ...string) {
 		s.updateSettings(func(a *directory.AccessSettings) { a.ActiveRules().DefaultRole = roleOrMember(w[0]) })
 	}},
-	{`groups give nothing yet`, func(s *story, _ ...string) { s.updateSettings(func(a *directory.AccessSettings) { a.Waiting = true }) }},
+	{
+		`groups give nothing yet`,
+		func(s *story, _ ...string) { s.updateSettings(func(a *directory.AccessSettings) { a.Waiting = true }) },
+	},
 	{`the settings before are put back`, func(s *story, _ ...string) {
 		before := s.organization().AccessHistory()
 		s.updateSettings(func(a *directory.AccessSettings) { *a = *before[len(before)-1] })
@@ -148,7 +198,10 @@ var sentences = []struct {
 		fmt.Sscan(w[0], &days)
 		s.Advance(days * 24 * time.Hour)
 	}},
-	{`the region is upgraded`, func(s *story, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.FourthLevel}) }},
+	{
+		`the region is upgraded`,
+		func(s *story, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.FourthLevel}) },
+	},
 	{`team (\w+) is the one that was (\w+)`, func(s *story, w ...string) {
 		if now := s.findTeams(w[0]); len(now) != 1 || now[0].ID != s.teams[w[1]] {
 			s.Errorf("team %s is %v, not %s", w[0], now, s.teams[w[1]])
@@ -156,11 +209,19 @@ var sentences = []struct {
 	}},
 	{`nobody may rename team (\w+): (.+)`, func(s *story, w ...string) {
 		stored, _ := s.organization().StoredTeam(s.teamID(w[0]))
-		s.wantRejected(&command.PutTeam{ID: s.teamID(w[0]), ExpectVersion: cmp.Or(stored, new(directory.Team)).Version, TeamFields: directory.TeamFields{Name: "Other"}, NameKey: "other"}, w[1])
+		s.wantRejected(&command.PutTeam{
+			ID: s.teamID(w[0]), ExpectVersion: cmp.Or(stored, new(directory.Team)).Version,
+			TeamFields: directory.TeamFields{Name: "Other"}, NameKey: "other",
+		}, w[1])
 	}},
-	{`nobody may delete team (\w+): (.+)`, func(s *story, w ...string) { s.wantRejected(&command.DeleteTeam{ID: s.teamID(w[0])}, w[1]) }},
+	{
+		`nobody may delete team (\w+): (.+)`,
+		func(s *story, w ...string) { s.wantRejected(&command.DeleteTeam{ID: s.teamID(w[0])}, w[1]) },
+	},
 	{`nobody may make another team (\w+): (.+)`, func(s *story, w ...string) {
-		s.wantRejected(&command.PutTeam{ID: "another", TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0])}, w[1])
+		s.wantRejected(&command.PutTeam{
+			ID: "another", TeamFields: directory.TeamFields{Name: w[0]}, NameKey: directory.Fold(w[0]),
+		}, w[1])
 	}},
 	{`there is no team (\w+)`, func(s *story, w ...string) {
 		if now := s.findTeams(w[0]); len(now) > 0 {

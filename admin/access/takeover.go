@@ -77,7 +77,9 @@ func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) 
 		if err != nil {
 			return err
 		}
-		next.Actor, next.Modified, next.Version = call.Actor, result.Modified, result.Version
+		next.Actor = call.Actor
+		next.Modified = result.Modified
+		next.Version = result.Version
 		out = toAPIAccessSettings(o, next)
 		return nil
 	})
@@ -86,12 +88,15 @@ func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) 
 
 // replaceDeletedGroups returns a copy of the settings in which each requested deleted group is replaced by the group
 // that now has its name. If requested is empty, it replaces all deleted groups that have a successor.
-func replaceDeletedGroups(o *state.Organization, current *directory.AccessSettings, requested []string) (*directory.AccessSettings, error) {
+func replaceDeletedGroups(
+	o *state.Organization, current *directory.AccessSettings, requested []string,
+) (*directory.AccessSettings, error) {
 	names, used := groupNames{o: o}, make([]bool, len(requested))
 	isRequested := func(origin directory.ResourceID, group *mappedGroup) bool {
 		found := len(requested) == 0
 		for i, name := range requested {
-			if name = strings.TrimSpace(name); name == string(origin) || group.name != "" && directory.Fold(name) == directory.Fold(group.name) {
+			if name = strings.TrimSpace(name); name == string(origin) ||
+				group.name != "" && directory.Fold(name) == directory.Fold(group.name) {
 				found, used[i] = true, true
 			}
 		}
@@ -106,7 +111,8 @@ func replaceDeletedGroups(o *state.Organization, current *directory.AccessSettin
 		successor, ok := o.Group(directory.ResourceID(group.Now))
 		if !ok {
 			if len(requested) > 0 {
-				missing = directory.Errorf(directory.KindInvalid, "groups", "cannot replace group %q: exactly one existing group must have that name", group.name)
+				missing = directory.Errorf(directory.KindInvalid, "groups",
+					"cannot replace group %q: exactly one existing group must have that name", group.name)
 			}
 			return origin
 		}
@@ -124,7 +130,8 @@ func replaceDeletedGroups(o *state.Organization, current *directory.AccessSettin
 		rules.Roles, rules.Teams = removeDuplicates(rules.Roles), removeDuplicates(rules.Teams)
 	}
 	if i := slices.Index(used, false); i >= 0 && missing == nil {
-		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to a deleted group %q", directory.Truncate(requested[i], 128))
+		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to a deleted group %q",
+			directory.Truncate(requested[i], 128))
 	}
 	return &next, missing
 }

@@ -47,7 +47,13 @@ func markDuplicateName(o *state.Organization, team Team) Team {
 
 func teamFromGroup(o *state.Organization, group *directory.Group, id directory.TeamID) Team {
 	stored, _ := o.StoredTeam(id)
-	return Team{ID: id, TeamFields: directory.TeamFields{Name: group.DisplayName}, Key: group.DisplayNameKey, Group: group, Stored: stored}
+	return Team{
+		ID:         id,
+		TeamFields: directory.TeamFields{Name: group.DisplayName},
+		Key:        group.DisplayNameKey,
+		Group:      group,
+		Stored:     stored,
+	}
 }
 
 func teamFromStored(stored *directory.Team) Team {

@@ -24,7 +24,9 @@ func (s *Service) toAPITeam(o *state.Organization, team *Team) api.Team {
 
 // toAPITeamSummary is like toAPITeam, but does not count the members.
 func toAPITeamSummary(o *state.Organization, team *Team) api.Team {
-	out := api.Team{ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.HasDuplicateName}
+	out := api.Team{
+		ID: string(team.ID), TeamFields: api.TeamFields(team.TeamFields), Source: "hand", Twin: team.HasDuplicateName,
+	}
 	out.ReferenceID = o.ReferenceID(directory.ReferenceTeam, string(team.ID))
 	if team.Group != nil {
 		out.Source, out.Group = "group", &api.UserGroup{ID: string(team.Group.ID), DisplayName: team.Group.DisplayName}
@@ -42,7 +44,8 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 	if err != nil {
 		return api.Teams{}, err
 	}
-	prefix, search := directory.Fold(in.Prefix), directory.Fold(strings.TrimSpace(in.Search))
+	prefix := directory.Fold(in.Prefix)
+	search := directory.Fold(strings.TrimSpace(in.Search))
 	key, id, _ := strings.Cut(after, "\x00")
 	all := func(yield func(Team) bool) {
 		for team := range candidateTeams(o, prefix, in.ReferenceID) {
@@ -87,7 +90,8 @@ func (s *Service) findManagedTeam(ctx context.Context, call api.Call) (*state.Or
 	}
 	id := directory.TeamID(call.ID)
 	if !call.Authority.AtLeast(api.Administrator) && !s.isTeamAdministrator(o, call.User, id) {
-		return nil, Team{}, directory.Errorf(directory.KindForbidden, "", "only administrators of the organization or the team can do this")
+		return nil, Team{}, directory.Errorf(directory.KindForbidden, "",
+			"only administrators of the organization or the team can do this")
 	}
 	team, ok := FindTeam(o, id)
 	if !ok {
@@ -141,14 +145,18 @@ func (s *Service) UpdateTeam(ctx context.Context, call api.Call, in api.Patch[ap
 	return out, err
 }
 
-func (s *Service) putTeam(ctx context.Context, call api.Call, id directory.TeamID, version uint64, in *api.TeamFields) (api.Team, error) {
+func (s *Service) putTeam(
+	ctx context.Context, call api.Call, id directory.TeamID, version uint64, in *api.TeamFields,
+) (api.Team, error) {
 	next := directory.Team{ID: id, TeamFields: directory.TeamFields(*in)}
 	next.Name = strings.TrimSpace(next.Name)
 	next.NameKey = directory.Fold(next.Name)
 	if err := cmp.Or(directory.ValidateText("name", next.Name), next.Validate()); err != nil {
 		return api.Team{}, err
 	}
-	if _, err := s.Propose(ctx, call, &command.PutTeam{ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey}); err != nil {
+	if _, err := s.Propose(ctx, call, &command.PutTeam{
+		ID: id, ExpectVersion: version, TeamFields: next.TeamFields, NameKey: next.NameKey,
+	}); err != nil {
 		return api.Team{}, err
 	}
 	call.ID, call.Authority = string(id), api.Operator // a caller who may write the team may also read it
@@ -247,7 +255,9 @@ func (s *Service) RemoveMember(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, nil
 }
 
-func (s *Service) changeGrants(ctx context.Context, call api.Call, user string, change *command.ChangeGrants) (api.UserAccess, error) {
+func (s *Service) changeGrants(
+	ctx context.Context, call api.Call, user string, change *command.ChangeGrants,
+) (api.UserAccess, error) {
 	if _, err := s.Propose(ctx, call, change); err != nil {
 		return api.UserAccess{}, err
 	}

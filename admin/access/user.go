@@ -38,8 +38,9 @@ func filteredOutGroups(o *state.Organization, user *directory.User) (groups []ap
 	for m := range o.MembershipsOf(user.Number) {
 		if m.Group.Source == directory.SourceSCIM && !rules.MatchesFilter(m.Group.DisplayNameKey) {
 			groups = append(groups, api.GroupWithoutTeam{
-				UserGroup: api.UserGroup{ID: string(m.Group.ID), DisplayName: m.Group.DisplayName}, Filter: settings.Auto.FilterSummary(),
-				Formerly: formerGroupName(o, user, m.Group),
+				UserGroup: api.UserGroup{ID: string(m.Group.ID), DisplayName: m.Group.DisplayName},
+				Filter:    settings.Auto.FilterSummary(),
+				Formerly:  formerGroupName(o, user, m.Group),
 			})
 		}
 	}
@@ -51,7 +52,8 @@ func filteredOutGroups(o *state.Organization, user *directory.User) (groups []ap
 func formerGroupName(o *state.Organization, user *directory.User, group *directory.Group) string {
 	for loss := range o.Losses() {
 		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
-			if step, ok := o.LossStep(loss.Seq, fact.Step); ok && step.Cause == directory.LossRenamed && step.Group == group.Number {
+			if step, ok := o.LossStep(loss.Seq, fact.Step); ok && step.Cause == directory.LossRenamed &&
+				step.Group == group.Number {
 				return step.GroupName
 			}
 		}
@@ -66,7 +68,9 @@ func newAccessRenderer(o *state.Organization) accessRenderer { return accessRend
 
 func (t accessRenderer) toAPIAccess(a *directory.Access) api.UserAccess {
 	return api.UserAccess{
-		Role: string(a.Role), Roles: collections.Map(a.Roles, func(r directory.RoleID) string { return string(r) }), Why: t.toAPIReasons(a.Reasons),
+		Role:  string(a.Role),
+		Roles: collections.Map(a.Roles, func(r directory.RoleID) string { return string(r) }),
+		Why:   t.toAPIReasons(a.Reasons),
 		Teams: collections.Map(a.Teams, func(in directory.TeamAccess) api.UserInTeam {
 			return api.UserInTeam{ID: string(in.ID), Name: in.Name, Role: string(in.Role), Why: t.toAPIReasons(in.Reasons)}
 		}),
@@ -83,7 +87,8 @@ func (t accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 				at := time.Unix(int64(since), 0).UTC()
 				out.Since = &at
 				if loss, ok := t.o.Loss(r.Membership.Restored); ok {
-					out.Loss, out.Actor = strconv.FormatUint(loss.Seq, 10), loss.RestoredBy
+					out.Loss = strconv.FormatUint(loss.Seq, 10)
+					out.Actor = loss.RestoredBy
 				} else if row, ok := t.o.SyncChange(group.ID, since); ok { // the request that added the user to the group
 					out.Actor, out.Request = row.Actor, row.Request
 				}
@@ -102,7 +107,9 @@ func (t accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 // GiveRole manually assigns an organization role to a user. The error is KindForbidden if the caller may not assign
 // that role.
 func (s *Service) GiveRole(ctx context.Context, call api.Call, in api.RoleGiven) (api.UserAccess, error) {
-	grant := command.Grant{User: directory.ResourceID(call.ID), Role: directory.RoleID(call.ChildID), Expires: toLedgerTime(in.Expires)}
+	grant := command.Grant{
+		User: directory.ResourceID(call.ID), Role: directory.RoleID(call.ChildID), Expires: toLedgerTime(in.Expires),
+	}
 	return s.changeGrants(ctx, call, call.ID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
@@ -119,7 +126,9 @@ func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.
 			return api.None{}, err
 		}
 	}
-	_, err := s.changeGrants(ctx, call, call.ID, &command.ChangeGrants{Drop: []command.Grant{{User: directory.ResourceID(call.ID), Role: role}}})
+	_, err := s.changeGrants(ctx, call, call.ID, &command.ChangeGrants{
+		Drop: []command.Grant{{User: directory.ResourceID(call.ID), Role: role}},
+	})
 	return api.None{}, err
 }
 
@@ -129,7 +138,8 @@ func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.
 func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leaving directory.ResourceID) error {
 	owners, now := Filter{Role: directory.RoleOwner}, s.now()
 	user, ok := o.User(leaving)
-	if call.Authority == api.Operator || !call.CanChangeOwners() || o.Record().RootEmail != "" || !ok || !owners.Matches(o, user, now) {
+	if call.Authority == api.Operator || !call.CanChangeOwners() || o.Record().RootEmail != "" || !ok ||
+		!owners.Matches(o, user, now) {
 		return nil
 	}
 	for other := range owners.Candidates(o, 0, now) {
@@ -143,8 +153,10 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 // CheckCanChangeEmail returns an error if an administrator tries to change another administrator's email address, which
 // would allow signing in as that user.
 func (s *Service) CheckCanChangeEmail(o *state.Organization, call api.Call, user *directory.User) error {
-	if !call.Authority.AtLeast(api.Owner) && call.User != string(user.ID) && o.Access(user, s.now()).Role == directory.RoleAdministrator {
-		return directory.Errorf(directory.KindForbidden, "email", "only an owner can change another administrator's email address")
+	if !call.Authority.AtLeast(api.Owner) && call.User != string(user.ID) &&
+		o.Access(user, s.now()).Role == directory.RoleAdministrator {
+		return directory.Errorf(directory.KindForbidden, "email",
+			"only an owner can change another administrator's email address")
 	}
 	return nil
 }

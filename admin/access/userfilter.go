@@ -57,7 +57,8 @@ func roleHolderSources(o *state.Organization, role directory.RoleID) []userSourc
 	}
 	if root, ok := o.RootUser(); ok && role == directory.RoleOwner {
 		add(func(n directory.Number) iter.Seq[directory.Number] {
-			return collections.Filter(slices.Values([]directory.Number{root.Number}), func(number directory.Number) bool { return number > n })
+			return collections.Filter(slices.Values([]directory.Number{root.Number}),
+				func(number directory.Number) bool { return number > n })
 		})
 	}
 	add(func(n directory.Number) iter.Seq[directory.Number] {
@@ -83,7 +84,8 @@ func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 		switch {
 		case team.Key != key:
 		case team.HasDuplicateName:
-			return Team{}, directory.Errorf(directory.KindInvalid, field, "more than one team is named %q; specify the team by ID", team.Name)
+			return Team{}, directory.Errorf(directory.KindInvalid, field,
+				"more than one team is named %q; specify the team by ID", team.Name)
 		default:
 			return team, nil
 		}

@@ -33,18 +33,22 @@ const (
 // Harness runs the admin service on a real, in-memory ledger.
 type Harness struct {
 	*admin.Service
-	Ledger         *fsmtest.Ledger
-	Cluster        *admintest.FakeCluster
-	Keyring        *seal.Keyring
-	DNS            *dnstest.Server
-	RejectsSecrets func(*directory.Connection) (newest, all bool) // simulates which client secrets the identity provider rejects
+	Ledger  *fsmtest.Ledger
+	Cluster *admintest.FakeCluster
+	Keyring *seal.Keyring
+	DNS     *dnstest.Server
+	// simulates which client secrets the identity provider rejects
+	RejectsSecrets func(*directory.Connection) (newest, all bool)
 }
 
 // New returns a Harness with an empty ledger.
 func New(t *testing.T) *Harness {
 	t.Helper()
 	h := &Harness{
-		Ledger: admintest.NewLedger(t), Cluster: admintest.NewFakeCluster("us-1", "us-2"), Keyring: seal.GenerateKeyring(), DNS: dnstest.New(t),
+		Ledger:         admintest.NewLedger(t),
+		Cluster:        admintest.NewFakeCluster("us-1", "us-2"),
+		Keyring:        seal.GenerateKeyring(),
+		DNS:            dnstest.New(t),
 		RejectsSecrets: func(*directory.Connection) (newest, all bool) { return false, false },
 	}
 	h.Restart(t, h.DNS)
@@ -71,7 +75,9 @@ func (h *Harness) Restart(t *testing.T, servers ...*dnstest.Server) {
 // CreateOrganization creates an organization with the given slug and returns its ID.
 func (h *Harness) CreateOrganization(t *testing.T, slug string) string {
 	t.Helper()
-	return Run(t, h, api.Do.CreateOrganization, AsOperator(), api.NewOrganization{Slug: slug, OrganizationFields: api.OrganizationFields{Name: slug}}).ID
+	return Run(t, h, api.Do.CreateOrganization, AsOperator(), api.NewOrganization{
+		Slug: slug, OrganizationFields: api.OrganizationFields{Name: slug},
+	}).ID
 }
 
 // StoredOrganization returns the organization as it is stored in the ledger.
@@ -93,9 +99,17 @@ func (h *Harness) SignIn(t *testing.T, c *directory.Connection, user, subject st
 	_, cookie := seal.MintToken("dom_us_session_")
 	_, transaction := seal.MintToken("t")
 	h.Ledger.MustApply(c.Organization, &command.OpenSession{
-		ID: directory.SessionID(id), Hash: cookie, User: directory.ResourceID(user), Connection: c.ID, ConnectionVersion: c.Version,
-		Transaction: transaction, TransactionExpiry: directory.Time(h.Ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
-		Issuer: c.Issuer, Subject: subject, SessionDetails: command.SessionDetails{Agent: "Firefox on Linux", Address: "192.0.2.7"},
+		ID:                directory.SessionID(id),
+		Hash:              cookie,
+		User:              directory.ResourceID(user),
+		Connection:        c.ID,
+		ConnectionVersion: c.Version,
+		Transaction:       transaction,
+		TransactionExpiry: directory.Time(h.Ledger.Now().Add(time.Minute).UnixMicro()),
+		Lifetime:          time.Hour.Microseconds(),
+		Issuer:            c.Issuer,
+		Subject:           subject,
+		SessionDetails:    command.SessionDetails{Agent: "Firefox on Linux", Address: "192.0.2.7"},
 	})
 	return id
 }
@@ -126,7 +140,8 @@ func (h *Harness) CreateRequest(t *testing.T, org string, in api.NewConnectionRe
 func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...string) api.ConnectionRequest {
 	t.Helper()
 	for _, name := range names {
-		next, err := Steps[name](t.Context(), h.Service, AsOperator(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "look again"})
+		next, err := Steps[name](t.Context(), h.Service, AsOperator(r.Organization.ID, r.ID),
+			api.ConnectionRequestStep{Version: r.Version, Note: "look again"})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -137,11 +152,13 @@ func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...strin
 
 // Steps maps the name of each step of a connection request to the operation that runs it.
 var Steps = map[string]StepFunc{
-	"submit": newStepFunc(api.Do.SubmitConnectionRequest), "withdraw": newStepFunc(api.Do.WithdrawConnectionRequest), "return": newStepFunc(api.Do.ReturnConnectionRequest),
+	"submit": newStepFunc(api.Do.SubmitConnectionRequest), "withdraw": newStepFunc(api.Do.WithdrawConnectionRequest),
+	"return": newStepFunc(api.Do.ReturnConnectionRequest),
 	"approve": func(ctx context.Context, s api.Runner, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
 		return api.Run(ctx, s, api.Do.ApproveConnectionRequest, call, api.ConnectionRequestApproval{ConnectionRequestStep: in})
 	},
-	"activate": newStepFunc(api.Do.ActivateConnectionRequest), "disable": newStepFunc(api.Do.DisableConnectionRequest), "enable": newStepFunc(api.Do.EnableConnectionRequest),
+	"activate": newStepFunc(api.Do.ActivateConnectionRequest), "disable": newStepFunc(api.Do.DisableConnectionRequest),
+	"enable": newStepFunc(api.Do.EnableConnectionRequest),
 }
 
 // Deps returns the dependencies of the harness's service, without a DNS resolver.
@@ -159,7 +176,9 @@ func Deps(t testing.TB, h *Harness) admin.Deps {
 // and a subresource ID.
 func AsOperator(params ...string) api.Call {
 	params = append(params, "", "", "")
-	return api.Call{Caller: api.Caller{Actor: Actor, Authority: api.Operator}, Organization: params[0], ID: params[1], ChildID: params[2]}
+	return api.Call{
+		Caller: api.Caller{Actor: Actor, Authority: api.Operator}, Organization: params[0], ID: params[1], ChildID: params[2],
+	}
 }
 
 // AsOwner is like AsOperator, but the caller is the organization's owner.
@@ -261,7 +280,8 @@ func FullPatch[T any](in T) api.Patch[T] {
 // NewConnection returns a valid connection to the issuer.
 func NewConnection(issuer *admintest.Issuer) api.NewConnection {
 	return api.NewConnection{
-		Registration: api.Registration{Issuer: issuer.URL, ClientID: "domicile", Scopes: []string{"groups"}}, ClientSecret: "hush",
+		Registration: api.Registration{Issuer: issuer.URL, ClientID: "domicile", Scopes: []string{"groups"}},
+		ClientSecret: "hush",
 	}
 }
 

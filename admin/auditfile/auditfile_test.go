@@ -19,7 +19,8 @@ func newChain(actor string) (rows []*directory.AuditRow) {
 	var last *directory.AuditRow
 	for i := range 5 {
 		row := &directory.AuditRow{
-			Seq: uint64(i + 1), At: directory.Time(i), Actor: actor, Event: "team.changed", Subject: fmt.Sprint("team-", i), Detail: "<ü\xff>",
+			Seq: uint64(i + 1), At: directory.Time(i), Actor: actor, Event: "team.changed",
+			Subject: fmt.Sprint("team-", i), Detail: "<ü\xff>",
 			Changes: []directory.AuditChange{{Field: "name", Old: "ann@acme.example", New: "Sales"}},
 		}
 		row.LinkTo(last, []byte{byte(i)})
@@ -72,7 +73,9 @@ func TestVerify_findsForgeries(t *testing.T) {
 
 func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 	r := newChain("operator")
-	earlier, erased, forged := mustVerify(t, r[:3]...), r[0].Redact("ann@acme.example"), r[0].Redact("ann@acme.example")
+	earlier := mustVerify(t, r[:3]...)
+	erased := r[0].Redact("ann@acme.example")
+	forged := r[0].Redact("ann@acme.example")
 	forged.Changes[0].Old = "bob@acme.example"
 	for want, rows := range map[string][]*directory.AuditRow{
 		"<nil>":              {erased, r[1], r[2], r[3]},
@@ -110,14 +113,17 @@ func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 	}})
 	before := mustVerify(t, rows()...)
 	l.MustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
-	if log := mustVerify(t, rows()...); log.Unchained != 1 || log.Erased == 0 || log.VerifyContinuity(before, l.Now()) != nil || bytes.Contains(mustWrite(t, rows()...), []byte(ann)) {
+	if log := mustVerify(t, rows()...); log.Unchained != 1 || log.Erased == 0 ||
+		log.VerifyContinuity(before, l.Now()) != nil || bytes.Contains(mustWrite(t, rows()...), []byte(ann)) {
 		t.Errorf("%+v:\n%s", log, mustWrite(t, rows()...))
 	}
 	for i := range directory.MaxAuditRows + 5 {
 		if i == 100 {
 			before = mustVerify(t, rows()...)
 		}
-		l.MustApply("acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: fmt.Sprint(i)}})
+		l.MustApply("acme", &command.UpdateOrganization{
+			OrganizationFields: command.OrganizationFields{Slug: "acme", Name: fmt.Sprint(i)},
+		})
 	}
 	if log := mustVerify(t, rows()...); log.Pruned < 5 || log.VerifyContinuity(before, l.Now()) != nil {
 		t.Errorf("%d rows were pruned", log.Pruned)
@@ -129,7 +135,8 @@ func FuzzVerify(f *testing.F) {
 	f.Add(file)
 	earlier, _ := Verify(file)
 	f.Fuzz(func(t *testing.T, file []byte) {
-		if log, err := Verify(file); err == nil && log.VerifyContinuity(earlier, time.Now()) == nil && log.rows[0].Hash() != earlier.rows[0].Hash() {
+		if log, err := Verify(file); err == nil && log.VerifyContinuity(earlier, time.Now()) == nil &&
+			log.rows[0].Hash() != earlier.rows[0].Hash() {
 			t.Error("a different log was accepted as a continuation")
 		}
 	})

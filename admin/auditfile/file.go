@@ -54,8 +54,13 @@ func Write(organization string, rows iter.Seq[*directory.AuditRow]) ([]byte, err
 
 func toLine(row *directory.AuditRow) line {
 	l := line{
-		ID: directory.FormatPair(row.Seq, row.Ordinal), At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Organization: string(row.Organization),
-		Subject: row.Subject, Detail: row.Detail,
+		ID:           directory.FormatPair(row.Seq, row.Ordinal),
+		At:           row.At.UTC(),
+		Actor:        row.Actor,
+		Event:        row.Event,
+		Organization: string(row.Organization),
+		Subject:      row.Subject,
+		Detail:       row.Detail,
 	}
 	for _, change := range row.Changes {
 		l.Changes = append(l.Changes, api.AuditChange{Field: change.Field, Old: change.Old, New: change.New})
@@ -78,8 +83,13 @@ func encodeHash(hash directory.Hash) string { return hex.EncodeToString(hash[:])
 // toRow converts the line to an audit row. Malformed content is not an error here, but gives the row a different hash.
 func (l *line) toRow() *directory.AuditRow {
 	row := &directory.AuditRow{
-		At: directory.Time(l.At.UnixMicro()), Actor: l.Actor, Event: l.Event, Organization: directory.OrganizationID(l.Organization),
-		Subject: l.Subject, Detail: l.Detail, AuditLink: directory.AuditLink{Number: l.Number, Values: make([]directory.AuditValue, len(l.Salts))},
+		At:           directory.Time(l.At.UnixMicro()),
+		Actor:        l.Actor,
+		Event:        l.Event,
+		Organization: directory.OrganizationID(l.Organization),
+		Subject:      l.Subject,
+		Detail:       l.Detail,
+		AuditLink:    directory.AuditLink{Number: l.Number, Values: make([]directory.AuditValue, len(l.Salts))},
 	}
 	decodeHex := func(to []byte, text string) {
 		raw, _ := hex.DecodeString(text)

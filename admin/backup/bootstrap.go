@@ -33,7 +33,8 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 		}
 		// Check the owner file first, because reading all headers in another cluster's location could exceed the
 		// timeout.
-		if m, err := readOwner(ctx, g.Store.Location); err == nil && m != (locationOwner{g.Store.Identity.Region, g.Store.Identity.Cluster}) {
+		if m, err := readOwner(ctx, g.Store.Location); err == nil &&
+			m != (locationOwner{g.Store.Identity.Region, g.Store.Identity.Cluster}) {
 			candidate.Store(nil)
 			return nil
 		}

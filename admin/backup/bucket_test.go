@@ -72,7 +72,8 @@ func TestBucket_warnsAboutDeleteMarkers(t *testing.T) {
 }
 
 func TestBucket_errorsExplainCause(t *testing.T) {
-	server, denying := backuptest.New(t, backuptest.Options{}), backuptest.New(t, backuptest.Options{})
+	server := backuptest.New(t, backuptest.Options{})
+	denying := backuptest.New(t, backuptest.Options{})
 	denying.Denied.Store(true)
 	hangUp := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer hangUp.Close()
@@ -81,7 +82,9 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 		"rejects the credentials":   func(c *BucketConfig) { c.AccessKey = "another" },
 		"lack a permission":         func(c *BucketConfig) { c.Endpoint = denying.URL },
 		"host cannot be reached":    func(c *BucketConfig) { c.Endpoint = hangUp.URL },
-		"backup.s3.allow_private":   func(c *BucketConfig) { c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTP().Transport },
+		"backup.s3.allow_private": func(c *BucketConfig) {
+			c.Transport = egress.New(egress.Config{AllowHTTP: true}).HTTP().Transport
+		},
 	} {
 		c := newBucketConfig(server)
 		change(&c)

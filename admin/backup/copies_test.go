@@ -38,7 +38,8 @@ func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
 		t.Error("the scheduler treated the copy as a backup")
 	}
 	w.runHours(t, 2)
-	if copies, err := w.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) || !slices.Contains(w.files(t), partial) {
+	if copies, err := w.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) ||
+		!slices.Contains(w.files(t), partial) {
 		t.Errorf("files within the retention period: %q, %v", w.files(t), err)
 	}
 	if w.runHours(t, 1); slices.Contains(w.files(t), saved.Name) || slices.Contains(w.files(t), partial) {

@@ -36,7 +36,8 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 		return Lineage{}, err
 	}
 	if view.Level() == command.FirstLevel {
-		return Lineage{}, directory.Unavailable(time.Second, nil, "backups cannot start until the ledger is above level 1, which requires all nodes to be running")
+		return Lineage{}, directory.Unavailable(time.Second, nil,
+			"backups cannot start until the ledger is above level 1, which requires all nodes to be running")
 	}
 	l := Lineage{Seq: view.Seq()}
 	since := view.At()

@@ -42,7 +42,9 @@ func (w *fixture) newSuccessor() *fixture {
 // nextLeader returns another node of the same region. It has the same ledger and location, but a new scheduler.
 func (w *fixture) nextLeader() *fixture {
 	next := newFixture(w.Location)
-	next.now, next.lineage, next.seq = w.now, w.lineage, w.seq
+	next.now = w.now
+	next.lineage = w.lineage
+	next.seq = w.seq
 	return next
 }
 
@@ -130,7 +132,10 @@ func TestScheduler_checksEachLocation(t *testing.T) {
 func TestScheduler_reportsHangingCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		w := newFixture(faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(string, string) error { <-release; return nil }})
+		w := newFixture(faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(string, string) error {
+			<-release
+			return nil
+		}})
 		done := make(chan error)
 		go func() { done <- w.Run(t.Context()) }()
 		time.Sleep(2 * QuickTimeout)
@@ -147,7 +152,8 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	first, firstBackups := newLostRegion(t)
 	second := first.newSuccessor()
 	errDeclined := errors.New("no")
-	if _, err := second.StartOver(t.Context(), func([]Backup) error { return errDeclined }, nil); err != errDeclined || !slices.Equal(second.files(t), firstBackups) {
+	if _, err := second.StartOver(t.Context(), func([]Backup) error { return errDeclined }, nil); err != errDeclined ||
+		!slices.Equal(second.files(t), firstBackups) {
 		t.Fatalf("without consent: %v, %q", err, second.files(t))
 	}
 	second.startOver(t)
@@ -190,7 +196,8 @@ func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.run(t)
-	wantEarlierRegionError(t, (&BootstrapGuard{Store: w.Store}).Check(t.Context()), backupFileName("eu", w.now.Add(time.Second)))
+	wantEarlierRegionError(t, (&BootstrapGuard{Store: w.Store}).Check(t.Context()),
+		backupFileName("eu", w.now.Add(time.Second)))
 }
 
 func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
@@ -277,7 +284,8 @@ func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
 	other := own.nextLeader()
 	other.lineage = Lineage{Founded: start.Add(time.Minute), Restored: true}
 	other.runHours(t, 1)
-	own.now, own.Retention = own.now.Add(day), Retention{Hours: 1, Days: 7}
+	own.now = own.now.Add(day)
+	own.Retention = Retention{Hours: 1, Days: 7}
 	own.runHours(t, 1)
 	own.wantFiles(t, backups[2:])
 }
@@ -337,7 +345,9 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 		t.Errorf("an unreadable location: %v; log: %s", err, &w.log)
 	}
 	// Listing the backups is enough to block bootstrapping, and the guard keeps blocking during a later outage.
-	for _, location := range []Location{newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list")} {
+	for _, location := range []Location{
+		newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list"),
+	} {
 		w.Location = location
 		wantEarlierRegionError(t, guard.Check(t.Context()), backups[2])
 	}
@@ -362,7 +372,10 @@ func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
-		w := newFixture(faultyLocation{Directory{}, func(string, string) error { <-release; return os.ErrClosed }})
+		w := newFixture(faultyLocation{Directory{}, func(string, string) error {
+			<-release
+			return os.ErrClosed
+		}})
 		if err := w.Check(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Check: %v", err)
 		}
@@ -383,7 +396,8 @@ func TestReadLineage(t *testing.T) {
 	if _, err := ReadLineage(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("a ledger at level 1: %v", err)
 	}
-	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, command.EighthLevel)); err != nil || !l.Founded.IsZero() || l.Restored || l.Seq == 0 {
+	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, command.EighthLevel)); err != nil ||
+		!l.Founded.IsZero() || l.Restored || l.Seq == 0 {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
 	}
 	ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
@@ -410,7 +424,8 @@ func TestReadLineage_upgradedLedgerStartsWhenOldestNodeJoined(t *testing.T) {
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-2"}})
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-1"}})
 	oldest, _ := ledger.FSM.View().KnownNode("eu-2")
-	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Since.Equal(oldest.Joined.UTC()) || oldest.Joined == ledger.FSM.View().At() {
+	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Since.Equal(oldest.Joined.UTC()) ||
+		oldest.Joined == ledger.FSM.View().At() {
 		t.Errorf("%+v, %v; want it to begin at %s", l, err, oldest.Joined.UTC())
 	}
 }

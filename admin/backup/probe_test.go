@@ -15,8 +15,11 @@ func TestProbe(t *testing.T) {
 	if left, err := os.ReadDir(location.Path); err != nil || len(left) > 0 {
 		t.Errorf("left %v, %v", left, err)
 	}
-	for op, want := range map[string]string{"list": "list ", "open": "read domicile-probe-", "delete": "delete domicile-probe-"} {
-		if err := newFixture(newFailingLocation(location, op)).Probe(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) {
+	for op, want := range map[string]string{
+		"list": "list ", "open": "read domicile-probe-", "delete": "delete domicile-probe-",
+	} {
+		if err := newFixture(newFailingLocation(location, op)).Probe(t.Context()); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -30,7 +33,8 @@ func TestProbe(t *testing.T) {
 
 // Not even root can create files in /proc/sys, so it stands in for a read-only mount.
 func TestCheck_rejectsUnwritableDirectory(t *testing.T) {
-	if err := newFixture(Directory{Path: "/proc/sys"}).Check(t.Context()); err == nil || !strings.Contains(err.Error(), "/proc/sys") {
+	if err := newFixture(Directory{Path: "/proc/sys"}).Check(t.Context()); err == nil ||
+		!strings.Contains(err.Error(), "/proc/sys") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -41,7 +41,8 @@ func findAbandoned(names []string, region string, now time.Time) (files []string
 	for _, name := range names {
 		base, _, _ := strings.Cut(name, extension+".")
 		partial := base != name && strings.HasSuffix(name, ".partial")
-		if parsed := parseBackupNames([]string{base + extension}, region); partial && len(parsed) > 0 && now.Sub(parsed[0].At) > 2*runTimeout {
+		if parsed := parseBackupNames([]string{base + extension}, region); partial && len(parsed) > 0 &&
+			now.Sub(parsed[0].At) > 2*runTimeout {
 			files = append(files, name)
 		}
 	}

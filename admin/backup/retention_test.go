@@ -53,17 +53,21 @@ func TestRetention_alwaysKeepsNewestBackup(t *testing.T) {
 		}
 		slices.Sort(names)
 		files := parseBackupNames(slices.Compact(names), "eu")
-		if expired := keep.selectExpired(files, start.Add(10000*time.Hour)); slices.Contains(expired, files[0]) || len(expired) != len(files)-1 {
-			t.Fatalf("%+v: of %d files, %d expired; newest expired: %t", keep, len(files), len(expired), slices.Contains(expired, files[0]))
+		if expired := keep.selectExpired(files, start.Add(10000*time.Hour)); slices.Contains(expired, files[0]) ||
+			len(expired) != len(files)-1 {
+			t.Fatalf("%+v: of %d files, %d expired; newest expired: %t", keep, len(files), len(expired),
+				slices.Contains(expired, files[0]))
 		}
 	}
 }
 
 // Only this region's backup files are recognized, so no other file is ever deleted.
 func TestParseBackupNames_ignoresOtherFiles(t *testing.T) {
-	later, earlier := backupFileName("eu", start.Add(time.Hour)), backupFileName("eu", start)
+	later := backupFileName("eu", start.Add(time.Hour))
+	earlier := backupFileName("eu", start)
 	names := []string{
-		earlier, "notes.txt", ownerFileName, later, backupFileName("eu-west", start), backupFileName("us", start), later + ".123.partial", "eu-yesterday.backup",
+		earlier, "notes.txt", ownerFileName, later, backupFileName("eu-west", start), backupFileName("us", start),
+		later + ".123.partial", "eu-yesterday.backup",
 		"eu-1-20260301T000000Z.backup", "eu.backup", "", "eu-20260301T000000Z.backup.gz",
 	}
 	var found []string

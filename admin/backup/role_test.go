@@ -23,7 +23,9 @@ const envContainerToken, envContainerTokenFile = "AWS_CONTAINER_AUTHORIZATION_TO
 
 // setEnv sets the given environment variables and clears all others that affect role credentials.
 func setEnv(t *testing.T, env map[string]string) {
-	for _, name := range []string{envTokenFile, envRoleARN, envRegion, envRelativeURI, envFullURI, envContainerToken, envContainerTokenFile} {
+	for _, name := range []string{
+		envTokenFile, envRoleARN, envRegion, envRelativeURI, envFullURI, envContainerToken, envContainerTokenFile,
+	} {
 		t.Setenv(name, env[name])
 	}
 }
@@ -71,7 +73,9 @@ func newCredentialServer(t *testing.T) *credentialServer {
 
 func newRoleFixture(t *testing.T, role Role) *fixture {
 	c := newBucketConfig(backuptest.New(t, backuptest.Options{}))
-	c.AccessKey, c.SecretKey, c.Role = "", "", &role
+	c.AccessKey = ""
+	c.SecretKey = ""
+	c.Role = &role
 	return newBucketFixture(t, c)
 }
 
@@ -89,8 +93,13 @@ func TestRole_providesAndRenewsCredentials(t *testing.T) {
 		role Role
 		env  map[string]string
 	}{
-		"web identity": {Role{Source: WebIdentity, Endpoint: i.URL}, map[string]string{envTokenFile: token, envRoleARN: "role"}},
-		"ECS":          {Role{Source: Container, Endpoint: i.URL + "/"}, map[string]string{envRelativeURI: "/task", envContainerToken: "token"}},
+		"web identity": {
+			Role{Source: WebIdentity, Endpoint: i.URL}, map[string]string{envTokenFile: token, envRoleARN: "role"},
+		},
+		"ECS": {
+			Role{Source: Container, Endpoint: i.URL + "/"},
+			map[string]string{envRelativeURI: "/task", envContainerToken: "token"},
+		},
 		"pod identity": {Role{Source: Container}, map[string]string{envFullURI: i.URL + "/task", envContainerTokenFile: token}},
 		"instance":     {Role{Source: Instance, Endpoint: i.URL}, nil},
 	} {
@@ -124,8 +133,10 @@ func TestRole_errorsExplainCause(t *testing.T) {
 		env    map[string]string
 		calls  bool
 	}{
-		envRoleARN + " must be set":     {WebIdentity, map[string]string{envTokenFile: token}, false},
-		"no such file":                  {WebIdentity, map[string]string{envTokenFile: token + ".missing", envRoleARN: "role"}, false},
+		envRoleARN + " must be set": {WebIdentity, map[string]string{envTokenFile: token}, false},
+		"no such file": {
+			WebIdentity, map[string]string{envTokenFile: token + ".missing", envRoleARN: "role"}, false,
+		},
 		envTokenFile + " is set":        {Container, map[string]string{envTokenFile: token, envRelativeURI: "/task"}, false},
 		envRelativeURI + " must be a p": {Container, nil, false},
 		"both name the endpoint":        {Container, map[string]string{envFullURI: i.URL}, false},
@@ -136,7 +147,8 @@ func TestRole_errorsExplainCause(t *testing.T) {
 		setEnv(t, test.env)
 		i.requests.Store(0)
 		_, err := newRoleFixture(t, Role{Source: test.source, Endpoint: i.URL}).Location.Open(t.Context(), ownerFileName)
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "backup.s3.role") || errors.Is(err, fs.ErrNotExist) {
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "backup.s3.role") ||
+			errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		if called := i.requests.Load() > 0; called != test.calls {
@@ -149,9 +161,11 @@ func TestRole_errorsExplainCause(t *testing.T) {
 func TestRole_tokenServiceIsRegional(t *testing.T) {
 	setEnv(t, map[string]string{envTokenFile: "token", envRoleARN: "role"})
 	for location, want := range map[string]string{
-		"eu-central-1": "sts.eu-central-1.amazonaws.com", "cn-north-1": "sts.cn-north-1.amazonaws.com.cn", "": "", "a.example/b": "",
+		"eu-central-1": "sts.eu-central-1.amazonaws.com", "cn-north-1": "sts.cn-north-1.amazonaws.com.cn", "": "",
+		"a.example/b": "",
 	} {
-		if u, err := (Role{Source: WebIdentity, Region: location}).URL(); (err != nil) != (want == "") || err == nil && u.Host != want {
+		if u, err := (Role{Source: WebIdentity, Region: location}).URL(); (err != nil) != (want == "") ||
+			err == nil && u.Host != want {
 			t.Errorf("%q: got %v, %v; want %q", location, u, err, want)
 		}
 	}

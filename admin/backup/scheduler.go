@@ -85,7 +85,8 @@ func (k *Scheduler) run(ctx context.Context) error {
 	if k.hasRecentBackup() {
 		return nil
 	}
-	if len(files) > 0 && files[0].At.Unix() > k.lastVerified.Load() { // A previous leader or an operator took the newest backup.
+	if len(files) > 0 && files[0].At.Unix() > k.lastVerified.Load() {
+		// A previous leader or an operator took the newest backup.
 		k.adopt(ctx, files[0], lineage)
 	}
 	if !k.hasRecentBackup() {
@@ -153,7 +154,8 @@ func (k *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 			continue // The backup predates this ledger.
 		}
 		switch header, err := k.readHeader(ctx, b.Name); {
-		case errors.Is(err, errArchived): // An archived backup never becomes readable, but must still expire so that erased data is not kept forever.
+		case errors.Is(err, errArchived):
+			// An archived backup never becomes readable, but must still expire so that erased data is not kept forever.
 			own = append(own, b)
 		case b.At.Unix() == k.lastVerified.Load(), isDamaged(err), err == nil && k.belongsToLedger(header, lineage):
 			own = append(own, b)

@@ -61,7 +61,8 @@ func newFixture(location Location) *fixture {
 			}
 			return out.Close()
 		},
-		IsLeader: func() bool { return true }, Now: func() time.Time { return w.now }, Logger: slog.New(slog.NewTextHandler(&w.log, nil)),
+		IsLeader: func() bool { return true }, Now: func() time.Time { return w.now },
+		Logger: slog.New(slog.NewTextHandler(&w.log, nil)),
 	})
 	return w
 }
@@ -126,7 +127,8 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 	}
 	second.now = second.now.Add(time.Hour)
 	second.run(t)
-	if left, err := filepath.Glob(filepath.Join(location.Path, "*.partial")); err != nil || len(left) != 1 || !strings.HasSuffix(left[0], ".2.partial") {
+	if left, err := filepath.Glob(filepath.Join(location.Path, "*.partial")); err != nil || len(left) != 1 ||
+		!strings.HasSuffix(left[0], ".2.partial") {
 		t.Errorf("remaining partial backups: %q, %v", left, err)
 	}
 	info, err := os.Stat(filepath.Join(location.Path, second.files(t)[0]))

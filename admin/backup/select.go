@@ -113,7 +113,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	for j, e := range entries {
 		// An older backup that was just deleted, or is damaged or archived, cannot be restored and is ignored. Any
 		// other unreadable backup might be the better choice.
-		if e.Err != nil && (j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
+		if e.Err != nil &&
+			(j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
 		}
 	}
@@ -130,7 +131,8 @@ func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity 
 			continue
 		}
 		// Ledgers without a founding time can be told apart only by a seq that decreases from one backup to the next.
-		other := !e.Header.Founded.Equal(selected.Header.Founded) || e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
+		other := !e.Header.Founded.Equal(selected.Header.Founded) ||
+			e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
 		switch newer = e; {
 		case other && !e.HasKeepFile && e.Header.Seq > selected.Header.Seq:
 			return &Discontinuity{selected, e, true}

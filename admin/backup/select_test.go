@@ -13,14 +13,20 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 		startOver  bool
 		want       string
 	}{
-		"the same region":                            {lost: Lineage{Founded: start}, next: Lineage{Founded: start}, seq: 2000},
-		"restored to an older backup":                {lost: Lineage{Founded: start}, next: Lineage{Founded: start}},
-		"an earlier release":                         {seq: 2000},
-		"emptied under an earlier release":           {want: "serious"},
-		"emptied, then grown larger":                 {seq: 1002, want: "warning"},
-		"emptied, then restored from its own backup": {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day), Restored: true}, want: "serious"},
-		"started over on purpose":                    {lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day)}, startOver: true, want: "warning"},
-		"started over, after an earlier release":     {next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning"},
+		"the same region":                  {lost: Lineage{Founded: start}, next: Lineage{Founded: start}, seq: 2000},
+		"restored to an older backup":      {lost: Lineage{Founded: start}, next: Lineage{Founded: start}},
+		"an earlier release":               {seq: 2000},
+		"emptied under an earlier release": {want: "serious"},
+		"emptied, then grown larger":       {seq: 1002, want: "warning"},
+		"emptied, then restored from its own backup": {
+			lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day), Restored: true}, want: "serious",
+		},
+		"started over on purpose": {
+			lost: Lineage{Founded: start}, next: Lineage{Founded: start.Add(day)}, startOver: true, want: "warning",
+		},
+		"started over, after an earlier release": {
+			next: Lineage{Founded: start.Add(day)}, seq: 2000, startOver: true, want: "warning",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
@@ -28,7 +34,9 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 			lost.runHours(t, 3)
 			last := backupFileName("eu", lost.now)
 			w := lost.newSuccessor()
-			w.lineage, w.seq, w.Retention.Hours = test.next, test.seq, 100
+			w.lineage = test.next
+			w.seq = test.seq
+			w.Retention.Hours = 100
 			if test.startOver {
 				w.startOver(t)
 			}

@@ -122,7 +122,8 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 		return Backup{}, err
 	}
 	now = now.UTC().Truncate(time.Second)
-	for hasBackupAt(c.backups, now) || c.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) { // The name is taken.
+	for hasBackupAt(c.backups, now) || c.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
+		// The name is taken.
 		// Waiting keeps repeated requests from dating backups in the future.
 		if ahead -= time.Second; ahead < 0 {
 			if err := pause.For(ctx, time.Second); err != nil {
@@ -140,7 +141,9 @@ func (s *Store) write(ctx context.Context, b Backup, take TakeFunc) error {
 	file, err := s.Location.Create(ctx, b.Name)
 	if err == nil {
 		defer file.Abort()
-		err = take(ctx, verifyingFile{file, func() error { return s.verify(ctx, b) }, func() error { return s.Location.Delete(ctx, b.Name) }})
+		err = take(ctx, verifyingFile{
+			file, func() error { return s.verify(ctx, b) }, func() error { return s.Location.Delete(ctx, b.Name) },
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("back up to %s: %w", s.Location, err)

@@ -19,7 +19,9 @@ type Service struct{ ledger.Ledger }
 
 // Operations returns the API operations that the service implements.
 func (s Service) Operations() []api.Handler {
-	return []api.Handler{api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete)}
+	return []api.Handler{
+		api.Bind(api.Do.GetBrand, s.get), api.Bind(api.Do.UpdateBrand, s.update), api.Bind(api.Do.DeleteBrand, s.delete),
+	}
 }
 
 func toAPIBrand(b *directory.Brand) api.Brand {
@@ -50,7 +52,8 @@ func (s Service) update(ctx context.Context, call api.Call, in api.Patch[api.Bra
 			return directory.BrandFields{}, err
 		}
 		changed := ui.BrandSettings(fields)
-		if changed.Logo == current.Logo { // Do not validate an unchanged logo. It may have been stored under older rules, and must not block other changes.
+		if changed.Logo == current.Logo {
+			// Do not validate an unchanged logo. It may have been stored under older rules, and must not block other changes.
 			changed.Logo = ""
 		}
 		return directory.BrandFields(fields), validateBrand(changed)
@@ -64,7 +67,9 @@ func (s Service) delete(ctx context.Context, call api.Call, _ api.None) (api.Non
 }
 
 // put replaces the brand with the result of change.
-func (s Service) put(ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error)) (api.Brand, error) {
+func (s Service) put(
+	ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error),
+) (api.Brand, error) {
 	var next directory.Brand
 	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) (err error) {
 		if next.BrandFields, err = change(o.Brand()); err != nil {
@@ -87,7 +92,8 @@ func decodeLogo(logo string) (string, error) {
 	}
 	file, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(logo, "=\r\n "))
 	if err != nil {
-		return "", directory.Errorf(directory.KindInvalid, "logo", "the logo must be a base64-encoded file, not a URL or plain text")
+		return "", directory.Errorf(directory.KindInvalid, "logo",
+			"the logo must be a base64-encoded file, not a URL or plain text")
 	}
 	return string(file), nil
 }

@@ -11,7 +11,9 @@ import (
 // Every field that a review can show must have a label in the console.
 func TestDiffRequest_everyFieldHasLabel(t *testing.T) {
 	all := slices.Concat(connectionFields(new(directory.Connection)), organizationFields(nil, nil, directory.PhonePolicy{}))
-	request := &directory.ConnectionRequest{ConnectionRequestChoices: directory.ConnectionRequestChoices{DirectorySync: true, ClientSecret: []byte("x")}}
+	request := &directory.ConnectionRequest{
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{DirectorySync: true, ClientSecret: []byte("x")},
+	}
 	for _, change := range diffRequest(request, nil, new(directory.Organization)) {
 		all = append(all, field{name: change.Field})
 	}

@@ -45,18 +45,35 @@ func fromAPIRegistration(in *api.Registration, secret api.Secret) registration {
 	return registration{
 		Issuer: in.Issuer, ClientID: in.ClientID, ClientSecret: seal.NewSecret(string(secret)), SecretExpires: in.SecretExpires,
 		ConnectionSettings: directory.ConnectionSettings{
-			AuthMethod: directory.AuthMethod(in.AuthMethod), Scopes: in.Scopes, ResponseMode: mode, Prompt: in.Prompt, MaxAge: in.MaxAge,
-			ACRValues: in.ACRValues, SharedRedirect: in.SharedRedirect, JustInTime: in.JustInTime, Authoritative: in.Authoritative,
-			Name: strings.TrimSpace(in.Name),
+			AuthMethod:     directory.AuthMethod(in.AuthMethod),
+			Scopes:         in.Scopes,
+			ResponseMode:   mode,
+			Prompt:         in.Prompt,
+			MaxAge:         in.MaxAge,
+			ACRValues:      in.ACRValues,
+			SharedRedirect: in.SharedRedirect,
+			JustInTime:     in.JustInTime,
+			Authoritative:  in.Authoritative,
+			Name:           strings.TrimSpace(in.Name),
 		},
 	}
 }
 
 func toAPIRegistration(c *directory.Connection) api.Registration {
 	return api.Registration{
-		Name: c.Name, Issuer: c.Issuer, ClientID: c.ClientID, SecretExpires: c.SecretExpires.UTCOrNil(),
-		AuthMethod: string(c.AuthMethod), Scopes: c.Scopes, ResponseMode: cmp.Or(string(c.ResponseMode), modeQuery), Prompt: c.Prompt,
-		MaxAge: c.MaxAge, ACRValues: c.ACRValues, SharedRedirect: c.SharedRedirect, JustInTime: c.JustInTime, Authoritative: c.Authoritative,
+		Name:           c.Name,
+		Issuer:         c.Issuer,
+		ClientID:       c.ClientID,
+		SecretExpires:  c.SecretExpires.UTCOrNil(),
+		AuthMethod:     string(c.AuthMethod),
+		Scopes:         c.Scopes,
+		ResponseMode:   cmp.Or(string(c.ResponseMode), modeQuery),
+		Prompt:         c.Prompt,
+		MaxAge:         c.MaxAge,
+		ACRValues:      c.ACRValues,
+		SharedRedirect: c.SharedRedirect,
+		JustInTime:     c.JustInTime,
+		Authoritative:  c.Authoritative,
 	}
 }
 
@@ -64,8 +81,12 @@ func toAPIRegistration(c *directory.Connection) api.Registration {
 func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 	region := &s.deps.Region
 	setup := api.ConnectionSetup{
-		RedirectURI: region.RedirectURI(c), PostLogoutURI: region.SignedOutURI(), InitiateURI: region.InitiateURI(c.ID),
-		BackChannelURI: region.BackchannelURI(c.ID), FrontChannelURI: region.FrontchannelURI(c.ID), RevocationURI: region.RevocationURI(c.ID),
+		RedirectURI:     region.RedirectURI(c),
+		PostLogoutURI:   region.SignedOutURI(),
+		InitiateURI:     region.InitiateURI(c.ID),
+		BackChannelURI:  region.BackchannelURI(c.ID),
+		FrontChannelURI: region.FrontchannelURI(c.ID),
+		RevocationURI:   region.RevocationURI(c.ID),
 	}
 	switch {
 	case c.UsesCertificate():
@@ -78,7 +99,9 @@ func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 
 // getConnectionSetup returns the URLs for the organization's next connection, so that they can be registered at the
 // identity provider before the connection is requested. They stay the same until a request or connection uses them.
-func (s *Service) getConnectionSetup(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ConnectionSetup, error) {
+func (s *Service) getConnectionSetup(
+	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
+) (api.ConnectionSetup, error) {
 	return s.toAPISetup(&directory.Connection{ID: nextConnectionID(o)}), nil
 }
 
@@ -105,9 +128,16 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 	registration := toAPIRegistration(c)
 	registration.Name = connectionName(o, c)
 	return api.Connection{
-		ID: string(c.ID), Registration: registration, Rotating: len(c.PreviousSecret) > 0, Domains: c.Domains, Enabled: c.Enabled,
-		Algorithm: c.Algorithm, AlgorithmOffered: c.AlgorithmOffered, ConnectionSetup: s.toAPISetup(c),
-		Created: c.Created.UTC(), Modified: c.Modified.UTC(),
+		ID:               string(c.ID),
+		Registration:     registration,
+		Rotating:         len(c.PreviousSecret) > 0,
+		Domains:          c.Domains,
+		Enabled:          c.Enabled,
+		Algorithm:        c.Algorithm,
+		AlgorithmOffered: c.AlgorithmOffered,
+		ConnectionSetup:  s.toAPISetup(c),
+		Created:          c.Created.UTC(),
+		Modified:         c.Modified.UTC(),
 	}
 }
 
@@ -125,7 +155,9 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 	if err := r.normalizeAndValidate(s.deps.Now()); err != nil {
 		return api.Connection{}, err
 	}
-	requested := directory.Connection{Domains: collections.Map(in.Domains, input.FoldDomain), Enabled: in.Enabled == nil || *in.Enabled}
+	requested := directory.Connection{
+		Domains: collections.Map(in.Domains, input.FoldDomain), Enabled: in.Enabled == nil || *in.Enabled,
+	}
 	if err := directory.ValidateDomains(requested.Domains); err != nil {
 		return api.Connection{}, err
 	}
@@ -163,12 +195,16 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 }
 
 // createConnection creates a connection whose fields are set by fill, and returns its ID.
-func (s *Service) createConnection(ctx context.Context, call api.Call, fill func(*state.Organization, *directory.Connection) error) (string, error) {
+func (s *Service) createConnection(
+	ctx context.Context, call api.Call, fill func(*state.Organization, *directory.Connection) error,
+) (string, error) {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return "", err
 	}
-	next := &directory.Connection{ID: directory.ConnectionID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization)}
+	next := &directory.Connection{
+		ID: directory.ConnectionID(s.deps.NewID()), Organization: directory.OrganizationID(call.Organization),
+	}
 	if err := fill(o, next); err != nil {
 		return "", err
 	}
@@ -225,7 +261,10 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 	if next.Issuer != in.Issuer || next.ClientID != in.ClientID {
 		next.Algorithm, next.AlgorithmOffered = "", "" // the ledger resets them too
 	}
-	next.Issuer, next.ClientID, next.ClientSecret, next.SecretExpires = in.Issuer, in.ClientID, secret, expires
+	next.Issuer = in.Issuer
+	next.ClientID = in.ClientID
+	next.ClientSecret = secret
+	next.SecretExpires = expires
 	next.ConnectionSettings = in.ConnectionSettings
 	return nil
 }
@@ -236,7 +275,9 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 //
 // A certificate that is uploaded to the identity provider also has an expiry. Keys that the identity provider fetches
 // have none.
-func (s *Service) resolveSecret(in *registration, old *directory.Connection) (secret seal.Sealed, expires directory.Time, err error) {
+func (s *Service) resolveSecret(
+	in *registration, old *directory.Connection,
+) (secret seal.Sealed, expires directory.Time, err error) {
 	next := &directory.Connection{Issuer: in.Issuer, ClientID: in.ClientID, ConnectionSettings: in.ConnectionSettings}
 	if !next.AuthMethod.NeedsSecret() && !next.UsesCertificate() {
 		return nil, 0, nil
@@ -287,7 +328,9 @@ func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directo
 		ConnectionSettings: c.ConnectionSettings, Enabled: c.Enabled, SecretExpires: c.SecretExpires,
 		PreviousSecret: c.PreviousSecret, Domains: c.Domains,
 	})
-	c.Created, c.Modified, c.Version = result.Created, result.Modified, result.Version
+	c.Created = result.Created
+	c.Modified = result.Modified
+	c.Version = result.Version
 	return err
 }
 
@@ -297,7 +340,8 @@ func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directo
 func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSecret) (api.Connection, error) {
 	secret := trimSecret(seal.NewSecret(string(in.Secret)))
 	if secret.IsZero() {
-		return api.Connection{}, directory.Errorf(directory.KindInvalid, "client_secret", "%s must not be empty", "client_secret")
+		return api.Connection{}, directory.Errorf(directory.KindInvalid, "client_secret", "%s must not be empty",
+			"client_secret")
 	}
 	if err := validateSecret(secret, in.Expires, "expires_at", s.deps.Now()); err != nil {
 		return api.Connection{}, err
@@ -319,7 +363,8 @@ func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSec
 // can only replace the newer one.
 func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, replaceNewest bool) error {
 	if !next.AuthMethod.NeedsSecret() {
-		return directory.Errorf(directory.KindConflict, "", "the connection uses %s, which does not use a client secret", next.AuthMethod)
+		return directory.Errorf(directory.KindConflict, "",
+			"the connection uses %s, which does not use a client secret", next.AuthMethod)
 	}
 	sealContext := s.secretContext(next.Organization, next.ID)
 	sealed, err := s.deps.Keyring.Seal(sealContext, secret)
@@ -336,7 +381,8 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 	case rotating && replaceNewest:
 		next.ClientSecret = sealed
 	case rotating:
-		return directory.Errorf(directory.KindConflict, "", "a secret rotation is already in progress; drop the previous secret once sign-in works, or set replace_newest to replace the newest secret")
+		return directory.Errorf(directory.KindConflict, "",
+			"a secret rotation is already in progress; drop the previous secret once sign-in works, or set replace_newest to replace the newest secret")
 	default:
 		next.PreviousSecret, next.ClientSecret = next.ClientSecret, sealed
 	}
@@ -351,7 +397,8 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 			return directory.Errorf(directory.KindNotFound, "", "the connection has no previous client secret")
 		}
 		if s.acceptsOnlyPreviousSecret(ctx, next) {
-			return directory.Errorf(directory.KindConflict, "", "the identity provider rejects the newest client secret and accepts only the previous one; replace the newest secret first")
+			return directory.Errorf(directory.KindConflict, "",
+				"the identity provider rejects the newest client secret and accepts only the previous one; replace the newest secret first")
 		}
 		next.PreviousSecret = nil
 		return nil
@@ -363,7 +410,9 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 // identity provider offered, or keep the current one and dismiss the offer. An empty value pins the algorithm of the
 // next sign-in. Any other value is a KindConflict error.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
-	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm}); err != nil {
+	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{
+		Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm,
+	}); err != nil {
 		return api.Connection{}, err
 	}
 	return s.getConnection(ctx, call, api.None{})
@@ -403,12 +452,18 @@ func (s *Service) acceptsOnlyPreviousSecret(ctx context.Context, c *directory.Co
 
 // listConnections returns an organization's connections, oldest first.
 func (s *Service) listConnections(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.Connections, error) {
-	return api.Connections{Connections: collections.Map(sortedConnections(o), func(c *directory.Connection) api.Connection { return s.toAPIConnection(o, c) })}, nil
+	return api.Connections{
+		Connections: collections.Map(sortedConnections(o), func(c *directory.Connection) api.Connection {
+			return s.toAPIConnection(o, c)
+		}),
+	}, nil
 }
 
 // sortedConnections returns an organization's connections, oldest first.
 func sortedConnections(o *state.Organization) []*directory.Connection {
-	return slices.SortedStableFunc(o.Connections(), func(a, b *directory.Connection) int { return cmp.Compare(a.Created, b.Created) })
+	return slices.SortedStableFunc(o.Connections(), func(a, b *directory.Connection) int {
+		return cmp.Compare(a.Created, b.Created)
+	})
 }
 
 // connectionName returns the display name of a connection, which does not have to exist yet. Connections that have only
@@ -437,7 +492,8 @@ func checkConflicts(o *state.Organization, next *directory.Connection) error {
 func checkNameUnused(o *state.Organization, next *directory.Connection) error {
 	for id, name := range directory.ConnectionNames(sortedConnections(o)) {
 		if id != next.ID && next.Name != "" && directory.Fold(name) == directory.Fold(next.Name) {
-			return directory.Errorf(directory.KindConflict, "name", "another connection in the organization is already named %q", name)
+			return directory.Errorf(directory.KindConflict, "name",
+				"another connection in the organization is already named %q", name)
 		}
 	}
 	return nil
@@ -484,10 +540,12 @@ func (r *registration) normalizeAndValidate(now time.Time) error {
 		errs = append(errs, directory.CheckAuthority(r.Issuer))
 	}
 	if len(r.Issuer) > maxIssuer {
-		errs = append(errs, directory.Errorf(directory.KindInvalid, "issuer", "%s must be at most %d characters", "issuer", maxIssuer))
+		errs = append(errs,
+			directory.Errorf(directory.KindInvalid, "issuer", "%s must be at most %d characters", "issuer", maxIssuer))
 	}
 	if !r.AuthMethod.NeedsSecret() && !r.ClientSecret.IsZero() {
-		errs = append(errs, directory.Errorf(directory.KindInvalid, "client_secret", "%s does not use a client secret", r.AuthMethod))
+		errs = append(errs,
+			directory.Errorf(directory.KindInvalid, "client_secret", "%s does not use a client secret", r.AuthMethod))
 	}
 	return directory.JoinErrors(append(errs, validateScopes(r.Scopes), directory.ValidateText("client_id", r.ClientID),
 		validateSecret(r.ClientSecret, r.SecretExpires, "client_secret_expires_at", now))...)
@@ -513,7 +571,8 @@ func trimSecret(secret seal.Secret) seal.Secret {
 // validateSecret validates a client secret and its expiry. Both are optional.
 func validateSecret(secret seal.Secret, expires *time.Time, expiresField string, now time.Time) error {
 	if len(secret.Reveal()) > maxSecret {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "%s must be at most %d characters", "client_secret", maxSecret)
+		return directory.Errorf(directory.KindInvalid, "client_secret", "%s must be at most %d characters",
+			"client_secret", maxSecret)
 	}
 	if err := directory.ValidateText("client_secret", secret.Reveal()); err != nil {
 		return err

@@ -25,7 +25,9 @@ func (h *harness) openSecrets(t *testing.T, org, id string) (plain [2]string) {
 		if len(sealed) == 0 {
 			continue
 		}
-		secret, err := h.Keyring.Open(seal.Scope{Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret"}, sealed)
+		secret, err := h.Keyring.Open(seal.Scope{
+			Region: "us", Cluster: "cluster-1", Organization: org, Row: id, Field: "client_secret",
+		}, sealed)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +47,8 @@ func TestPutConnection_createsReplacesAndDeletes(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
-	if created.Discovery.TokenEndpoint != issuer.URL+"/token" || created.AuthMethod != "client_secret_basic" || created.Created.Unix() == 0 || !created.Enabled {
+	if created.Discovery.TokenEndpoint != issuer.URL+"/token" || created.AuthMethod != "client_secret_basic" ||
+		created.Created.Unix() == 0 || !created.Enabled {
 		t.Fatalf("created %+v with %+v", created, created.Discovery)
 	}
 	h.wantSecrets(t, org, created.ID, "hush", "")
@@ -68,7 +71,9 @@ func TestPutConnection_createsReplacesAndDeletes(t *testing.T) {
 }
 
 func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
-	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
+	h := newHarness(t)
+	issuer := admintest.NewIssuer(t)
+	other := admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	for name, change := range map[string]func(*api.NewConnection){
@@ -79,7 +84,8 @@ func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
 			f := apitest.NewConnection(issuer)
 			f.ClientSecret = ""
 			change(&f)
-			apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID), directory.KindInvalid, "client_secret", f)
+			apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID),
+				directory.KindInvalid, "client_secret", f)
 			f.ClientSecret = "new"
 			apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, created.ID), f)
 			h.wantSecrets(t, org, created.ID, "new", "")
@@ -106,12 +112,14 @@ func TestPutConnection_keepsDomainsExclusive(t *testing.T) {
 	in.Enabled = new(false)
 	second := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), in)
 	in.Enabled = new(true)
-	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, second.ID), directory.KindConflict, "domains", in)
+	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, second.ID), directory.KindConflict,
+		"domains", in)
 }
 
 func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	org := h.CreateOrganization(t, "acme")
+	other := h.CreateOrganization(t, "other")
 	created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer))
 	requests := issuer.RequestCount()
 	for name, test := range map[string]struct {
@@ -124,14 +132,16 @@ func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 		"issuer long":       {func(f *api.NewConnection) { f.Issuer += "/" + strings.Repeat("a", 600) }, "issuer"},
 		"client id missing": {func(f *api.NewConnection) { f.ClientID = "" }, "client_id"},
 		"client id control": {func(f *api.NewConnection) { f.ClientID = "a\r\nb" }, "client_id"},
-		"secret long":       {func(f *api.NewConnection) { f.ClientSecret = api.Secret(strings.Repeat("x", 2049)) }, "client_secret"},
-		"secret control":    {func(f *api.NewConnection) { f.ClientSecret = "a\nb" }, "client_secret"},
-		"auth method":       {func(f *api.NewConnection) { f.AuthMethod = "none" }, "auth_method"},
-		"scope":             {func(f *api.NewConnection) { f.Scopes = []string{"a b"} }, "scopes"},
-		"scope not ASCII":   {func(f *api.NewConnection) { f.Scopes = []string{"ä"} }, "scopes"},
-		"scopes many":       {func(f *api.NewConnection) { f.Scopes = make([]string, 21) }, "scopes"},
-		"domain":            {func(f *api.NewConnection) { f.Domains = []string{"nodots"} }, "domains"},
-		"domain twice":      {func(f *api.NewConnection) { f.Domains = []string{"a.example", "A.example"} }, "domains"},
+		"secret long": {
+			func(f *api.NewConnection) { f.ClientSecret = api.Secret(strings.Repeat("x", 2049)) }, "client_secret",
+		},
+		"secret control":  {func(f *api.NewConnection) { f.ClientSecret = "a\nb" }, "client_secret"},
+		"auth method":     {func(f *api.NewConnection) { f.AuthMethod = "none" }, "auth_method"},
+		"scope":           {func(f *api.NewConnection) { f.Scopes = []string{"a b"} }, "scopes"},
+		"scope not ASCII": {func(f *api.NewConnection) { f.Scopes = []string{"ä"} }, "scopes"},
+		"scopes many":     {func(f *api.NewConnection) { f.Scopes = make([]string, 21) }, "scopes"},
+		"domain":          {func(f *api.NewConnection) { f.Domains = []string{"nodots"} }, "domains"},
+		"domain twice":    {func(f *api.NewConnection) { f.Domains = []string{"a.example", "A.example"} }, "domains"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := apitest.NewConnection(issuer)
@@ -139,13 +149,17 @@ func TestPutConnection_rejectsInvalidInput(t *testing.T) {
 			apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, test.field, f)
 		})
 	}
-	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator("nobody"), directory.KindNotFound, "", apitest.NewConnection(issuer))
-	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, "nothing"), directory.KindNotFound, "", apitest.NewConnection(issuer))
-	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(other, created.ID), directory.KindNotFound, "", apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator("nobody"), directory.KindNotFound, "",
+		apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, "nothing"), directory.KindNotFound, "",
+		apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.ReplaceConnection, apitest.AsOperator(other, created.ID), directory.KindNotFound,
+		"", apitest.NewConnection(issuer))
 	if issuer.RequestCount() != requests {
 		t.Fatal("the issuer was contacted for a request that could have been rejected locally")
 	}
-	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(other), directory.KindConflict, "client_id", apitest.NewConnection(issuer))
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(other), directory.KindConflict, "client_id",
+		apitest.NewConnection(issuer))
 	bare := apitest.NewConnection(issuer)
 	bare.ClientSecret = ""
 	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "client_secret", bare)
@@ -161,21 +175,27 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 		suffix string // appended to the issuer's URL in the request
 		ok     bool
 	}{
-		"trailing slash in request":   {func(*admintest.Issuer) {}, "/", true},
-		"trailing slash in document":  {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
-		"another issuer":              {func(i *admintest.Issuer) { i.Set("issuer", "https://evil.example") }, "", false},
-		"no issuer":                   {func(i *admintest.Issuer) { i.Set("issuer", nil) }, "", false},
-		"path differs":                {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/tenant") }, "", false},
-		"not found":                   {func(*admintest.Issuer) {}, "/tenant", false},
-		"issuer not a string":         {func(i *admintest.Issuer) { i.Set("issuer", 5) }, "", false},
-		"no token endpoint":           {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
-		"script endpoint":             {func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false},
-		"relative keys":               {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
-		"forbidden token endpoint":    {func(i *admintest.Issuer) { i.Set("token_endpoint", forbiddenURL(i)+"/token") }, "", false},
-		"forbidden JWKS URI":          {func(i *admintest.Issuer) { i.Set("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
-		"forbidden userinfo endpoint": {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false},
-		"odd userinfo":                {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
-		"too large":                   {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
+		"trailing slash in request":  {func(*admintest.Issuer) {}, "/", true},
+		"trailing slash in document": {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/") }, "", true},
+		"another issuer":             {func(i *admintest.Issuer) { i.Set("issuer", "https://evil.example") }, "", false},
+		"no issuer":                  {func(i *admintest.Issuer) { i.Set("issuer", nil) }, "", false},
+		"path differs":               {func(i *admintest.Issuer) { i.Set("issuer", i.URL+"/tenant") }, "", false},
+		"not found":                  {func(*admintest.Issuer) {}, "/tenant", false},
+		"issuer not a string":        {func(i *admintest.Issuer) { i.Set("issuer", 5) }, "", false},
+		"no token endpoint":          {func(i *admintest.Issuer) { i.Set("token_endpoint", nil) }, "", false},
+		"script endpoint": {
+			func(i *admintest.Issuer) { i.Set("authorization_endpoint", "javascript:alert(1)") }, "", false,
+		},
+		"relative keys": {func(i *admintest.Issuer) { i.Set("jwks_uri", "/keys") }, "", false},
+		"forbidden token endpoint": {
+			func(i *admintest.Issuer) { i.Set("token_endpoint", forbiddenURL(i)+"/token") }, "", false,
+		},
+		"forbidden JWKS URI": {func(i *admintest.Issuer) { i.Set("jwks_uri", forbiddenURL(i)+"/keys") }, "", false},
+		"forbidden userinfo endpoint": {
+			func(i *admintest.Issuer) { i.Set("userinfo_endpoint", forbiddenURL(i)+"/me") }, "", false,
+		},
+		"odd userinfo": {func(i *admintest.Issuer) { i.Set("userinfo_endpoint", "ftp://x/") }, "", false},
+		"too large":    {func(i *admintest.Issuer) { i.Set("padding", strings.Repeat("x", 70<<10)) }, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			issuer := admintest.NewIssuer(t)
@@ -186,7 +206,8 @@ func TestPutConnection_validatesDiscoveryDocument(t *testing.T) {
 				apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "issuer", f)
 				return
 			}
-			if created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f); created.Issuer != created.Discovery.Issuer {
+			if created := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org),
+				f); created.Issuer != created.Discovery.Issuer {
 				t.Fatalf("created %+v with %+v", created, created.Discovery)
 			}
 		})
@@ -204,7 +225,8 @@ func TestPutConnection_parsesDiscoveryLists(t *testing.T) {
 		t.Fatalf("%+v", created.Discovery)
 	}
 	issuer.Set("token_endpoint_auth_methods_supported", 7)
-	msg := apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "issuer", apitest.NewConnection(issuer))
+	msg := apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindInvalid, "issuer",
+		apitest.NewConnection(issuer))
 	if !strings.Contains(msg, "token_endpoint_auth_methods_supported has the wrong type") {
 		t.Error(msg)
 	}
@@ -216,7 +238,8 @@ func TestAttack39_discoveryRedirects(t *testing.T) {
 	t.Cleanup(server.Close)
 	f := apitest.NewConnection(issuer)
 	f.Issuer = server.URL
-	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(h.CreateOrganization(t, "acme")), directory.KindInvalid, "issuer", f)
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(h.CreateOrganization(t, "acme")),
+		directory.KindInvalid, "issuer", f)
 	if issuer.RequestCount() != 0 {
 		t.Fatal("the redirect was followed")
 	}
@@ -227,17 +250,25 @@ func TestPutConnection_storesOptionalSettings(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	f := apitest.NewConnection(issuer)
 	expires := time.Now().Add(90 * 24 * time.Hour).Truncate(time.Second)
-	f.Issuer, f.SecretExpires = "  "+issuer.URL+"/.well-known/openid-configuration ", &expires
-	f.ResponseMode, f.Prompt, f.MaxAge, f.ACRValues = "form_post", "login", 3600, []string{"phr"}
-	f.SharedRedirect, f.TrustSharedCallback, f.JustInTime = true, true, true
+	f.Issuer = "  " + issuer.URL + "/.well-known/openid-configuration "
+	f.SecretExpires = &expires
+	f.ResponseMode = "form_post"
+	f.Prompt = "login"
+	f.MaxAge = 3600
+	f.ACRValues = []string{"phr"}
+	f.SharedRedirect = true
+	f.TrustSharedCallback = true
+	f.JustInTime = true
 	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f).ID
 	got := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, id))
 	if got.Issuer != issuer.URL || !got.SecretExpires.Equal(expires) || got.ResponseMode != "form_post" ||
-		got.Prompt != "login" || got.MaxAge != 3600 || !slices.Equal(got.ACRValues, []string{"phr"}) || !got.SharedRedirect || !got.JustInTime {
+		got.Prompt != "login" || got.MaxAge != 3600 || !slices.Equal(got.ACRValues, []string{"phr"}) ||
+		!got.SharedRedirect || !got.JustInTime {
 		t.Fatalf("got %+v", got)
 	}
 	f.ClientSecret, f.SecretExpires = "", nil
-	if updated := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), f); !updated.SecretExpires.Equal(expires) {
+	if updated := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id),
+		f); !updated.SecretExpires.Equal(expires) {
 		t.Fatalf("the unchanged secret now expires at %v", updated.SecretExpires)
 	}
 	f.AuthMethod = "private_key_jwt"
@@ -245,15 +276,18 @@ func TestPutConnection_storesOptionalSettings(t *testing.T) {
 		t.Fatalf("after switching to private_key_jwt: %+v", updated)
 	}
 	h.wantSecrets(t, org, id, "", "")
-	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), directory.KindConflict, "", api.NewSecret{Secret: "x"})
+	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), directory.KindConflict, "",
+		api.NewSecret{Secret: "x"})
 }
 
 func TestRotateSecret(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	org := h.CreateOrganization(t, "acme")
+	other := h.CreateOrganization(t, "other")
 	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), apitest.NewConnection(issuer)).ID
 	expires := time.Now().Add(time.Hour).Truncate(time.Second)
-	if rotated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "newer", Expires: &expires}); !rotated.Rotating || !rotated.SecretExpires.Equal(expires) {
+	if rotated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id),
+		api.NewSecret{Secret: "newer", Expires: &expires}); !rotated.Rotating || !rotated.SecretExpires.Equal(expires) {
 		t.Fatalf("rotated %+v", rotated)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
@@ -261,7 +295,8 @@ func TestRotateSecret(t *testing.T) {
 	update.ClientSecret = ""
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, id), update)
 	h.wantSecrets(t, org, id, "newer", "hush")
-	if repeated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "newer"}); repeated.SecretExpires != nil {
+	if repeated := apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, id),
+		api.NewSecret{Secret: "newer"}); repeated.SecretExpires != nil {
 		t.Fatalf("after submitting the same secret again: %+v", repeated)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
@@ -280,9 +315,13 @@ func TestRotateSecret(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"no secret":                          {org, api.NewSecret{}, directory.KindInvalid, "client_secret"},
-		"long":                               {org, api.NewSecret{Secret: api.Secret(strings.Repeat("x", 2049))}, directory.KindInvalid, "client_secret"},
-		"already expired":                    {org, api.NewSecret{Secret: "x", Expires: &past}, directory.KindInvalid, "expires_at"},
+		"no secret": {org, api.NewSecret{}, directory.KindInvalid, "client_secret"},
+		"long": {
+			org, api.NewSecret{Secret: api.Secret(strings.Repeat("x", 2049))}, directory.KindInvalid, "client_secret",
+		},
+		"already expired": {
+			org, api.NewSecret{Secret: "x", Expires: &past}, directory.KindInvalid, "expires_at",
+		},
 		"connection of another organization": {other, api.NewSecret{Secret: "x"}, directory.KindNotFound, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -300,7 +339,8 @@ func TestRotateSecret_onlyOneConcurrentRotationSucceeds(t *testing.T) {
 	errs := make([]error, 4)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, apitest.AsOperator(org, id), api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.RotateSecret, apitest.AsOperator(org, id),
+				api.NewSecret{Secret: "new " + api.Secret(rune('a'+i))})
 		})
 	}
 	group.Wait()
@@ -332,14 +372,32 @@ func TestDiscovery_warnsAboutUnsupportedSettings(t *testing.T) {
 		configure func(*api.NewConnection)
 		want      []string
 	}{
-		"none":            {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
-		"no S256":         {func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {}, []string{"no_s256"}},
-		"shared, iss":     {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.SharedRedirect = true }, nil},
-		"shared, no iss":  {func(i *admintest.Issuer) { i.Set("authorization_response_iss_parameter_supported", nil) }, func(f *api.NewConnection) { f.SharedRedirect, f.TrustSharedCallback = true, true }, []string{"shared_redirect_without_iss"}},
-		"post":            {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.AuthMethod = "client_secret_post" }, []string{"auth_method_not_offered"}},
-		"methods omitted": {func(i *admintest.Issuer) { i.Set("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil},
-		"form_post":       {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" }, []string{"form_post_not_offered"}},
-		"HS256 only":      {func(i *admintest.Issuer) { i.Set("id_token_signing_alg_values_supported", []string{"HS256", "none"}) }, func(*api.NewConnection) {}, []string{"no_known_algorithm"}},
+		"none": {func(*admintest.Issuer) {}, func(*api.NewConnection) {}, nil},
+		"no S256": {
+			func(i *admintest.Issuer) { i.Set("code_challenge_methods_supported", nil) }, func(*api.NewConnection) {},
+			[]string{"no_s256"},
+		},
+		"shared, iss": {func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.SharedRedirect = true }, nil},
+		"shared, no iss": {
+			func(i *admintest.Issuer) { i.Set("authorization_response_iss_parameter_supported", nil) },
+			func(f *api.NewConnection) { f.SharedRedirect, f.TrustSharedCallback = true, true },
+			[]string{"shared_redirect_without_iss"},
+		},
+		"post": {
+			func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.AuthMethod = "client_secret_post" },
+			[]string{"auth_method_not_offered"},
+		},
+		"methods omitted": {
+			func(i *admintest.Issuer) { i.Set("token_endpoint_auth_methods_supported", nil) }, func(*api.NewConnection) {}, nil,
+		},
+		"form_post": {
+			func(*admintest.Issuer) {}, func(f *api.NewConnection) { f.ResponseMode = "form_post" },
+			[]string{"form_post_not_offered"},
+		},
+		"HS256 only": {
+			func(i *admintest.Issuer) { i.Set("id_token_signing_alg_values_supported", []string{"HS256", "none"}) },
+			func(*api.NewConnection) {}, []string{"no_known_algorithm"},
+		},
 		"lists too long": {func(i *admintest.Issuer) {
 			i.Set("response_modes_supported", slices.Repeat([]string{strings.Repeat("x", 400)}, 99))
 		}, func(*api.NewConnection) {}, nil},
@@ -386,5 +444,6 @@ func TestPutConnection_trimsClientIDAndSecret(t *testing.T) {
 	}
 	apitest.Run(t, h, api.Do.RotateSecret, apitest.AsOperator(org, created.ID), api.NewSecret{Secret: " new er "})
 	h.wantSecrets(t, org, created.ID, "new er", "hush")
-	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, created.ID), directory.KindInvalid, "client_secret", api.NewSecret{Secret: " \n"})
+	apitest.WantRejected(t, h, api.Do.RotateSecret, apitest.AsOperator(org, created.ID), directory.KindInvalid,
+		"client_secret", api.NewSecret{Secret: " \n"})
 }

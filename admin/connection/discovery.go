@@ -65,8 +65,10 @@ func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery
 	for _, list := range []*directory.StringList{&d.SigningAlgorithms, &d.AuthMethods, &d.ResponseModes, &d.ChallengeMethods} {
 		*list = truncateList(*list)
 	}
-	d.Metadata.SigningAlgorithms, d.Metadata.AuthMethods = d.SigningAlgorithms, d.AuthMethods
-	d.Metadata.ResponseModes, d.Metadata.ChallengeMethods = d.ResponseModes, d.ChallengeMethods
+	d.Metadata.SigningAlgorithms = d.SigningAlgorithms
+	d.Metadata.AuthMethods = d.AuthMethods
+	d.Metadata.ResponseModes = d.ResponseModes
+	d.Metadata.ChallengeMethods = d.ChallengeMethods
 	return &api.Discovery{Metadata: d.Metadata, Warnings: d.warnings(authority, &r.ConnectionSettings)}, nil
 }
 
@@ -81,7 +83,8 @@ func (s *Service) checkEndpointsAllowed(ctx context.Context, d *metadata) error 
 		}
 		err := s.deps.Egress.ValidateURL(ctx, e.url)
 		if errors.Is(err, egress.ErrRefusedAddress) || errors.Is(err, egress.ErrRefusedURL) {
-			invalid := directory.Errorf(directory.KindInvalid, "issuer", "the %s in the discovery document cannot be used: %s", e.name, err)
+			invalid := directory.Errorf(directory.KindInvalid, "issuer",
+				"the %s in the discovery document cannot be used: %s", e.name, err)
 			invalid.Err = err
 			return invalid
 		}
@@ -116,7 +119,8 @@ func (d *metadata) validate(allowHTTP bool) error {
 			continue
 		}
 		u, err := url.Parse(e.url)
-		if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Scheme != "https" && !(allowHTTP && u.Scheme == "http") {
+		if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" ||
+			u.Scheme != "https" && !(allowHTTP && u.Scheme == "http") {
 			return directory.Errorf(directory.KindInvalid, "issuer", "the discovery document has no valid %s", e.name)
 		}
 	}
@@ -146,7 +150,8 @@ func (d *metadata) warnings(authority string, settings *directory.ConnectionSett
 		api.Warning
 	}{
 		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(d.Issuer, "/"), api.Warning{Code: "issuer_adopted",
-			Message: message.New("The identity provider reports its issuer as %s, so that value is stored instead.", directory.Truncate(d.Issuer, maxIssuer))}},
+			Message: message.New("The identity provider reports its issuer as %s, so that value is stored instead.",
+				directory.Truncate(d.Issuer, maxIssuer))}},
 		{settings.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
 			Message: message.New("The shared redirect address is selected, but the identity provider does not identify itself in its responses (RFC 9207). Register the connection's own redirect address instead, unless the reviewer trusts the identity provider.")}},
 		{!slices.Contains(d.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
@@ -154,9 +159,13 @@ func (d *metadata) warnings(authority string, settings *directory.ConnectionSett
 		{!slices.ContainsFunc(d.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",
 			Message: message.New("The identity provider does not list any of the accepted signing algorithms for ID tokens: %s.", strings.Join(signingAlgorithms, ", "))}},
 		{!slices.Contains(methods, string(settings.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
-			Message: message.New("The identity provider does not support %s. It supports %s.", settings.AuthMethod, strings.Join(methods, ", "))}},
-		{settings.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"), api.Warning{Code: "form_post_not_offered",
-			Message: message.New("The identity provider does not advertise support for the form_post response mode.")}},
+			Message: message.New("The identity provider does not support %s. It supports %s.", settings.AuthMethod,
+				strings.Join(methods, ", "))}},
+		{
+			settings.ResponseMode == directory.ResponseFormPost && !slices.Contains(modes, "form_post"),
+			api.Warning{Code: "form_post_not_offered",
+				Message: message.New("The identity provider does not advertise support for the form_post response mode.")},
+		},
 		{settings.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
 			Message: message.New("The identity provider does not support prompt=login. It is sent prompt=select_account instead, which asks users to choose an account but not to enter their password.")}},
 		{directory.IsEntraV1(d.Issuer), api.Warning{Code: "entra_v1",

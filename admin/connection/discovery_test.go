@@ -32,7 +32,8 @@ func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 // A multi-tenant issuer is rejected before any network request is made.
 func TestRegistration_rejectsMultiTenantIssuer(t *testing.T) {
 	r := registration{Issuer: "https://login.microsoftonline.com/common/v2.0", ClientID: "client"}
-	if e, ok := errors.AsType[*directory.Error](r.normalizeAndValidate(time.Now())); !ok || e.Kind != directory.KindInvalid || e.Field != "issuer" {
+	if e, ok := errors.AsType[*directory.Error](r.normalizeAndValidate(time.Now())); !ok ||
+		e.Kind != directory.KindInvalid || e.Field != "issuer" {
 		t.Errorf("got error %v", e)
 	}
 }

@@ -27,7 +27,9 @@ func (s *Service) checkDNS(ctx context.Context, call api.Call, domain *directory
 	if result.Outcome == checkUnclear {
 		return result, nil
 	}
-	_, err := s.Propose(ctx, call, &command.CheckDomain{Name: domain.Name, Challenge: domain.Challenge, Found: result.Outcome == checkFound})
+	_, err := s.Propose(ctx, call, &command.CheckDomain{
+		Name: domain.Name, Challenge: domain.Challenge, Found: result.Outcome == checkFound,
+	})
 	return result, err
 }
 
@@ -90,7 +92,8 @@ func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Dom
 	correctName := directory.ChallengeName(domain.Name)
 	type candidate struct{ name, zone string }
 	candidates := []candidate{{domain.Name, registrable}}
-	for zone := domain.Name; len(candidates) <= 2*maxZones && strings.HasSuffix(zone, registrable); _, zone, _ = strings.Cut(zone, ".") {
+	for zone := domain.Name; len(candidates) <= 2*maxZones &&
+		strings.HasSuffix(zone, registrable); _, zone, _ = strings.Cut(zone, ".") {
 		candidates = append(candidates, candidate{correctName + "." + zone, zone})
 		if zone != domain.Name {
 			candidates = append(candidates, candidate{directory.ChallengeName(zone), registrable})
@@ -100,7 +103,9 @@ func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Dom
 	var wg sync.WaitGroup
 	for i, c := range candidates {
 		wg.Go(func() {
-			found[i] = slices.ContainsFunc(s.deps.DNS.LookupTXT(ctx, c.name), func(a egress.Answer) bool { return containsChallenge(a, domain.Challenge) })
+			found[i] = slices.ContainsFunc(s.deps.DNS.LookupTXT(ctx, c.name), func(a egress.Answer) bool {
+				return containsChallenge(a, domain.Challenge)
+			})
 		})
 	}
 	wg.Wait()

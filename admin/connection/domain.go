@@ -164,17 +164,20 @@ func explainDomainConflict(err error, field string) error {
 func validateClaimable(field, name string) error {
 	if directory.ValidateDomain(name) != nil || len(name) > maxDomainLength {
 		return directory.Errorf(directory.KindInvalid, field,
-			"%q is not a valid domain name in ASCII form, such as acme.example or xn--bcher-kva.example", directory.Truncate(name, maxDomainLength))
+			"%q is not a valid domain name in ASCII form, such as acme.example or xn--bcher-kva.example",
+			directory.Truncate(name, maxDomainLength))
 	}
 	if ascii, err := idna.Lookup.ToASCII(name); err != nil || ascii != name {
-		return directory.Errorf(directory.KindInvalid, field, "%q is not a valid domain name in ASCII form (IDNA A-labels)", name)
+		return directory.Errorf(directory.KindInvalid, field,
+			"%q is not a valid domain name in ASCII form (IDNA A-labels)", name)
 	}
 	registrable, err := publicsuffix.EffectiveTLDPlusOne(name)
 	if err != nil {
 		return directory.Errorf(directory.KindInvalid, field, "%q is a public suffix and cannot be claimed", name)
 	}
 	if IsPublicEmailDomain(registrable) {
-		return directory.Errorf(directory.KindInvalid, field, "%q belongs to a public email service and cannot be claimed", name)
+		return directory.Errorf(directory.KindInvalid, field,
+			"%q belongs to a public email service and cannot be claimed", name)
 	}
 	return nil
 }
@@ -185,7 +188,8 @@ func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmai
 // publicEmailDomains lists email services where anyone can get an address. The owner of such a domain is not
 // authoritative for the people who use it.
 var publicEmailDomains = []string{
-	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at", "gmx.ch", "gmx.com",
+	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at",
+	"gmx.ch", "gmx.com",
 	"gmx.de", "gmx.net", "googlemail.com", "hanmail.net", "hey.com", "hotmail.co.uk", "hotmail.com", "hotmail.fr", "icloud.com",
 	"laposte.net", "libero.it", "live.com", "mac.com", "mail.com", "mail.ru", "me.com", "msn.com", "naver.com", "orange.fr",
 	"outlook.com", "pm.me", "proton.me", "protonmail.com", "qq.com", "rambler.ru", "rediffmail.com", "seznam.cz", "sina.com",
@@ -220,7 +224,8 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 		return api.None{}, err
 	}
 	if claim.Domain == nil {
-		return api.None{}, directory.Errorf(directory.KindConflict, "", "the operator of the service assigned this domain; only they can remove it")
+		return api.None{}, directory.Errorf(directory.KindConflict, "",
+			"the operator of the service assigned this domain; only they can remove it")
 	}
 	_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: call.ID})
 	return api.None{}, err

@@ -31,7 +31,8 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	claim := h.ClaimDomain(t, org, " Acme.Example ")
 	record := *claim.Record
-	if record.Type != "TXT" || record.Name != "_domicile-challenge.acme.example" || !strings.HasPrefix(record.Value, "domicile-verification=") ||
+	if record.Type != "TXT" || record.Name != "_domicile-challenge.acme.example" ||
+		!strings.HasPrefix(record.Value, "domicile-verification=") ||
 		len(record.Value) != len("domicile-verification=")+52 || claim.Belongs || claim.State != "pending" {
 		t.Fatalf("claim %+v", claim)
 	}
@@ -48,10 +49,12 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 		t.Fatalf("got records %q", seen[0].Records)
 	}
 	h.DNS.SetTXTStrings(record.Name, record.Value[:30], record.Value[30:])
-	if verified := h.verifyDomain(t, org, "acme.example", "found"); verified.State != "verified" || !verified.Belongs || verified.Verified == nil {
+	if verified := h.verifyDomain(t, org, "acme.example", "found"); verified.State != "verified" || !verified.Belongs ||
+		verified.Verified == nil {
 		t.Fatalf("after verification: %+v", verified)
 	}
-	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); !slices.Equal(got.Domains, []string{"acme.example"}) {
+	if got := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); !slices.Equal(got.Domains,
+		[]string{"acme.example"}) {
 		t.Fatalf("the organization has %v", got.Domains)
 	}
 	apitest.Run(t, h, api.Do.DeleteDomain, apitest.AsOwner(org, "acme.example"))
@@ -65,15 +68,19 @@ func TestDomain_isVerifiedByTXTRecord(t *testing.T) {
 // The first organization to verify a domain gets it. Other organizations get an error that explains what to do.
 func TestDomain_belongsToFirstOrganizationThatVerifies(t *testing.T) {
 	h := newHarness(t)
-	first, second := h.CreateOrganization(t, "first"), h.CreateOrganization(t, "second")
-	a, b := h.ClaimDomain(t, first, "acme.example"), h.ClaimDomain(t, second, "acme.example")
+	first := h.CreateOrganization(t, "first")
+	second := h.CreateOrganization(t, "second")
+	a := h.ClaimDomain(t, first, "acme.example")
+	b := h.ClaimDomain(t, second, "acme.example")
 	h.DNS.SetTXT(a.Record.Name, a.Record.Value, b.Record.Value)
 	h.verifyDomain(t, first, "acme.example", "found")
-	msg := apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(second, "acme.example"), directory.KindConflict, "name")
+	msg := apitest.WantRejected(t, h, api.Do.VerifyDomain, apitest.AsOwner(second, "acme.example"),
+		directory.KindConflict, "name")
 	if !strings.Contains(msg, "the operator of the service can help") || strings.Contains(msg, "first") {
 		t.Fatal(msg)
 	}
-	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(h.CreateOrganization(t, "third")), directory.KindConflict, "name", api.NewDomain{Name: "acme.example"})
+	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(h.CreateOrganization(t, "third")),
+		directory.KindConflict, "name", api.NewDomain{Name: "acme.example"})
 }
 
 func TestClaimDomain_rejectsInvalidNames(t *testing.T) {
@@ -81,15 +88,20 @@ func TestClaimDomain_rejectsInvalidNames(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{
 		"", "acme", "acme..example", "*.acme.example", "acme.example.", "\u212aacme.example", "ａcme.example", "xn--a.example",
-		"_dmarc.acme.example", "https://acme.example", "a@acme.example", "com", "co.uk", "github.io", "gmail.com", "mail.gmail.com",
+		"_dmarc.acme.example", "https://acme.example", "a@acme.example", "com", "co.uk", "github.io", "gmail.com",
+		"mail.gmail.com",
 		"yahoo.co.uk", strings.Repeat(strings.Repeat("a", 60)+".", 4) + "example", "192.0.2.1", "acme.example\x00",
 	} {
-		apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindInvalid, "name", api.NewDomain{Name: name})
+		apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindInvalid, "name",
+			api.NewDomain{Name: name})
 	}
-	for _, name := range []string{"acme.example", "it.acme.co.uk", "xn--bcher-kva.example", "bücher.example", "BÜCHER.example", "acme.github.io"} {
+	for _, name := range []string{
+		"acme.example", "it.acme.co.uk", "xn--bcher-kva.example", "bücher.example", "BÜCHER.example", "acme.github.io",
+	} {
 		h.ClaimDomain(t, org, name)
 	}
-	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOperator("nobody"), directory.KindNotFound, "", api.NewDomain{Name: "acme.example"})
+	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOperator("nobody"), directory.KindNotFound, "",
+		api.NewDomain{Name: "acme.example"})
 }
 
 func TestClaimDomain_enforcesLimit(t *testing.T) {
@@ -98,14 +110,16 @@ func TestClaimDomain_enforcesLimit(t *testing.T) {
 	for i := range directory.MaxDomains {
 		h.ClaimDomain(t, org, fmt.Sprintf("d%d.example", i))
 	}
-	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindTooLarge, "domain", api.NewDomain{Name: "more.example"})
+	apitest.WantRejected(t, h, api.Do.ClaimDomain, apitest.AsOwner(org), directory.KindTooLarge, "domain",
+		api.NewDomain{Name: "more.example"})
 	h.ClaimDomain(t, org, "d7.example")
 }
 
 func TestDomain_assignedByOperatorNeedsNoVerification(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"domains": ["acme.example"]}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"domains": ["acme.example"]}`))
 	claims := apitest.Run(t, h, api.Do.ListDomains, apitest.AsOperator(org)).Domains
 	if len(claims) != 1 || claims[0].State != "accepted" || !claims[0].Belongs || claims[0].Record != nil {
 		t.Fatalf("claims %+v", claims)
@@ -123,12 +137,24 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 		set  func(record, value string, a, b *dnstest.Server)
 		want string
 	}{
-		"both":          {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetTXT(r, v) }, "found"},
-		"one":           {func(r, v string, a, _ *dnstest.Server) { a.SetTXT(r, v) }, "unclear"},
-		"none":          {func(string, string, *dnstest.Server, *dnstest.Server) {}, "missing"},
-		"one fails":     {func(r, v string, a, b *dnstest.Server) { a.SetTXT(r, v); b.SetMode(dnstest.Failing) }, "found"},
-		"one times out": {func(r, v string, a, b *dnstest.Server) { a.SetMode(dnstest.Silent); b.SetTXT(r, v) }, "found"},
-		"both fail":     {func(_, _ string, a, b *dnstest.Server) { a.SetMode(dnstest.Failing); b.SetMode(dnstest.Refusing) }, "unclear"},
+		"both": {func(r, v string, a, b *dnstest.Server) {
+			a.SetTXT(r, v)
+			b.SetTXT(r, v)
+		}, "found"},
+		"one":  {func(r, v string, a, _ *dnstest.Server) { a.SetTXT(r, v) }, "unclear"},
+		"none": {func(string, string, *dnstest.Server, *dnstest.Server) {}, "missing"},
+		"one fails": {func(r, v string, a, b *dnstest.Server) {
+			a.SetTXT(r, v)
+			b.SetMode(dnstest.Failing)
+		}, "found"},
+		"one times out": {func(r, v string, a, b *dnstest.Server) {
+			a.SetMode(dnstest.Silent)
+			b.SetTXT(r, v)
+		}, "found"},
+		"both fail": {func(_, _ string, a, b *dnstest.Server) {
+			a.SetMode(dnstest.Failing)
+			b.SetMode(dnstest.Refusing)
+		}, "unclear"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h, other := newHarness(t), dnstest.New(t)
@@ -137,7 +163,8 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 			record := h.ClaimDomain(t, org, "acme.example").Record
 			test.set(record.Name, record.Value, h.DNS, other)
 			claim := h.verifyDomain(t, org, "acme.example", test.want)
-			if len(claim.Look.Resolvers) != 2 || claim.Belongs != (test.want == "found") || (claim.Checked == nil) != (test.want == "unclear") {
+			if len(claim.Look.Resolvers) != 2 || claim.Belongs != (test.want == "found") ||
+				(claim.Checked == nil) != (test.want == "unclear") {
 				t.Fatalf("claim %+v after %+v", claim, claim.Look)
 			}
 		})
@@ -229,7 +256,8 @@ func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	for i, format := range []string{
 		`"%s"`, `“%s”`, "„%s“", "\x93%s\x94", `'%s'`, `\"%s\"`, " %s\u00a0", "TXT %s", "=%s;",
 	} {
-		org, name := h.CreateOrganization(t, fmt.Sprintf("typed%d", i)), fmt.Sprintf("typed%d.example", i)
+		org := h.CreateOrganization(t, fmt.Sprintf("typed%d", i))
+		name := fmt.Sprintf("typed%d.example", i)
 		record := h.ClaimDomain(t, org, name).Record
 		h.DNS.SetTXT(record.Name, fmt.Sprintf(format, record.Value))
 		if result := h.verifyDomain(t, org, name, "found").Look; !result.Resolvers[0].Found {
@@ -238,11 +266,17 @@ func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	}
 	org := h.CreateOrganization(t, "acme")
 	record := h.ClaimDomain(t, org, "acme.example").Record
-	for _, valid := range []string{record.Value[:40] + `" "` + record.Value[40:], strings.ToUpper(record.Value), strings.TrimPrefix(record.Value, "domicile-verification=")} {
+	for _, valid := range []string{
+		record.Value[:40] + `" "` + record.Value[40:], strings.ToUpper(record.Value),
+		strings.TrimPrefix(record.Value, "domicile-verification="),
+	} {
 		h.DNS.SetTXT(record.Name, valid)
 		h.verifyDomain(t, org, "acme.example", "found")
 	}
-	for _, invalid := range []string{record.Value[:len(record.Value)-1], strings.Replace(record.Value, "=", "=x", 1)[:len(record.Value)], "domicile-verification="} {
+	for _, invalid := range []string{
+		record.Value[:len(record.Value)-1], strings.Replace(record.Value, "=", "=x", 1)[:len(record.Value)],
+		"domicile-verification=",
+	} {
 		h.DNS.SetTXT(record.Name, invalid)
 		h.verifyDomain(t, org, "acme.example", "missing")
 	}
@@ -262,7 +296,8 @@ func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 	} {
 		record := h.ClaimDomain(t, org, test.domain).Record
 		h.DNS.SetTXT(test.at, record.Value)
-		if result := h.verifyDomain(t, org, test.domain, "missing").Look; result.FoundAt != test.at || result.Enter != test.enter {
+		if result := h.verifyDomain(t, org, test.domain, "missing").Look; result.FoundAt != test.at ||
+			result.Enter != test.enter {
 			t.Errorf("%s: %+v, want %s", test.at, result, test.enter)
 		}
 		h.DNS.SetTXT(test.at)

@@ -32,7 +32,9 @@ func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Co
 			if request == nil {
 				return s.writeConnection(ctx, call, &next)
 			}
-			_, err = s.Propose(ctx, call, &command.StepConnectionRequest{ID: request.ID, ExpectVersion: request.Version, To: to})
+			_, err = s.Propose(ctx, call, &command.StepConnectionRequest{
+				ID: request.ID, ExpectVersion: request.Version, To: to,
+			})
 			return err
 		})
 		if err != nil {
@@ -45,7 +47,9 @@ func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Co
 // findRequestToToggle returns the request whose state change enables or disables the connection, and the state to move
 // it to. That is the active request when disabling, or the most recently disabled one when enabling. It returns nil if
 // there is no such request, because the operator created or disabled the connection directly.
-func findRequestToToggle(o *state.Organization, next *directory.Connection) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
+func findRequestToToggle(
+	o *state.Organization, next *directory.Connection,
+) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {
 	for request := range o.ConnectionRequests() {
 		switch {
 		case request.Connection != next.ID:
@@ -53,7 +57,8 @@ func findRequestToToggle(o *state.Organization, next *directory.Connection) (fou
 			return nil, 0
 		case request.State == directory.ConnectionRequestActive:
 			return request, directory.ConnectionRequestDisabled
-		case request.State == directory.ConnectionRequestDisabled && next.Enabled && (found == nil || request.Modified > found.Modified):
+		case request.State == directory.ConnectionRequestDisabled && next.Enabled &&
+			(found == nil || request.Modified > found.Modified):
 			found, to = request, directory.ConnectionRequestActive
 		}
 	}

@@ -11,9 +11,12 @@ import (
 // restrictToCaller limits the fields to what the caller is allowed to set. Requesting SCIM needs its own permission. A
 // caller who uses a setup link cannot change the organization's break-glass addresses or phone number policy, which are
 // reserved for owners.
-func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organization, old *directory.ConnectionRequest) error {
+func (f *connectionRequestFields) restrictToCaller(
+	call api.Call, o *state.Organization, old *directory.ConnectionRequest,
+) error {
 	if f.directorySync && !call.HasScope("directory-sync:set-up") {
-		return directory.Errorf(directory.KindForbidden, "directory_sync", "this API key or setup link does not have permission to request SCIM")
+		return directory.Errorf(directory.KindForbidden, "directory_sync",
+			"this API key or setup link does not have permission to request SCIM")
 	}
 	if !call.Guest {
 		return nil
@@ -24,10 +27,12 @@ func (f *connectionRequestFields) restrictToCaller(call api.Call, o *state.Organ
 		breakGlass, phone = org.BreakGlass, org.Phone
 	}
 	if len(f.breakGlass) > 0 && !slices.Equal(f.breakGlass, breakGlass) && !slices.Equal(f.breakGlass, org.BreakGlass) {
-		return directory.Errorf(directory.KindForbidden, "break_glass", "only a signed-in owner of the organization can set break-glass addresses")
+		return directory.Errorf(directory.KindForbidden, "break_glass",
+			"only a signed-in owner of the organization can set break-glass addresses")
 	}
 	f.phone, f.breakGlass = phone, breakGlass
-	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil { // an owner chose addresses in domains that the request no longer includes
+	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil {
+		// an owner chose addresses in domains that the request no longer includes
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

@@ -31,7 +31,10 @@ func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.Provider
 		return api.Providers{}, nil
 	}
 	providers, next := paging.Take(view.ProvidersAfter(after), size, func(p *directory.Provider) string { return p.Issuer })
-	return api.Providers{NextPage: next, Providers: collections.Map(providers, func(p *directory.Provider) api.Provider { return toAPIProvider(view, p) })}, nil
+	return api.Providers{
+		NextPage:  next,
+		Providers: collections.Map(providers, func(p *directory.Provider) api.Provider { return toAPIProvider(view, p) }),
+	}, nil
 }
 
 // toAPIProvider converts a stored identity provider to its API form. The result lists the connections that use the

@@ -29,23 +29,33 @@ type connectionRequestFields struct {
 	directorySync        bool
 	requireUnusedDomains bool // reject domains that belong to another connection
 
-	current *directory.ConnectionRequestChoices // active settings when the input was received; nil if the ledger's level cannot track unchanged fields
+	// active settings when the input was received; nil if the ledger's level cannot track unchanged fields
+	current *directory.ConnectionRequestChoices
 }
 
 func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
 	return connectionRequestFields{
-		registration: fromAPIRegistration(&in.Registration, in.ClientSecret), domains: collections.Map(in.Domains, input.FoldDomain), breakGlass: collections.Map(in.BreakGlass, input.FoldAddress),
-		phone: input.PhonePolicy(in.Phone), directorySync: in.DirectorySync, requireUnusedDomains: in.FreeDomains,
+		registration:         fromAPIRegistration(&in.Registration, in.ClientSecret),
+		domains:              collections.Map(in.Domains, input.FoldDomain),
+		breakGlass:           collections.Map(in.BreakGlass, input.FoldAddress),
+		phone:                input.PhonePolicy(in.Phone),
+		directorySync:        in.DirectorySync,
+		requireUnusedDomains: in.FreeDomains,
 	}
 }
 
 // currentSettings returns the active settings that a request would replace. It also returns them as the API fields of a
 // request that changes nothing.
-func currentSettings(o *state.Organization, request *directory.ConnectionRequest) (*directory.ConnectionRequestChoices, api.RequestFields) {
+func currentSettings(
+	o *state.Organization, request *directory.ConnectionRequest,
+) (*directory.ConnectionRequestChoices, api.RequestFields) {
 	active, _ := o.Connection(request.Connection)
 	current := directory.CurrentChoices(active, o.Record())
 	fields := api.RequestFields{
-		Registration: toAPIRegistration(current.ToConnection()), Domains: current.Domains, BreakGlass: current.BreakGlass, Phone: input.PhonePolicyToAPI(current.Phone),
+		Registration: toAPIRegistration(current.ToConnection()),
+		Domains:      current.Domains,
+		BreakGlass:   current.BreakGlass,
+		Phone:        input.PhonePolicyToAPI(current.Phone),
 	}
 	if active != nil {
 		fields.Name = connectionName(o, active)
@@ -78,10 +88,22 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 	registration := toAPIRegistration(wanted)
 	registration.Name = connectionName(o, wanted)
 	resp := api.ConnectionRequest{
-		ID: string(r.ID), Organization: api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name},
-		Connection: string(r.Connection), State: r.State.String(), Registration: registration, ClientSecret: secretState(r, active),
-		BreakGlass: r.BreakGlass, Phone: input.PhonePolicyToAPI(r.Phone), DirectorySync: r.DirectorySync, ConnectionSetup: s.toAPISetup(wanted), Note: r.Note, Author: r.Author,
-		Reviewer: r.Reviewer, Created: r.Created.UTC(), Modified: r.Modified.UTC(), Version: r.Version,
+		ID:              string(r.ID),
+		Organization:    api.ConnectionRequestOwner{ID: string(org.ID), Slug: org.Slug, Name: org.Name},
+		Connection:      string(r.Connection),
+		State:           r.State.String(),
+		Registration:    registration,
+		ClientSecret:    secretState(r, active),
+		BreakGlass:      r.BreakGlass,
+		Phone:           input.PhonePolicyToAPI(r.Phone),
+		DirectorySync:   r.DirectorySync,
+		ConnectionSetup: s.toAPISetup(wanted),
+		Note:            r.Note,
+		Author:          r.Author,
+		Reviewer:        r.Reviewer,
+		Created:         r.Created.UTC(),
+		Modified:        r.Modified.UTC(),
+		Version:         r.Version,
 		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := newDomainClaim(o, name)
 			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.belongs}
@@ -99,7 +121,9 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 // It returns KindForbidden if the plan does not include sign-in. It returns KindConflict if a domain belongs to another
 // organization, if another connection in the region uses the same client, or if the connection already has an open
 // request.
-func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in api.Patch[api.NewConnectionRequest]) (api.ConnectionRequest, error) {
+func (s *Service) createConnectionRequest(
+	ctx context.Context, call api.Call, in api.Patch[api.NewConnectionRequest],
+) (api.ConnectionRequest, error) {
 	body, err := in.Apply(api.NewConnectionRequest{})
 	if err != nil {
 		return api.ConnectionRequest{}, err
@@ -113,21 +137,24 @@ func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in
 		merged, err := in.Apply(api.NewConnectionRequest{RequestFields: current})
 		return merged.RequestFields, err
 	}
-	fields, discovery, err := s.prepareRequest(ctx, call, applyPatch, func(o *state.Organization) (*directory.ConnectionRequest, error) {
-		if connection == "" {
-			next.Connection = nextConnectionID(o)
-			return next, checkConnectionLimit(o)
-		}
-		if _, ok := o.Connection(connection); !ok {
-			return nil, directory.Errorf(directory.KindInvalid, "connection", "connection %q not found in the organization", connection)
-		}
-		return next, nil
-	})
+	fields, discovery, err := s.prepareRequest(ctx, call, applyPatch,
+		func(o *state.Organization) (*directory.ConnectionRequest, error) {
+			if connection == "" {
+				next.Connection = nextConnectionID(o)
+				return next, checkConnectionLimit(o)
+			}
+			if _, ok := o.Connection(connection); !ok {
+				return nil, directory.Errorf(directory.KindInvalid, "connection",
+					"connection %q not found in the organization", connection)
+			}
+			return next, nil
+		})
 	if err != nil {
 		return api.ConnectionRequest{}, err
 	}
 	err = s.writeConnectionRequest(ctx, call, next, fields)
-	if e, ok := errors.AsType[*directory.Error](err); ok && connection == "" && e.Field == "connection" { // a concurrent request took this connection ID
+	if e, ok := errors.AsType[*directory.Error](err); ok && connection == "" && e.Field == "connection" {
+		// a concurrent request took this connection ID
 		next.Connection = directory.ConnectionID(s.deps.NewID())
 		err = s.writeConnectionRequest(ctx, call, next, fields)
 	}
@@ -143,7 +170,9 @@ func (s *Service) createConnectionRequest(ctx context.Context, call api.Call, in
 //
 // It returns the same errors as createConnectionRequest. It also returns KindConflict if the request has ever been
 // activated, and KindStale if the given version is not the current one.
-func (s *Service) editConnectionRequest(ctx context.Context, call api.Call, in api.Patch[api.ConnectionRequestEdit]) (api.ConnectionRequest, error) {
+func (s *Service) editConnectionRequest(
+	ctx context.Context, call api.Call, in api.Patch[api.ConnectionRequestEdit],
+) (api.ConnectionRequest, error) {
 	body, err := in.Apply(api.ConnectionRequestEdit{})
 	if err != nil {
 		return api.ConnectionRequest{}, err
@@ -152,13 +181,15 @@ func (s *Service) editConnectionRequest(ctx context.Context, call api.Call, in a
 		merged, err := in.Apply(api.ConnectionRequestEdit{RequestFields: current})
 		return merged.RequestFields, err
 	}
-	fields, discovery, err := s.prepareRequest(ctx, call, applyPatch, func(o *state.Organization) (*directory.ConnectionRequest, error) {
-		old, err := findConnectionRequest(o, call, body.Version)
-		if err == nil && !old.State.IsEditable() {
-			err = directory.Errorf(directory.KindConflict, "state", "the connection request is %s and cannot be edited; create a new one", old.State)
-		}
-		return old, err
-	})
+	fields, discovery, err := s.prepareRequest(ctx, call, applyPatch,
+		func(o *state.Organization) (*directory.ConnectionRequest, error) {
+			old, err := findConnectionRequest(o, call, body.Version)
+			if err == nil && !old.State.IsEditable() {
+				err = directory.Errorf(directory.KindConflict, "state",
+					"the connection request is %s and cannot be edited; create a new one", old.State)
+			}
+			return old, err
+		})
 	if err != nil {
 		return api.ConnectionRequest{}, err
 	}
@@ -180,7 +211,9 @@ func (s *Service) editConnectionRequest(ctx context.Context, call api.Call, in a
 }
 
 // getRequestWithDiscovery returns a request together with the discovery result that was just fetched for it.
-func (s *Service) getRequestWithDiscovery(ctx context.Context, call api.Call, discovery *api.Discovery) (api.ConnectionRequest, error) {
+func (s *Service) getRequestWithDiscovery(
+	ctx context.Context, call api.Call, discovery *api.Discovery,
+) (api.ConnectionRequest, error) {
 	resp, err := s.getConnectionRequest(ctx, call, api.None{})
 	resp.Discovery = discovery
 	return resp, err
@@ -227,7 +260,8 @@ func (s *Service) prepareRequest(
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := directory.JoinErrors(checkClientUnused(view, o, old, in.Issuer, in.ClientID), in.checkSecretNotLost(o, old)); err != nil {
+	if err := directory.JoinErrors(checkClientUnused(view, o, old, in.Issuer, in.ClientID),
+		in.checkSecretNotLost(o, old)); err != nil {
 		return nil, nil, err
 	}
 	return &in, discovery, s.claimDomains(ctx, call, in.domains)
@@ -235,7 +269,9 @@ func (s *Service) prepareRequest(
 
 // restoreUnchangedName keeps the stored name if the caller sent back the displayed name unchanged, so that a generated
 // name does not become an explicit one.
-func (f *connectionRequestFields) restoreUnchangedName(o *state.Organization, old *directory.ConnectionRequest, current *directory.ConnectionRequestChoices) {
+func (f *connectionRequestFields) restoreUnchangedName(
+	o *state.Organization, old *directory.ConnectionRequest, current *directory.ConnectionRequestChoices,
+) {
 	before := old.ToConnection()
 	if old.Version == 0 {
 		before = current.ToConnection()
@@ -247,7 +283,9 @@ func (f *connectionRequestFields) restoreUnchangedName(o *state.Organization, ol
 }
 
 // normalizeAndValidate fills in defaults and validates the fields. It reports all validation errors together.
-func (f *connectionRequestFields) normalizeAndValidate(now time.Time, view *state.View, o *state.Organization, old *directory.ConnectionRequest) error {
+func (f *connectionRequestFields) normalizeAndValidate(
+	now time.Time, view *state.View, o *state.Organization, old *directory.ConnectionRequest,
+) error {
 	errs := []error{f.registration.normalizeAndValidate(now)}
 	choices := f.choices()
 	if err := directory.ValidateDomains(f.domains); err != nil {
@@ -288,7 +326,8 @@ func (f *connectionRequestFields) checkDomainOwners(view *state.View, org direct
 // have the new secret available.
 func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
 	choices := f.choices()
-	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() || old.ToConnection().SameCredentialType(choices.ToConnection()) {
+	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() ||
+		old.ToConnection().SameCredentialType(choices.ToConnection()) {
 		return nil
 	}
 	active, _ := o.Connection(old.Connection)
@@ -299,25 +338,32 @@ func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old 
 	if before := secretState(old, active); before != secretGiven && before != secretKept {
 		return nil
 	}
-	return directory.Errorf(directory.KindInvalid, "client_secret", "client_secret cannot be reused because issuer or client_id changed; send the new client's secret, or set auth_method to private_key_jwt")
+	return directory.Errorf(directory.KindInvalid, "client_secret",
+		"client_secret cannot be reused because issuer or client_id changed; send the new client's secret, or set auth_method to private_key_jwt")
 }
 
 // checkClientUnused rejects a client that another connection in the region uses, so that no one reviews a request that
 // cannot be activated. The error names the other connection only if it belongs to the same organization.
-func checkClientUnused(view *state.View, o *state.Organization, request *directory.ConnectionRequest, issuer, clientID string) error {
+func checkClientUnused(
+	view *state.View, o *state.Organization, request *directory.ConnectionRequest, issuer, clientID string,
+) error {
 	holder, taken := view.ConnectionByClient(issuer, clientID)
 	switch {
 	case !taken || holder.ID == request.Connection:
 		return nil
 	case holder.Organization == request.Organization:
-		return directory.Errorf(directory.KindConflict, "client_id", "client_id is already used with this issuer by the connection %q; to change that connection, create a request for it", connectionName(o, holder))
+		return directory.Errorf(directory.KindConflict, "client_id",
+			"client_id is already used with this issuer by the connection %q; to change that connection, create a request for it", connectionName(o, holder))
 	default:
-		return directory.Errorf(directory.KindConflict, "client_id", "client_id is already used with this issuer by another connection in this region; register a separate client at the identity provider")
+		return directory.Errorf(directory.KindConflict, "client_id",
+			"client_id is already used with this issuer by another connection in this region; register a separate client at the identity provider")
 	}
 }
 
 // writeConnectionRequest stores the fields as the next version of old. For a new request, old.Version is zero.
-func (s *Service) writeConnectionRequest(ctx context.Context, call api.Call, old *directory.ConnectionRequest, in *connectionRequestFields) error {
+func (s *Service) writeConnectionRequest(
+	ctx context.Context, call api.Call, old *directory.ConnectionRequest, in *connectionRequestFields,
+) error {
 	choices := in.choices()
 	var err error
 	choices.ClientSecret, choices.SecretExpires, err = s.resolveSecret(&in.registration, &directory.Connection{
@@ -341,7 +387,9 @@ func (s *Service) writeConnectionRequest(ctx context.Context, call api.Call, old
 // The operation returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
 // sign-in, and KindStale if the version is outdated. It returns KindConflict if the request's state does not allow the
 // step, if another connection in the region uses the same client, or if trust_shared_callback is required but not set.
-func (s *Service) stepConnectionRequest(step directory.ConnectionRequestStep) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
+func (s *Service) stepConnectionRequest(
+	step directory.ConnectionRequestStep,
+) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
 	return func(ctx context.Context, call api.Call, in api.ConnectionRequestStep) (api.ConnectionRequest, error) {
 		return s.runStep(ctx, call, step, api.ConnectionRequestApproval{ConnectionRequestStep: in})
 	}
@@ -349,11 +397,15 @@ func (s *Service) stepConnectionRequest(step directory.ConnectionRequestStep) ap
 
 // approveConnectionRequest approves a request. Unlike the other steps, it may require the operator to confirm that the
 // identity provider is trusted.
-func (s *Service) approveConnectionRequest(ctx context.Context, call api.Call, in api.ConnectionRequestApproval) (api.ConnectionRequest, error) {
+func (s *Service) approveConnectionRequest(
+	ctx context.Context, call api.Call, in api.ConnectionRequestApproval,
+) (api.ConnectionRequest, error) {
 	return s.runStep(ctx, call, directory.StepApprove, in)
 }
 
-func (s *Service) runStep(ctx context.Context, call api.Call, step directory.ConnectionRequestStep, in api.ConnectionRequestApproval) (api.ConnectionRequest, error) {
+func (s *Service) runStep(
+	ctx context.Context, call api.Call, step directory.ConnectionRequestStep, in api.ConnectionRequestApproval,
+) (api.ConnectionRequest, error) {
 	in.Note = input.NormalizeNote(in.Note)
 	if err := validateStep(step, &in); err != nil {
 		return api.ConnectionRequest{}, err
@@ -374,7 +426,9 @@ func (s *Service) runStep(ctx context.Context, call api.Call, step directory.Con
 		if err != nil {
 			return err
 		}
-		_, err = s.Propose(ctx, call, &command.StepConnectionRequest{ID: request.ID, ExpectVersion: request.Version, To: step.Target(), Note: note})
+		_, err = s.Propose(ctx, call, &command.StepConnectionRequest{
+			ID: request.ID, ExpectVersion: request.Version, To: step.Target(), Note: note,
+		})
 		return err
 	})
 	if err != nil {
@@ -404,7 +458,8 @@ func (s *Service) isClientRejected(ctx context.Context, call api.Call, connectio
 
 func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionRequestApproval) error {
 	if step == directory.StepApprove && in.Version == 0 {
-		return directory.Errorf(directory.KindInvalid, "version", "version is required; specify the version of the request that was reviewed")
+		return directory.Errorf(directory.KindInvalid, "version",
+			"version is required; specify the version of the request that was reviewed")
 	}
 	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
@@ -415,7 +470,9 @@ const trustedNote = "Trusted at the shared redirect address, although the provid
 
 // buildStepNote returns the note to store with a step. If an approval requires trust_shared_callback, the note records
 // that it was set.
-func buildStepNote(step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval) (string, error) {
+func buildStepNote(
+	step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval,
+) (string, error) {
 	if step != directory.StepApprove || !request.SharesRedirectWithoutIssuer() {
 		return in.Note, nil
 	}
@@ -424,7 +481,8 @@ func buildStepNote(step directory.ConnectionRequestStep, request *directory.Conn
 	}
 	note := strings.TrimSpace(trustedNote + "\n" + in.Note)
 	if len(note) > directory.MaxNote {
-		return "", directory.Errorf(directory.KindInvalid, "note", "the note is too long; shorten it by %d bytes", len(note)-directory.MaxNote)
+		return "", directory.Errorf(directory.KindInvalid, "note", "the note is too long; shorten it by %d bytes",
+			len(note)-directory.MaxNote)
 	}
 	return note, nil
 }
@@ -435,19 +493,24 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 	if trusted || !s.SharesRedirectWithoutIssuer() {
 		return nil
 	}
-	return directory.Errorf(directory.KindConflict, "trust_shared_callback", "trust_shared_callback is required because the connection uses the shared redirect address and the identity provider does not identify itself in its responses (RFC 9207), so they cannot be distinguished from another provider's; unless you trust this provider, register the connection's own redirect address instead")
+	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
+		"trust_shared_callback is required because the connection uses the shared redirect address and the identity provider does not identify itself in its responses (RFC 9207), so they cannot be distinguished from another provider's; unless you trust this provider, register the connection's own redirect address instead")
 }
 
 // checkStepAllowed checks the preconditions of a step before it is proposed, because the ledger's own errors would not
 // tell the user how to fix the problem.
-func checkStepAllowed(view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep) error {
+func checkStepAllowed(
+	view *state.View, o *state.Organization, request *directory.ConnectionRequest, step directory.ConnectionRequestStep,
+) error {
 	if !request.State.AllowsStep(step) {
-		return directory.Errorf(directory.KindConflict, "state", "the request is %s, so the step %q is not allowed", request.State, step)
+		return directory.Errorf(directory.KindConflict, "state", "the request is %s, so the step %q is not allowed",
+			request.State, step)
 	}
 	if step == directory.StepSubmit || step == directory.StepApprove || step == directory.StepActivate {
 		wanted := request.ToConnection()
 		wanted.Enabled = true
-		if err := directory.JoinErrors(checkClientUnused(view, o, request, request.Issuer, request.ClientID), checkConflicts(o, wanted)); err != nil {
+		if err := directory.JoinErrors(checkClientUnused(view, o, request, request.Issuer, request.ClientID),
+			checkConflicts(o, wanted)); err != nil {
 			return err
 		}
 		if err := checkPlanAllowsSCIM(view, o, request.DirectorySync); err != nil {
@@ -463,7 +526,8 @@ func checkStepAllowed(view *state.View, o *state.Organization, request *director
 	}
 	active, exists := o.Connection(request.Connection)
 	if secretState(request, active) == secretMissing {
-		return directory.Errorf(directory.KindInvalid, "client_secret", "the request requires a client secret; edit the request to add one")
+		return directory.Errorf(directory.KindInvalid, "client_secret",
+			"the request requires a client secret; edit the request to add one")
 	}
 	if !exists {
 		return checkConnectionLimit(o)
@@ -486,7 +550,9 @@ func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api
 
 // checkConnectionRequest fetches the discovery document for a request again. It returns KindInvalid for the issuer
 // field if the document cannot be fetched or now names a different issuer.
-func (s *Service) checkConnectionRequest(ctx context.Context, call api.Call, o *state.Organization, _ api.None) (api.Discovery, error) {
+func (s *Service) checkConnectionRequest(
+	ctx context.Context, call api.Call, o *state.Organization, _ api.None,
+) (api.Discovery, error) {
 	request, err := findConnectionRequest(o, call, 0)
 	if err != nil {
 		return api.Discovery{}, err
@@ -499,13 +565,23 @@ func (s *Service) checkConnectionRequest(ctx context.Context, call api.Call, o *
 }
 
 // listConnectionRequests returns an organization's connection requests, oldest first.
-func (s *Service) listConnectionRequests(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ConnectionRequests, error) {
-	all := slices.SortedStableFunc(o.ConnectionRequests(), func(a, b *directory.ConnectionRequest) int { return cmp.Compare(a.Created, b.Created) })
-	return api.ConnectionRequests{Requests: collections.Map(all, func(r *directory.ConnectionRequest) api.ConnectionRequest { return s.toAPIConnectionRequest(o, r) })}, nil
+func (s *Service) listConnectionRequests(
+	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
+) (api.ConnectionRequests, error) {
+	all := slices.SortedStableFunc(o.ConnectionRequests(), func(a, b *directory.ConnectionRequest) int {
+		return cmp.Compare(a.Created, b.Created)
+	})
+	return api.ConnectionRequests{
+		Requests: collections.Map(all, func(r *directory.ConnectionRequest) api.ConnectionRequest {
+			return s.toAPIConnectionRequest(o, r)
+		}),
+	}, nil
 }
 
 // reviewConnectionRequests returns a page of the requests of all organizations, sorted by organization and ID.
-func (s *Service) reviewConnectionRequests(ctx context.Context, _ api.Call, in api.ConnectionRequestQuery) (api.ConnectionRequests, error) {
+func (s *Service) reviewConnectionRequests(
+	ctx context.Context, _ api.Call, in api.ConnectionRequestQuery,
+) (api.ConnectionRequests, error) {
 	size, after, err := paging.Parse(in.Paging)
 	if err != nil {
 		return api.ConnectionRequests{}, err
@@ -522,11 +598,16 @@ func (s *Service) reviewConnectionRequests(ctx context.Context, _ api.Call, in a
 		afterCursor := string(r.Organization) > org || string(r.Organization) == org && string(r.ID) > id
 		return afterCursor && (in.State == "" || r.State.String() == in.State)
 	})
-	page, next := paging.Take(rest, size, func(r *directory.ConnectionRequest) string { return string(r.Organization) + "/" + string(r.ID) })
-	return api.ConnectionRequests{NextPage: next, Requests: collections.Map(page, func(r *directory.ConnectionRequest) api.ConnectionRequest {
-		o, _ := view.Organization(r.Organization)
-		return s.toAPIConnectionRequest(o, r)
-	})}, nil
+	page, next := paging.Take(rest, size, func(r *directory.ConnectionRequest) string {
+		return string(r.Organization) + "/" + string(r.ID)
+	})
+	return api.ConnectionRequests{
+		NextPage: next,
+		Requests: collections.Map(page, func(r *directory.ConnectionRequest) api.ConnectionRequest {
+			o, _ := view.Organization(r.Organization)
+			return s.toAPIConnectionRequest(o, r)
+		}),
+	}, nil
 }
 
 // allConnectionRequests iterates over all requests in the region, sorted by organization and ID.
@@ -556,7 +637,8 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 		return nil, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", call.ID)
 	}
 	if version != 0 && version != request.Version {
-		return nil, directory.Errorf(directory.KindStale, "version", "the request has changed since you last read it; review it again")
+		return nil, directory.Errorf(directory.KindStale, "version",
+			"the request has changed since you last read it; review it again")
 	}
 	return EffectiveRequest(o, request), nil
 }

@@ -32,7 +32,8 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	if want := []api.ConnectionRequestDomain{{Name: "acme.example", State: "pending"}}; !slices.Equal(r.Domains, want) {
 		t.Fatalf("domains %+v", r.Domains)
 	}
-	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection), directory.KindNotFound, "") // a draft has no connection yet
+	// a draft has no connection yet
+	apitest.WantRejected(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection), directory.KindNotFound, "")
 	setup := r.ConnectionSetup
 	if !strings.HasSuffix(setup.RedirectURI, "/signin-oidc/"+r.Connection) {
 		t.Fatalf("the redirect URI is %s", setup.RedirectURI)
@@ -44,7 +45,8 @@ func TestConnectionRequest_goesFromDraftToActive(t *testing.T) {
 	r = h.RunSteps(t, r, activationSteps...)
 	wantEnabled := func(want bool) {
 		t.Helper()
-		if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection)); c.Enabled != want || c.Issuer != issuer.URL || c.ConnectionSetup != setup {
+		if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection)); c.Enabled != want ||
+			c.Issuer != issuer.URL || c.ConnectionSetup != setup {
 			t.Fatalf("the request is %s: %+v", r.State, c)
 		}
 		h.wantSecrets(t, org, r.Connection, "hush", "")
@@ -77,11 +79,13 @@ func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 		for name, step := range apitest.Steps {
 			t.Run(from+" "+name, func(t *testing.T) {
 				h := newHarness(t)
-				r := h.CreateRequest(t, h.CreateOrganization(t, "acme"), apitest.NewConnectionRequest(admintest.NewIssuer(t)), test.path...)
+				r := h.CreateRequest(t, h.CreateOrganization(t, "acme"),
+					apitest.NewConnectionRequest(admintest.NewIssuer(t)), test.path...)
 				if r.State != from {
 					t.Fatalf("the request is %s", r.State)
 				}
-				_, err := step(t.Context(), h.Service, apitest.AsOperator(r.Organization.ID, r.ID), api.ConnectionRequestStep{Version: r.Version, Note: "x"})
+				_, err := step(t.Context(), h.Service, apitest.AsOperator(r.Organization.ID, r.ID),
+					api.ConnectionRequestStep{Version: r.Version, Note: "x"})
 				if slices.Contains(test.allowed, name) {
 					if err != nil {
 						t.Fatal(err)
@@ -89,7 +93,8 @@ func TestStepConnectionRequest_allowsOnlyValidTransitions(t *testing.T) {
 					return
 				}
 				apitest.WantError(t, err, directory.KindConflict, "state")
-				if got := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(r.Organization.ID, r.ID)); got.Version != r.Version {
+				if got := apitest.Run(t, h, api.Do.GetConnectionRequest,
+					apitest.AsOperator(r.Organization.ID, r.ID)); got.Version != r.Version {
 					t.Fatalf("a rejected step changed the request to %+v", got)
 				}
 			})
@@ -107,19 +112,25 @@ func TestStepConnectionRequest_rejectsInvalidInput(t *testing.T) {
 		kind  directory.Kind
 		field string
 	}{
-		"return without a note":     {"return", api.ConnectionRequestStep{Note: " \r\n"}, directory.KindInvalid, "note"},
-		"long note":                 {"return", api.ConnectionRequestStep{Note: strings.Repeat("x", directory.MaxNote+1)}, directory.KindInvalid, "note"},
+		"return without a note": {"return", api.ConnectionRequestStep{Note: " \r\n"}, directory.KindInvalid, "note"},
+		"long note": {
+			"return", api.ConnectionRequestStep{Note: strings.Repeat("x", directory.MaxNote+1)}, directory.KindInvalid, "note",
+		},
 		"note with control":         {"return", api.ConnectionRequestStep{Note: "a\x00b"}, directory.KindInvalid, "note"},
 		"approve without a version": {"approve", api.ConnectionRequestStep{}, directory.KindInvalid, "version"},
-		"approve another version":   {"approve", api.ConnectionRequestStep{Version: r.Version - 1}, directory.KindStale, "version"},
+		"approve another version": {
+			"approve", api.ConnectionRequestStep{Version: r.Version - 1}, directory.KindStale, "version",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := apitest.Steps[test.step](t.Context(), h.Service, apitest.AsOperator(org, r.ID), test.in)
 			apitest.WantError(t, err, test.kind, test.field)
 		})
 	}
-	apitest.WantRejected(t, h, api.Do.WithdrawConnectionRequest, apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
-	apitest.Run(t, h, api.Do.ReturnConnectionRequest, apitest.AsOperator(org, r.ID), api.ConnectionRequestStep{Note: "one\r\n\ttwo"})
+	apitest.WantRejected(t, h, api.Do.WithdrawConnectionRequest,
+		apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
+	apitest.Run(t, h, api.Do.ReturnConnectionRequest, apitest.AsOperator(org, r.ID),
+		api.ConnectionRequestStep{Note: "one\r\n\ttwo"})
 	if r = apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)); r.Note != "one\n\ttwo" {
 		t.Fatalf("note %q", r.Note)
 	}
@@ -139,22 +150,27 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state")
 	stale := in
 	stale.Version = r.Version
-	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindStale, "version", apitest.FullPatch(stale))
+	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindStale, "version",
+		apitest.FullPatch(stale))
 	h.RunSteps(t, edited, activationSteps...)
-	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict, "state", apitest.FullPatch(in))
+	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindConflict,
+		"state", apitest.FullPatch(in))
 }
 
 // editAndWantSecret edits a request and checks the state of its client secret afterward.
 func (h *harness) editAndWantSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
-	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id), apitest.FullPatch(toEdit(in))); r.ClientSecret != secret {
+	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id),
+		apitest.FullPatch(toEdit(in))); r.ClientSecret != secret {
 		t.Fatalf("the client secret is %s, want %s", r.ClientSecret, secret)
 	}
 }
 
 // A client secret must never be sent to an issuer or client other than the one it was entered for.
 func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
-	h, issuer, other := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
+	h := newHarness(t)
+	issuer := admintest.NewIssuer(t)
+	other := admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	keep := apitest.NewConnectionRequest(issuer)
@@ -167,17 +183,22 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			moved := keep
 			change(&moved)
-			apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(toEdit(moved)))
-			if got := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, r.ID)); got.ClientSecret != "given" || got.Issuer != r.Issuer || got.ClientID != r.ClientID {
+			apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid,
+				"client_secret", apitest.FullPatch(toEdit(moved)))
+			if got := apitest.Run(t, h, api.Do.GetConnectionRequest,
+				apitest.AsOperator(org, r.ID)); got.ClientSecret != "given" || got.Issuer != r.Issuer ||
+				got.ClientID != r.ClientID {
 				t.Fatalf("a rejected edit changed the request to %+v", got)
 			}
 			moved.AuthMethod = "private_key_jwt"
 			h.editAndWantSecret(t, org, r.ID, moved, "not_needed")
-			if stored, _ := h.StoredOrganization(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(stored.ClientSecret) != 0 {
+			if stored, _ := h.StoredOrganization(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(
+				stored.ClientSecret) != 0 {
 				t.Fatal("the ledger still has the secret")
 			}
 			h.editAndWantSecret(t, org, r.ID, keep, "missing") // switching back does not restore the secret
-			apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindInvalid, "client_secret")
+			apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID),
+				directory.KindInvalid, "client_secret")
 			h.editAndWantSecret(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
 		})
 	}
@@ -192,13 +213,15 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		same := apitest.NewConnectionRequest(issuer)
 		same.ClientSecret = ""
 		h.editAndWantSecret(t, org, next.ID, same, "kept") // same client as the active connection
-		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret", apitest.FullPatch(toEdit(change)))
+		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid,
+			"client_secret", apitest.FullPatch(toEdit(change)))
 		h.editAndWantSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
 		h.editAndWantSecret(t, org, next.ID, change, "not_needed")
 		change.AuthMethod = ""
 		h.editAndWantSecret(t, org, next.ID, change, "missing")
-		apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid, "client_secret")
+		apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid,
+			"client_secret")
 	})
 }
 
@@ -206,7 +229,8 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 // organization uses it.
 func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
+	org := h.CreateOrganization(t, "acme")
+	other := h.CreateOrganization(t, "other")
 	in := apitest.NewConnectionRequest(issuer)
 	in.Issuer += "/"
 	early := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
@@ -221,17 +245,22 @@ func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 			t.Error(msg)
 		}
 	}
-	wantNoLeak(apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "client_id", apitest.FullPatch(in)))
-	wantNoLeak(apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), directory.KindConflict, "client_id", apitest.FullPatch(toEdit(in))))
+	wantNoLeak(apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
+		"client_id", apitest.FullPatch(in)))
+	wantNoLeak(apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID),
+		directory.KindConflict, "client_id", apitest.FullPatch(toEdit(in))))
 	for step, r := range map[string]api.ConnectionRequest{"submit": early, "approve": late, "activate": ready} {
-		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.AsOperator(org, r.ID), api.ConnectionRequestStep{Version: r.Version})
+		_, err := apitest.Steps[step](t.Context(), h.Service, apitest.AsOperator(org, r.ID),
+			api.ConnectionRequestStep{Version: r.Version})
 		apitest.WantError(t, err, directory.KindConflict, "client_id")
 		wantNoLeak(err.Error())
 	}
 	in.ClientID = "our own"
 	apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, early.ID), apitest.FullPatch(toEdit(in)))
 	// Within the same organization, the error names the connection, and a request to change that connection is allowed.
-	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict, "client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) || strings.Contains(msg, holder.Connection) {
+	if msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(other), directory.KindConflict,
+		"client_id", apitest.FullPatch(taken)); !strings.Contains(msg, strconv.Quote(holder.Name)) ||
+		strings.Contains(msg, holder.Connection) {
 		t.Errorf("in the same organization: %s", msg)
 	}
 	taken.Connection, taken.JustInTime = holder.Connection, true
@@ -253,9 +282,11 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	in.SharedRedirect = true
 	r := h.CreateRequest(t, org, in, "submit")
 	approval := api.ConnectionRequestApproval{ConnectionRequestStep: api.ConnectionRequestStep{Version: r.Version}}
-	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindConflict, "trust_shared_callback", approval)
+	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindConflict,
+		"trust_shared_callback", approval)
 	approval.TrustSharedCallback, approval.Note = true, strings.Repeat("x", directory.MaxNote)
-	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindInvalid, "note", approval)
+	apitest.WantRejected(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindInvalid,
+		"note", approval)
 	approval.Note = " We know them. "
 	r = apitest.Run(t, h, api.Do.ApproveConnectionRequest, apitest.AsOperator(org, r.ID), approval)
 	if !strings.HasPrefix(r.Note, "Trusted at the shared redirect address") || !strings.HasSuffix(r.Note, "\nWe know them.") {
@@ -280,7 +311,8 @@ func TestPutConnection_requiresTrustForSharedCallback(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	f := apitest.NewConnection(issuer)
 	f.SharedRedirect = true
-	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict, "trust_shared_callback", f)
+	apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict,
+		"trust_shared_callback", f)
 	f.TrustSharedCallback = true
 	id := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f).ID
 	wantAudit := func(want string) {
@@ -303,7 +335,10 @@ func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 	org := h.CreateOrganization(t, "acme")
 	id := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...).Connection
 	change := apitest.NewConnectionRequest(issuer)
-	change.Connection, change.ClientSecret, change.Scopes, change.JustInTime = id, "newer", nil, true
+	change.Connection = id
+	change.ClientSecret = "newer"
+	change.Scopes = nil
+	change.JustInTime = true
 	change.BreakGlass, change.Domains = nil, []string{"acme.test"}
 	second := h.CreateRequest(t, org, change)
 	want := []api.Change{
@@ -317,13 +352,16 @@ func TestConnectionRequest_updatesExistingConnection(t *testing.T) {
 	if !reflect.DeepEqual(second.Changes, want) {
 		t.Fatalf("changes %+v", second.Changes)
 	}
-	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "connection", apitest.FullPatch(change))
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
+		"connection", apitest.FullPatch(change))
 	h.RunSteps(t, second, activationSteps...)
-	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, id)); !c.JustInTime || !slices.Equal(c.Domains, []string{"acme.test"}) {
+	if c := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, id)); !c.JustInTime ||
+		!slices.Equal(c.Domains, []string{"acme.test"}) {
 		t.Fatalf("changed to %+v", c)
 	}
 	h.wantSecrets(t, org, id, "newer", "hush")
-	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.AsOperator(org)).Requests; len(all) != 2 || all[0].State != "disabled" || all[1].State != "active" {
+	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.AsOperator(org)).Requests; len(all) != 2 ||
+		all[0].State != "disabled" || all[1].State != "active" {
 		t.Fatalf("requests %+v", all)
 	}
 }
@@ -335,7 +373,9 @@ func TestConnectionRequest_switchToPrivateKeyRemovesSecret(t *testing.T) {
 	in := apitest.NewConnectionRequest(issuer)
 	in.SecretExpires = new(time.Now().Add(day))
 	in.Connection = h.CreateRequest(t, org, in, activationSteps...).Connection
-	in.ClientSecret, in.SecretExpires, in.AuthMethod = "", nil, "private_key_jwt"
+	in.ClientSecret = ""
+	in.SecretExpires = nil
+	in.AuthMethod = "private_key_jwt"
 	second := h.CreateRequest(t, org, in)
 	if len(second.Changes) == 0 || second.Changes[0].Field != "client_secret_expires_at" || second.Changes[0].To != nil {
 		t.Errorf("changes %+v", second.Changes)
@@ -353,37 +393,78 @@ func TestConnectionRequest_switchToPrivateKeyRemovesSecret(t *testing.T) {
 
 func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
-	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "other")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(other), apitest.OrganizationPatch(`{"domains": ["taken.example"]}`))
+	org := h.CreateOrganization(t, "acme")
+	other := h.CreateOrganization(t, "other")
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(other),
+		apitest.OrganizationPatch(`{"domains": ["taken.example"]}`))
 	past := time.Now().Add(-time.Hour)
 	for name, test := range map[string]struct {
 		change func(*api.NewConnectionRequest)
 		kind   directory.Kind
 		field  string
 	}{
-		"issuer missing":                 {func(f *api.NewConnectionRequest) { f.Issuer = "" }, directory.KindInvalid, "issuer"},
-		"issuer a file":                  {func(f *api.NewConnectionRequest) { f.Issuer = "file:///issuer" }, directory.KindInvalid, "issuer"},
-		"client id missing":              {func(f *api.NewConnectionRequest) { f.ClientID = "" }, directory.KindInvalid, "client_id"},
-		"expired secret":                 {func(f *api.NewConnectionRequest) { f.SecretExpires = &past }, directory.KindInvalid, "client_secret_expires_at"},
-		"secret with private_key_jwt":    {func(f *api.NewConnectionRequest) { f.AuthMethod = "private_key_jwt" }, directory.KindInvalid, "client_secret"},
-		"response mode":                  {func(f *api.NewConnectionRequest) { f.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode"},
-		"prompt":                         {func(f *api.NewConnectionRequest) { f.Prompt = "none" }, directory.KindInvalid, "prompt"},
-		"max age":                        {func(f *api.NewConnectionRequest) { f.MaxAge = -1 }, directory.KindInvalid, "max_age"},
-		"public suffix":                  {func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"co.uk"}, nil }, directory.KindInvalid, "domains"},
-		"public email domain":            {func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"gmail.com"}, nil }, directory.KindInvalid, "domains"},
-		"twice":                          {func(f *api.NewConnectionRequest) { f.Domains = []string{"a.example", "A.example"} }, directory.KindInvalid, "domains"},
-		"domain of another organization": {func(f *api.NewConnectionRequest) { f.Domains = []string{"acme.example", "taken.example"} }, directory.KindConflict, "domains"},
-		"break-glass elsewhere":          {func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evil.example"} }, directory.KindInvalid, "break_glass"},
-		"break-glass suffix":             {func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evilacme.example"} }, directory.KindInvalid, "break_glass"},
+		"issuer missing": {
+			func(f *api.NewConnectionRequest) { f.Issuer = "" }, directory.KindInvalid, "issuer",
+		},
+		"issuer a file": {
+			func(f *api.NewConnectionRequest) { f.Issuer = "file:///issuer" }, directory.KindInvalid, "issuer",
+		},
+		"client id missing": {
+			func(f *api.NewConnectionRequest) { f.ClientID = "" }, directory.KindInvalid, "client_id",
+		},
+		"expired secret": {
+			func(f *api.NewConnectionRequest) { f.SecretExpires = &past }, directory.KindInvalid, "client_secret_expires_at",
+		},
+		"secret with private_key_jwt": {
+			func(f *api.NewConnectionRequest) { f.AuthMethod = "private_key_jwt" }, directory.KindInvalid, "client_secret",
+		},
+		"response mode": {
+			func(f *api.NewConnectionRequest) { f.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode",
+		},
+		"prompt": {
+			func(f *api.NewConnectionRequest) { f.Prompt = "none" }, directory.KindInvalid, "prompt",
+		},
+		"max age": {
+			func(f *api.NewConnectionRequest) { f.MaxAge = -1 }, directory.KindInvalid, "max_age",
+		},
+		"public suffix": {
+			func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"co.uk"}, nil },
+			directory.KindInvalid, "domains",
+		},
+		"public email domain": {
+			func(f *api.NewConnectionRequest) { f.Domains, f.BreakGlass = []string{"gmail.com"}, nil },
+			directory.KindInvalid, "domains",
+		},
+		"twice": {
+			func(f *api.NewConnectionRequest) { f.Domains = []string{"a.example", "A.example"} }, directory.KindInvalid,
+			"domains",
+		},
+		"domain of another organization": {
+			func(f *api.NewConnectionRequest) { f.Domains = []string{"acme.example", "taken.example"} },
+			directory.KindConflict, "domains",
+		},
+		"break-glass elsewhere": {
+			func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evil.example"} }, directory.KindInvalid,
+			"break_glass",
+		},
+		"break-glass suffix": {
+			func(f *api.NewConnectionRequest) { f.BreakGlass = []string{"a@evilacme.example"} }, directory.KindInvalid,
+			"break_glass",
+		},
 		"break-glass many": {func(f *api.NewConnectionRequest) {
-			f.BreakGlass = []string{"a@acme.example", "b@acme.example", "c@acme.example", "d@acme.example", "e@acme.example", "f@acme.example"}
+			f.BreakGlass = []string{
+				"a@acme.example", "b@acme.example", "c@acme.example", "d@acme.example", "e@acme.example", "f@acme.example",
+			}
 		}, directory.KindTooLarge, "break_glass"},
-		"no such connection": {func(f *api.NewConnectionRequest) { f.Connection = "nothing" }, directory.KindInvalid, "connection"},
+		"no such connection": {
+			func(f *api.NewConnectionRequest) { f.Connection = "nothing" }, directory.KindInvalid, "connection",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := apitest.NewConnectionRequest(issuer)
 			test.change(&in)
-			apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), test.kind, test.field, apitest.FullPatch(in))
+			apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), test.kind, test.field,
+				apitest.FullPatch(in))
 		})
 	}
 	if issuer.RequestCount() != 0 {
@@ -392,7 +473,8 @@ func TestCreateConnectionRequest_rejectsInvalidInput(t *testing.T) {
 	if claims := apitest.Run(t, h, api.Do.ListDomains, apitest.AsOperator(org)).Domains; len(claims) != 0 {
 		t.Fatalf("rejected requests left claims: %+v", claims)
 	}
-	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOperator("nobody"), directory.KindNotFound, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOperator("nobody"), directory.KindNotFound, "",
+		apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 }
 
 // The limit on requests per organization holds when many are created concurrently.
@@ -403,7 +485,8 @@ func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 	errs := make([]error, directory.MaxConnectionRequests+5)
 	for i := range errs {
 		group.Go(func() {
-			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+			_, errs[i] = api.Run(t.Context(), h.Service, api.Do.CreateConnectionRequest, apitest.AsOwner(org),
+				apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 		})
 	}
 	group.Wait()
@@ -414,7 +497,8 @@ func TestCreateConnectionRequest_enforcesLimit(t *testing.T) {
 			rejected++
 		}
 	}
-	if all := apitest.Run(t, h, api.Do.ListConnectionRequests, apitest.AsOperator(org)).Requests; len(all) != directory.MaxConnectionRequests || rejected != 5 {
+	if all := apitest.Run(t, h, api.Do.ListConnectionRequests,
+		apitest.AsOperator(org)).Requests; len(all) != directory.MaxConnectionRequests || rejected != 5 {
 		t.Fatalf("%d requests created, %d rejected", len(all), rejected)
 	}
 }
@@ -425,7 +509,8 @@ func TestStepConnectionRequest_onlyOneConcurrentActivationSucceeds(t *testing.T)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps[:2]...)
 	apitest.WantOneWinner(t, directory.KindConflict, "state", func(int) error {
-		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID), api.ConnectionRequestStep{})
+		_, err := api.Run(t.Context(), h.Service, api.Do.ActivateConnectionRequest, apitest.AsOwner(org, r.ID),
+			api.ConnectionRequestStep{})
 		return err
 	})
 }
@@ -442,7 +527,8 @@ func TestReviewConnectionRequests(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	apitest.EachPage(2, func(p api.Paging) api.NextPage {
-		page := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(), api.ConnectionRequestQuery{State: "submitted", Paging: p})
+		page := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(),
+			api.ConnectionRequestQuery{State: "submitted", Paging: p})
 		for _, r := range page.Requests {
 			if r.State != "submitted" || seen[r.Organization.Slug] || len(r.Changes) == 0 {
 				t.Fatalf("listed %+v", r)
@@ -457,7 +543,8 @@ func TestReviewConnectionRequests(t *testing.T) {
 	if all := apitest.Run(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator()).Requests; len(all) != 6 {
 		t.Fatalf("got %d requests, want 6", len(all))
 	}
-	apitest.WantRejected(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(), directory.KindInvalid, "page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
+	apitest.WantRejected(t, h, api.Do.ReviewConnectionRequests, apitest.AsOperator(), directory.KindInvalid,
+		"page_token", api.ConnectionRequestQuery{Paging: api.Paging{PageToken: "AAAA"}})
 }
 
 func TestConnectionRequest_requiresPlanWithSignIn(t *testing.T) {
@@ -466,7 +553,8 @@ func TestConnectionRequest_requiresPlanWithSignIn(t *testing.T) {
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	syncOnly := api.Plan{Name: "sync-only", SCIM: true}
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{syncOnly}, DefaultPlan: syncOnly.Name})
-	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindForbidden, "", apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
+	apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindForbidden, "",
+		apitest.FullPatch(apitest.NewConnectionRequest(issuer)))
 	apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID), directory.KindForbidden, "")
 }
 
@@ -474,10 +562,12 @@ func TestCheckConnectionRequest(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
-	if discovery := apitest.Run(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
+	if discovery := apitest.Run(t, h, api.Do.CheckConnectionRequest,
+		apitest.AsOperator(org, r.ID)); discovery.TokenEndpoint != issuer.URL+"/token" {
 		t.Fatalf("%+v", discovery)
 	}
 	issuer.Set("issuer", "https://evil.example")
 	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(org, r.ID), directory.KindInvalid, "issuer")
-	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest, apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
+	apitest.WantRejected(t, h, api.Do.CheckConnectionRequest,
+		apitest.AsOperator(h.CreateOrganization(t, "other"), r.ID), directory.KindNotFound, "")
 }

@@ -62,7 +62,9 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbo
 		_, err := svc.setConnectionEnabled(true)(ctx, call, api.None{})
 		return sandbox, err
 	}
-	for _, step := range []directory.ConnectionRequestStep{directory.StepSubmit, directory.StepApprove, directory.StepActivate, directory.StepEnable} {
+	for _, step := range []directory.ConnectionRequestStep{
+		directory.StepSubmit, directory.StepApprove, directory.StepActivate, directory.StepEnable,
+	} {
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +115,8 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 }
 
 func singleChangeError() error {
-	return directory.Errorf(directory.KindInvalid, "", "specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended")
+	return directory.Errorf(directory.KindInvalid, "",
+		"specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended")
 }
 
 func (s *Service) compareSignIn(current, changed *state.View, id directory.OrganizationID) api.SignInPreview {
@@ -122,7 +125,9 @@ func (s *Service) compareSignIn(current, changed *state.View, id directory.Organ
 	now := directory.Time(s.deps.Now().UnixMicro())
 	preview := api.SignInPreview{LastSignIn: LastSignIn(before).UTCOrNil()}
 	for user := range before.AllUsers() {
-		person := api.LockedPerson{ID: string(user.ID), UserName: user.UserName, Locked: s.deps.LocksOut(current, changed, id, user, now)}
+		person := api.LockedPerson{
+			ID: string(user.ID), UserName: user.UserName, Locked: s.deps.LocksOut(current, changed, id, user, now),
+		}
 		for session := range before.SessionsOf(user.Number) {
 			if !hasSession(after, session) {
 				person.Sessions++

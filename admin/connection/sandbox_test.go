@@ -14,9 +14,12 @@ import (
 // once.
 func TestPreviewSignIn_listsLockedOutUsers(t *testing.T) {
 	h := newHarness(t)
-	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-		Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
-	}}).ID
+	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+		Slug: "acme",
+		OrganizationFields: api.OrganizationFields{
+			Name: "Acme", Domains: []string{"acme.example"}, Root: &api.Root{Email: "root@acme.example"},
+		},
+	}).ID
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"})
 	apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "guest@elsewhere.example"})
 	h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{ // a connection for a different domain
@@ -28,14 +31,16 @@ func TestPreviewSignIn_listsLockedOutUsers(t *testing.T) {
 	if preview.LockedOut != 1 || len(preview.People) != 1 || preview.People[0].ID != ann.ID || preview.LastSignIn != nil {
 		t.Errorf("%+v, want ann locked out", preview)
 	}
-	if all := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.AsOperator(org), api.SignInTrial{Suspended: true}); all.LockedOut != 2 {
+	if all := apitest.Run(t, h, api.Do.PreviewSignIn, apitest.AsOperator(org),
+		api.SignInTrial{Suspended: true}); all.LockedOut != 2 {
 		t.Errorf("%+v, want both locked out by a suspension", all)
 	}
 	if h.Ledger.FSM.View().Digest() != before {
 		t.Error("the preview changed something")
 	}
 	for name, in := range map[string]api.SignInTrial{"nothing": {}, "two changes": {RequireSSO: true, Domain: "acme.example"}} {
-		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.AsOperator(org), in); directory.KindOf(err) != directory.KindInvalid {
+		if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.AsOperator(org),
+			in); directory.KindOf(err) != directory.KindInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -62,22 +67,31 @@ func TestPreviewSignIn_matchesSignInRules(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
-			org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{Slug: "acme", OrganizationFields: api.OrganizationFields{
-				Name: "Acme", Domains: slices.Concat(main, sub),
-			}}).ID
+			org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
+				Slug: "acme",
+				OrganizationFields: api.OrganizationFields{
+					Name: "Acme", Domains: slices.Concat(main, sub),
+				},
+			}).ID
 			for i, id := range []directory.ConnectionID{"main", "second"} {
 				h.Ledger.Advance(day)
 				h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{
-					ID: id, Issuer: "https://" + string(id) + ".example", ClientID: "x", Enabled: true, Domains: [][]string{c.main, c.second}[i],
+					ID: id, Issuer: "https://" + string(id) + ".example", ClientID: "x", Enabled: true,
+					Domains:            [][]string{c.main, c.second}[i],
 					ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 				})
 			}
 			for name, domain := range map[string]string{
-				"linked": "acme.example", "new": "acme.example", "subsidiary": "sub.example", "contractor": "a.example", "guest": "b.example",
+				"linked": "acme.example", "new": "acme.example", "subsidiary": "sub.example", "contractor": "a.example",
+				"guest": "b.example",
 			} {
-				h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-					Active: true, UserName: name, UserNameKey: name, ExternalID: "id of " + name, Emails: []string{name + "@" + domain}, Attributes: "{}",
-				}})
+				h.Ledger.MustApply(directory.OrganizationID(org), &command.CreateUser{
+					ID:     directory.ResourceID(name),
+					Source: directory.SourceSCIM, UserFields: command.UserFields{
+						Active: true, UserName: name, UserNameKey: name, ExternalID: "id of " + name,
+						Emails: []string{name + "@" + domain}, Attributes: "{}",
+					},
+				})
 			}
 			apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "invited@acme.example"})
 			h.SignIn(t, h.StoredConnection(t, org, "main"), "linked", "1")

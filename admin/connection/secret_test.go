@@ -30,7 +30,9 @@ func TestResolveSecret_tracksCertificateExpiry(t *testing.T) {
 		"renewed":                          {newConnection(directory.AuthPrivateKey, entra), entra, &given, 5000},
 		"previously used a secret":         {newConnection(directory.AuthPost, entra), entra, nil, 0},
 		"previously used another provider": {newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), entra, nil, 0},
-		"provider fetches keys":            {newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), "https://acme.okta.com", &given, 0},
+		"provider fetches keys": {
+			newConnection(directory.AuthPrivateKey, "https://acme.okta.com"), "https://acme.okta.com", &given, 0,
+		},
 	} {
 		in := registration{Issuer: test.issuer, ClientID: "client", SecretExpires: test.expires}
 		in.AuthMethod = directory.AuthPrivateKey

@@ -25,8 +25,10 @@ type Deps struct {
 	// rejects all of them.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	// LocksOut reports whether a user can sign in before a change but not after it.
-	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool
-	// ChangeOrganization applies a JSON patch to an organization in the given ledger. Sign-in previews call it with a temporary copy.
+	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User,
+		now directory.Time) bool
+	// ChangeOrganization applies a JSON patch to an organization in the given ledger. Sign-in previews call it with a
+	// temporary copy.
 	ChangeOrganization func(ctx context.Context, l ledger.Ledger, call api.Call, document string) (api.Organization, error)
 }
 

@@ -26,9 +26,12 @@ func newRequestPatch(t *testing.T, fields map[string]any) api.Patch[api.NewConne
 // A request changes only the fields that it specifies, even if other fields change between its review and its
 // activation.
 func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
-	h, issuer, second := newHarness(t), admintest.NewIssuer(t), admintest.NewIssuer(t)
+	h := newHarness(t)
+	issuer := admintest.NewIssuer(t)
+	second := admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`))
 	settings := func() (list []any) {
 		o := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org))
 		return []any{o.BreakGlass, o.Phone}
@@ -50,20 +53,25 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	}
 
 	// Request a change to one field, and change all other fields before the request is activated.
-	next := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{"connection": r.Connection, "scopes": []string{"groups"}}))
+	next := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{
+		"connection": r.Connection, "scopes": []string{"groups"},
+	}))
 	if want := []api.Change{{Field: "scopes", To: []string{"groups"}}}; !reflect.DeepEqual(next.Changes, want) {
 		t.Fatalf("the request would change %+v", next.Changes)
 	}
 	next = h.RunSteps(t, next, activationSteps[:2]...)
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, r.Connection), api.NewConnection{
 		Registration: api.Registration{
-			Name: "Headquarters", Issuer: second.URL, ClientID: "other", ResponseMode: "form_post", Prompt: "login", MaxAge: 60, ACRValues: []string{"phr"},
+			Name: "Headquarters", Issuer: second.URL, ClientID: "other", ResponseMode: "form_post", Prompt: "login",
+			MaxAge: 60, ACRValues: []string{"phr"},
 			JustInTime: true, Authoritative: true, AuthMethod: "client_secret_post",
 		},
 		ClientSecret: "hush hush", Domains: []string{"acme.example"},
 	})
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
-	between, want := settings(), apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"break_glass":["new@acme.example"],"phone":{"may_change":false}}`))
+	between := settings()
+	want := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection))
 	h.RunSteps(t, next, "activate")
 	got := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, r.Connection))
 	want.Scopes, want.Modified = []string{"groups"}, got.Modified
@@ -81,17 +89,23 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
-	_, err := h.Ledger.Propose(t.Context(), command.Command{Organization: directory.OrganizationID(org), Payload: &command.PutConnectionRequest{
-		ID: "old", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
-			Issuer: issuer.URL, ClientID: "domicile", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"domains":["acme.example"],"break_glass":["it@acme.example"],"phone":{"may_change":true}}`))
+	_, err := h.Ledger.Propose(t.Context(), command.Command{
+		Organization: directory.OrganizationID(org),
+		Payload: &command.PutConnectionRequest{
+			ID: "old", Connection: "new", ConnectionRequestChoices: directory.ConnectionRequestChoices{
+				Issuer: issuer.URL, ClientID: "domicile",
+				ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
+			},
 		},
-	}})
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.RunSteps(t, apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOperator(org, "old")), activationSteps...)
-	if o := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); !slices.Equal(o.BreakGlass, []string{"it@acme.example"}) || !o.Phone.MayChange {
+	if o := apitest.Run(t, h, api.Do.GetOrganization, apitest.AsOperator(org)); !slices.Equal(o.BreakGlass,
+		[]string{"it@acme.example"}) || !o.Phone.MayChange {
 		t.Errorf("the organization is %+v", o)
 	}
 }
@@ -100,7 +114,8 @@ func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) 
 func TestConnectionRequest_validatesBreakGlassDomains(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
 	for name, test := range map[string]struct {
 		domains, addresses []string
 		rejected           bool
@@ -113,12 +128,17 @@ func TestConnectionRequest_validatesBreakGlassDomains(t *testing.T) {
 		"without a domain": {nil, []string{"it"}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			in := newRequestPatch(t, map[string]any{"issuer": issuer.URL, "client_id": name, "client_secret": "hush", "domains": test.domains, "break_glass": test.addresses})
+			in := newRequestPatch(t, map[string]any{
+				"issuer": issuer.URL, "client_id": name, "client_secret": "hush", "domains": test.domains,
+				"break_glass": test.addresses,
+			})
 			if test.rejected {
-				apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindInvalid, "break_glass", in)
+				apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindInvalid,
+					"break_glass", in)
 				return
 			}
-			if r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), in); !slices.Equal(r.BreakGlass, test.addresses) {
+			if r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org),
+				in); !slices.Equal(r.BreakGlass, test.addresses) {
 				t.Errorf("%v", r.BreakGlass)
 			}
 		})
@@ -149,16 +169,20 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Name = "Headquarters"
 	first := h.CreateRequest(t, org, in, activationSteps...)
 	in.Name, in.ClientID = "", "second"
-	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in)) // an API client may know that the domain will be free by activation
+	// an API client may know that the domain will be free by activation
+	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 	in.FreeDomains = true
-	msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict, "domains", apitest.FullPatch(in))
-	if !strings.Contains(msg, `acme.example belongs to the connection "Headquarters"`) || strings.Contains(msg, first.Connection) {
+	msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
+		"domains", apitest.FullPatch(in))
+	if !strings.Contains(msg, `acme.example belongs to the connection "Headquarters"`) ||
+		strings.Contains(msg, first.Connection) {
 		t.Error(msg)
 	}
 	in.Domains = nil
 	second := h.CreateRequest(t, org, in)
 	in.Domains = []string{"acme.example"}
-	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict, "domains", apitest.FullPatch(toEdit(in)))
+	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
+		"domains", apitest.FullPatch(toEdit(in)))
 	// A request for the connection that has the domain may list it.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
@@ -190,28 +214,34 @@ func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
-	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org), apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
+	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
+		apitest.OrganizationPatch(`{"domains":["acme.example"]}`))
 	byRequest := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer), activationSteps...)
 	f := apitest.NewConnection(issuer)
 	f.ClientID, f.Domains = "operator's", nil
 	byOperator := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f)
 	for name, id := range map[string]string{"by request": byRequest.Connection, "by the operator": byOperator.ID} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.AsOwner(org), api.SignInTrial{Connection: id}); err != nil {
+			if _, err := api.Run(t.Context(), h.Service, api.Do.PreviewSignIn, apitest.AsOwner(org),
+				api.SignInTrial{Connection: id}); err != nil {
 				t.Fatal(err)
 			}
 			before := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOwner(org, id))
 			for _, step := range []struct {
 				operation api.Operation[api.None, api.Connection]
 				on        bool
-			}{{api.Do.DisableConnection, false}, {api.Do.DisableConnection, false}, {api.Do.EnableConnection, true}, {api.Do.EnableConnection, true}} {
+			}{
+				{api.Do.DisableConnection, false}, {api.Do.DisableConnection, false}, {api.Do.EnableConnection, true},
+				{api.Do.EnableConnection, true},
+			} {
 				c := apitest.Run(t, h, step.operation, apitest.AsOwner(org, id))
 				before.Enabled, before.Modified = step.on, c.Modified
 				if !reflect.DeepEqual(c, before) {
 					t.Fatalf("%+v, want %+v", c, before)
 				}
 				want := map[bool]string{true: "active", false: "disabled"}[step.on]
-				if r := apitest.Run(t, h, api.Do.GetConnectionRequest, apitest.AsOwner(org, byRequest.ID)); id == byRequest.Connection && r.State != want {
+				if r := apitest.Run(t, h, api.Do.GetConnectionRequest,
+					apitest.AsOwner(org, byRequest.ID)); id == byRequest.Connection && r.State != want {
 					t.Errorf("the connection's request is %s", r.State)
 				}
 			}
@@ -223,7 +253,8 @@ func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	apitest.Run(t, h, api.Do.DisableConnection, apitest.AsOwner(org, byRequest.Connection))
 	f.ClientSecret, f.Domains = "", []string{"acme.example"}
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, byOperator.ID), f)
-	apitest.WantRejected(t, h, api.Do.EnableConnection, apitest.AsOwner(org, byRequest.Connection), directory.KindConflict, "domains")
+	apitest.WantRejected(t, h, api.Do.EnableConnection, apitest.AsOwner(org, byRequest.Connection),
+		directory.KindConflict, "domains")
 }
 
 // Each connection has a unique name, which is either set explicitly or derived from the identity provider.
@@ -236,7 +267,9 @@ func TestConnection_hasUniqueName(t *testing.T) {
 		{"one", "", host}, {"two", "", host + " (2)"}, {"three", "Head quarters", "Head quarters"}, {"four", "", host + " (3)"},
 	} {
 		f := apitest.NewConnection(issuer)
-		f.ClientID, f.Name, f.Domains = test.client, test.name, nil
+		f.ClientID = test.client
+		f.Name = test.name
+		f.Domains = nil
 		c := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(org), f)
 		if ids = append(ids, c.ID); c.Name != test.want {
 			t.Errorf("%s is called %q, want %q", test.client, c.Name, test.want)
@@ -249,13 +282,16 @@ func TestConnection_hasUniqueName(t *testing.T) {
 		apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict, "name", f)
 	}
 	// Older API clients do not send a name. Replacing the connection must keep the existing one.
-	f.Name, f.ClientID, f.ClientSecret = "", "three", ""
+	f.Name = ""
+	f.ClientID = "three"
+	f.ClientSecret = ""
 	if c := apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, ids[2]), f); c.Name != "Head quarters" {
 		t.Errorf("the name is %q", c.Name)
 	}
 	// Sending back the generated name does not count as a change.
 	conn := apitest.Run(t, h, api.Do.GetConnection, apitest.AsOperator(org, ids[1]))
-	r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), newRequestPatch(t, map[string]any{"connection": conn.ID, "name": conn.Name}))
+	r := apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org),
+		newRequestPatch(t, map[string]any{"connection": conn.ID, "name": conn.Name}))
 	if len(r.Changes) != 0 {
 		t.Errorf("%+v", r.Changes)
 	}

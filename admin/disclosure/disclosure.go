@@ -19,7 +19,8 @@ func CheckList(call api.Call, list, before []string) error {
 	}
 	for _, name := range list {
 		if !directory.ListsAttribute(before, name) && !CanRead(call, name) {
-			return directory.Errorf(directory.KindForbidden, "attributes", "this API key cannot grant the attribute %s because it cannot read that attribute itself", name)
+			return directory.Errorf(directory.KindForbidden, "attributes",
+				"this API key cannot grant the attribute %s because it cannot read that attribute itself", name)
 		}
 	}
 	return nil

@@ -16,7 +16,9 @@ var sourceNames = [...]string{
 
 // expandRows converts rows to events, starting after a position. A row that lists several users yields one event for
 // each. Users include only the given attributes.
-func expandRows(view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition) iter.Seq[PositionedEvent] {
+func expandRows(
+	view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition,
+) iter.Seq[PositionedEvent] {
 	return func(yield func(PositionedEvent) bool) {
 		for row := range rows {
 			first := uint32(0)
@@ -25,7 +27,9 @@ func expandRows(view *state.View, attributes []string, rows iter.Seq[*directory.
 			}
 			o, _ := view.Organization(row.Organization)
 			for i := first; i < uint32(row.EventCount()); i++ { // the count fits in the ordinal of an EventPosition
-				event := PositionedEvent{Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind}
+				event := PositionedEvent{
+					Event: toAPIEvent(o, row, attributes), Position: row.PositionOf(int(i)), Kind: row.Kind,
+				}
 				event.ID = Cursor(event.Position)
 				if len(row.People) > 0 && o != nil {
 					id, reference, _ := o.IDsByNumber(row.People[i])
@@ -52,7 +56,8 @@ func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []str
 	}
 	id := string(row.ID)
 	switch row.Kind {
-	case directory.UserCreated, directory.UserUpdated, directory.UserActivated, directory.UserDeactivated, directory.UserDeleted, directory.UserRestored,
+	case directory.UserCreated, directory.UserUpdated, directory.UserActivated, directory.UserDeactivated,
+		directory.UserDeleted, directory.UserRestored,
 		directory.UserErased:
 		event.User = toAPIEventUser(o, row, attributes)
 	case directory.RoleChanged:
@@ -60,12 +65,15 @@ func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []str
 		for _, role := range row.Roles {
 			event.Roles = append(event.Roles, string(role))
 		}
-	case directory.GroupCreated, directory.GroupUpdated, directory.GroupDeleted, directory.GroupMemberAdded, directory.GroupMemberRemoved:
+	case directory.GroupCreated, directory.GroupUpdated, directory.GroupDeleted, directory.GroupMemberAdded,
+		directory.GroupMemberRemoved:
 		event.Group = &api.UserGroup{ID: id, DisplayName: row.Name}
-	case directory.TeamCreated, directory.TeamUpdated, directory.TeamDeleted, directory.TeamMemberAdded, directory.TeamMemberChanged, directory.TeamMemberRemoved:
+	case directory.TeamCreated, directory.TeamUpdated, directory.TeamDeleted, directory.TeamMemberAdded,
+		directory.TeamMemberChanged, directory.TeamMemberRemoved:
 		event.Team, event.Role = &api.EventTeam{ID: id, Name: row.Name, ReferenceID: row.Reference}, string(row.Role)
 	case directory.SessionEnded:
-		event.Session, event.User = &api.EventSession{ID: id}, &api.EventUser{ID: row.Name, ReferenceID: row.Reference}
+		event.Session = &api.EventSession{ID: id}
+		event.User = &api.EventUser{ID: row.Name, ReferenceID: row.Reference}
 	case directory.ConnectionCreated, directory.ConnectionUpdated, directory.ConnectionDeleted:
 		event.Connection = &api.EventConnection{ID: id, Issuer: row.Name, Enabled: !row.Suspended}
 	case directory.OrganizationMoved:
@@ -83,7 +91,10 @@ func toAPIEventUser(o *state.Organization, row *directory.EventRow, attributes [
 	user := &api.EventUser{ID: string(row.ID), ReferenceID: row.Reference}
 	if u := row.User; u != nil {
 		created, modified := u.Created.UTC(), u.Modified.UTC()
-		user.UserName, user.DisplayName, user.Emails, user.ExternalID = u.UserName, u.DisplayName, u.Emails, u.ExternalID
+		user.UserName = u.UserName
+		user.DisplayName = u.DisplayName
+		user.Emails = u.Emails
+		user.ExternalID = u.ExternalID
 		if o != nil {
 			phone := directory.PhoneNumberOf(u, cmp.Or(row.Phone, new(directory.Phone)), o.Record().Phone)
 			user.Phone, user.Confirmed = phone.Number, phone.Confirmed

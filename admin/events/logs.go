@@ -50,7 +50,9 @@ func (m *merger) add(log iter.Seq[PositionedEvent]) {
 
 // addLogs merges in an organization's audit, sign-in and refusal logs, starting at seq.
 func (m *merger) addLogs(o *state.Organization, seq uint64) {
-	m.add(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) PositionedEvent { return auditEvent(o.Record(), offsetAudit, row) }))
+	m.add(collections.MapSeq(o.AuditFrom(seq), func(row *directory.AuditRow) PositionedEvent {
+		return auditEvent(o.Record(), offsetAudit, row)
+	}))
 	m.add(collections.MapSeq(o.SignInsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
 	m.add(collections.MapSeq(o.RefusalsFrom(seq), func(row *directory.SignIn) PositionedEvent { return signInEvent(o, row) }))
 }
@@ -81,13 +83,18 @@ func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 
 
 func auditEvent(org *directory.Organization, offset uint32, row *directory.AuditRow) PositionedEvent {
 	return newPositionedEvent(org, directory.EventPosition{Seq: row.Seq, Ordinal: offset + row.Ordinal, At: row.At}, api.Event{
-		Type: typeAudit + row.Event, Cause: &api.EventCause{Actor: row.Actor}, Log: &api.EventLog{Subject: row.Subject, Detail: row.Detail},
+		Type:  typeAudit + row.Event,
+		Cause: &api.EventCause{Actor: row.Actor},
+		Log:   &api.EventLog{Subject: row.Subject, Detail: row.Detail},
 	})
 }
 
 func signInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
 	event := api.Event{Type: typeSignIn, Log: &api.EventLog{
-		Subject: cmp.Or(string(row.User), row.Email), Detail: cmp.Or(row.GeneralReason(), row.Method.String()), Agent: row.Agent, Address: row.Address,
+		Subject: cmp.Or(string(row.User), row.Email),
+		Detail:  cmp.Or(row.GeneralReason(), row.Method.String()),
+		Agent:   row.Agent,
+		Address: row.Address,
 	}}
 	pos := directory.EventPosition{Seq: row.Seq, Ordinal: offsetSignIn + row.Ordinal, At: row.At}
 	if row.IsRefusal() {
@@ -107,7 +114,8 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 	if pos.Ordinal < offsetRegion || o == nil {
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
-	if view.Tombstone(o.Record().ID).Deleted != 0 { // If the organization was restored after this row, its log is back but the events after the row are lost.
+	if view.Tombstone(o.Record().ID).Deleted != 0 {
+		// If the organization was restored after this row, its log is back but the events after the row are lost.
 		for row := range o.AuditFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false

@@ -20,7 +20,14 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
 	createUser(l, "ada")
 	l.MustApply(acme, &command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "Payments"}, NameKey: "payments"})
-	l.MustApply(acme, &command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "not_provisioned", Agent: "Firefox", At: directory.Time(l.Now().UnixMicro())}}})
+	l.MustApply(acme, &command.RecordRefusals{
+		Rows: []directory.SignIn{
+			{
+				Method: directory.SignInProvider, Reason: "not_provisioned", Agent: "Firefox",
+				At: directory.Time(l.Now().UnixMicro()),
+			},
+		},
+	})
 	createUser(l, "alan")
 	s, apiCall := events.New(l), api.Call{Organization: acme}
 	const want = "organization.created audit.organization.created user.created role.changed team.created audit.team.changed sign-in.refused user.created role.changed"
@@ -45,7 +52,9 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 		t.Errorf("without requesting logs: %+v, %v", page.Events, err)
 	}
 	for name, call := range map[string]api.Call{
-		"organization key without the permission": {Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}}}, "region key without the permission": {Caller: api.Caller{Rights: []string{"events:read"}}},
+		"organization key without the permission": {
+			Organization: acme, Caller: api.Caller{Rights: []string{"events:read"}},
+		}, "region key without the permission": {Caller: api.Caller{Rights: []string{"events:read"}}},
 	} {
 		if _, err := s.List(t.Context(), call, api.EventQuery{Logs: true}); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", name, err)
@@ -57,15 +66,21 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 func TestLogs_regionFeedIncludesAllOrganizations(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []string{"beta", "acme"} {
-		l.MustApply(directory.OrganizationID(id), &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: id}})
+		l.MustApply(directory.OrganizationID(id), &command.CreateOrganization{
+			OrganizationFields: command.OrganizationFields{Slug: id},
+		})
 	}
 	l.MustApply("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
-	want := []string{"audit.organization.created ", "audit.organization.created beta", "audit.organization.created ", "audit.organization.created acme", "audit.role.changed "}
+	want := []string{
+		"audit.organization.created ", "audit.organization.created beta", "audit.organization.created ",
+		"audit.organization.created acme", "audit.role.changed ",
+	}
 	for _, size := range []int{1, 2, 100} {
 		var got []string
 		for page := (events.Page{More: true}); page.More; {
 			var err error
-			if page, err = events.New(l).ReadAfter(t.Context(), api.Call{}, page.Next, events.ReadOptions{Size: size, Logs: true}); err != nil {
+			if page, err = events.New(l).ReadAfter(t.Context(), api.Call{}, page.Next,
+				events.ReadOptions{Size: size, Logs: true}); err != nil {
 				t.Fatal(err)
 			}
 			for _, event := range page.Events {
@@ -93,7 +108,8 @@ func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	l.MustApply(acme, &command.StagePart{Content: archive.String()})
 	l.MustApply(acme, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}})
 	l.MustApply(acme, &command.StepMove{To: directory.MoveRequested})
-	page, err := events.New(l).ReadAfter(t.Context(), api.Call{}, directory.EventPosition{}, events.ReadOptions{Size: 100, Logs: true})
+	page, err := events.New(l).ReadAfter(t.Context(), api.Call{}, directory.EventPosition{},
+		events.ReadOptions{Size: 100, Logs: true})
 	var got []string
 	for _, event := range page.Events {
 		if event.Log != nil && event.Organization == acme {

@@ -30,13 +30,16 @@ type Service struct {
 // New returns a Service that reads from viewer.
 func New(viewer state.Viewer) *Service {
 	stopped := make(chan struct{})
-	return &Service{viewer: viewer, notifier: notifier{viewer: viewer, stopped: stopped}, stop: sync.OnceFunc(func() { close(stopped) })}
+	return &Service{
+		viewer: viewer, notifier: notifier{viewer: viewer, stopped: stopped}, stop: sync.OnceFunc(func() { close(stopped) }),
+	}
 }
 
 // Operations returns the API operations that the service implements, both for organizations and for the region.
 func (s *Service) Operations() (all []api.Handler) {
 	for _, do := range []api.EventOperations{api.Do.EventOperations, api.Do.Region.EventOperations} {
-		all = append(all, api.Bind(do.ListEvents, s.List), api.Bind(do.GetSnapshot, s.getSnapshot), api.Bind(do.GetEventSource, s.getSource))
+		all = append(all, api.Bind(do.ListEvents, s.List), api.Bind(do.GetSnapshot, s.getSnapshot),
+			api.Bind(do.GetEventSource, s.getSource))
 	}
 	return all
 }
@@ -82,10 +85,17 @@ func (s *Service) List(ctx context.Context, call api.Call, in api.EventQuery) (a
 		return api.Events{}, err
 	}
 	if in.Logs && !call.HasScope(logsPermission) {
-		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs", "reading logs requires the %s permission", logsPermission)
+		return api.Events{}, directory.Errorf(directory.KindForbidden, "logs",
+			"reading logs requires the %s permission", logsPermission)
 	}
-	page, err := s.ReadAfter(ctx, call, after, ReadOptions{cmp.Or(in.Size, defaultSize), in.Logs, time.Duration(in.Wait) * time.Second})
-	return api.Events{Events: collections.Map(page.Events, func(e PositionedEvent) api.Event { return e.Event }), Next: Cursor(page.Next), More: page.More}, err
+	page, err := s.ReadAfter(ctx, call, after, ReadOptions{
+		cmp.Or(in.Size, defaultSize), in.Logs, time.Duration(in.Wait) * time.Second,
+	})
+	return api.Events{
+		Events: collections.Map(page.Events, func(e PositionedEvent) api.Event { return e.Event }),
+		Next:   Cursor(page.Next),
+		More:   page.More,
+	}, err
 }
 
 const logsPermission = "logs:read"
@@ -166,14 +176,17 @@ func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Eve
 		organizations = slices.Values([]*state.Organization{o})
 	}
 	for o := range organizations {
-		for event := range expandRows(view, call.Attributes, slices.Values(feed.Snapshot(o, view.At())), directory.EventPosition{}) {
+		for event := range expandRows(view, call.Attributes, slices.Values(feed.Snapshot(o, view.At())),
+			directory.EventPosition{}) {
 			event.ID = ""
 			if err := cmp.Or(ctx.Err(), emit(event.Event)); err != nil {
 				return err
 			}
 		}
 	}
-	return emit(api.Event{Type: "snapshot.end", ID: Cursor(rows.EventsBefore(0)), Time: view.At().UTC(), Organization: call.Organization})
+	return emit(api.Event{
+		Type: "snapshot.end", ID: Cursor(rows.EventsBefore(0)), Time: view.At().UTC(), Organization: call.Organization,
+	})
 }
 
 // ParseCursor parses an event ID, including one created by EarlyID. The empty string is the start of the feed.
@@ -185,10 +198,12 @@ func ParseCursor(text string) (directory.EventPosition, error) {
 	dot := max(0, strings.LastIndexByte(text, '.'))
 	seq, ordinal, ok := directory.ParsePair(text[:dot])
 	at, err := strconv.ParseInt(strings.TrimPrefix(text[dot:], "."), 36, 64)
-	if p := (directory.EventPosition{Seq: seq, Ordinal: ordinal, At: directory.Time(at)}); ok && err == nil && Cursor(p) == text {
+	if p := (directory.EventPosition{Seq: seq, Ordinal: ordinal, At: directory.Time(at)}); ok && err == nil &&
+		Cursor(p) == text {
 		return p, nil
 	}
-	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after", "after must be an event ID or the value of next from an earlier response")
+	return directory.EventPosition{}, directory.Errorf(directory.KindInvalid, "after",
+		"after must be an event ID or the value of next from an earlier response")
 }
 
 // Cursor formats a position as an event ID.
@@ -222,9 +237,13 @@ func findFeed(view *state.View, call api.Call) (eventFeed, error) {
 }
 
 func readPage(view *state.View, call api.Call, after directory.EventPosition, opts ReadOptions) (page Page, err error) {
-	if move := view.Move(directory.OrganizationID(call.Organization)); move.State == directory.MoveLeft && after.Seq < move.Version {
+	if move := view.Move(directory.OrganizationID(call.Organization)); move.State == directory.MoveLeft &&
+		after.Seq < move.Version {
 		last := move.Event()
-		return Page{Events: slices.Collect(expandRows(view, call.Attributes, slices.Values([]*directory.EventRow{last}), after)), Next: last.EventPosition, View: view}, nil
+		return Page{
+			Events: slices.Collect(expandRows(view, call.Attributes, slices.Values([]*directory.EventRow{last}),
+				after)), Next: last.EventPosition, View: view,
+		}, nil
 	}
 	feed, err := findFeed(view, call)
 	if err != nil {

@@ -19,9 +19,12 @@ import (
 const acme = "acme"
 
 func createUser(l *fsmtest.Ledger, name string) {
-	l.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
-	}})
+	l.MustApply(acme, &command.CreateUser{
+		ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+		UserFields: command.UserFields{
+			Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
+		},
+	})
 }
 
 // After a restore, the cursor of a lost event is rejected so that the reader takes a snapshot, no matter how far the
@@ -45,7 +48,8 @@ func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	time.Sleep(time.Millisecond) // ensure that the two histories have different timestamps
 	for i := range 3 {
 		createUser(l, fmt.Sprint("alan", i))
-		if _, err := s.List(t.Context(), call, api.EventQuery{After: received.Next}); directory.KindOf(err) != directory.KindGone {
+		if _, err := s.List(t.Context(), call,
+			api.EventQuery{After: received.Next}); directory.KindOf(err) != directory.KindGone {
 			t.Errorf("after %d more users: %v", i+1, err)
 		}
 	}
@@ -60,7 +64,9 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 	s := events.New(l)
 	var eventIDs []string // IDs of all events before the deletion
 	for _, id := range []directory.OrganizationID{"other", acme} {
-		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+		l.MustApply(id, &command.CreateOrganization{
+			OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"},
+		})
 	}
 	createUser(l, "ada")
 	all, err := s.List(t.Context(), api.Call{}, api.EventQuery{})
@@ -84,7 +90,9 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
-		l.MustApply(id, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"}})
+		l.MustApply(id, &command.CreateOrganization{
+			OrganizationFields: command.OrganizationFields{Slug: string(id), Name: "Name"},
+		})
 	}
 	s := events.New(l)
 	read, err := s.List(t.Context(), api.Call{}, api.EventQuery{})
@@ -95,7 +103,8 @@ func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
 	l.Advance(31 * 24 * time.Hour)
 	createUser(l, "ada")
 	createUser(l, "bob")
-	if page, err := s.List(t.Context(), api.Call{}, api.EventQuery{After: read.Next}); directory.KindOf(err) != directory.KindGone {
+	if page, err := s.List(t.Context(), api.Call{},
+		api.EventQuery{After: read.Next}); directory.KindOf(err) != directory.KindGone {
 		t.Errorf("the reader got %+v, %v", page.Events, err)
 	}
 	var snapshot bytes.Buffer
@@ -125,7 +134,8 @@ func TestList_dropsOldestEventsOverLimit(t *testing.T) {
 		if _, err := s.List(t.Context(), call, api.EventQuery{After: first.Next}); directory.KindOf(err) != directory.KindGone {
 			t.Errorf("reading expired events of %q: %v", call.Organization, err)
 		}
-		if page, err := s.List(t.Context(), call, api.EventQuery{After: "oldest"}); err != nil || len(page.Events) != 200 || !page.More {
+		if page, err := s.List(t.Context(), call, api.EventQuery{After: "oldest"}); err != nil ||
+			len(page.Events) != 200 || !page.More {
 			t.Errorf("retained events of %q: got %d, %v", call.Organization, len(page.Events), err)
 		}
 		last, err := s.List(t.Context(), call, api.EventQuery{Last: 10})

@@ -20,9 +20,15 @@ func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api
 		return api.EventSource{}, err
 	}
 	if view.Level() < command.EighthLevel {
-		return api.EventSource{}, directory.Errorf(directory.KindUnavailable, "", "some nodes in the region are not running this release yet")
+		return api.EventSource{}, directory.Errorf(directory.KindUnavailable, "",
+			"some nodes in the region are not running this release yet")
 	}
-	source := api.EventSource{Region: view.Identity().Region, Cluster: view.Identity().Cluster, Organization: call.Organization, Attributes: call.Attributes}
+	source := api.EventSource{
+		Region:       view.Identity().Region,
+		Cluster:      view.Identity().Cluster,
+		Organization: call.Organization,
+		Attributes:   call.Attributes,
+	}
 	id := directory.OrganizationID(call.Organization)
 	if _, ok := view.Organization(id); !ok && id != "" {
 		source.Gone = true

@@ -17,7 +17,8 @@ func TestGetSource_isUnavailableDuringUpgrade(t *testing.T) {
 		t.Errorf("during the upgrade: %v", err)
 	}
 	l.MustApply("", &command.RaiseLevel{Level: command.EighthLevel})
-	if source, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); err != nil || source.Region != "us" || source.Cluster != "one" || source.Gone {
+	if source, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); err != nil || source.Region != "us" ||
+		source.Cluster != "one" || source.Gone {
 		t.Errorf("afterwards: %+v, %v", source, err)
 	}
 }

@@ -27,7 +27,8 @@ func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
 	}
 	// An identity provider may have several users with the same email address.
 	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(a.email())), func(u *directory.User) bool {
-		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) || u.Email() != a.email()
+		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) ||
+			u.Email() != a.email()
 	})
 	switch {
 	case len(users) > 1:
@@ -57,7 +58,8 @@ func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
 // must list exactly the accounts that are linked to the user, so that the match cannot give another account access.
 func (p *Part) isRepeatedRow(user *directory.User, a *personRow) bool {
 	o := p.currentOrg()
-	return a.EmailUnverified != nil && a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&
+	return a.EmailUnverified != nil &&
+		a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&
 		collections.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
 		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.isLinked(user, account) })
 }

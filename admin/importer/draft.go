@@ -85,7 +85,9 @@ func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcom
 func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
 	for remaining := d.steps; len(remaining) > 0; {
 		steps := remaining[:batchSize(remaining)]
-		result, err := target.ProposeCommand(ctx, command.Command{Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps}})
+		result, err := target.ProposeCommand(ctx, command.Command{
+			Organization: d.organization, Actor: actor, Payload: &command.Import{Steps: steps},
+		})
 		switch kind := directory.KindOf(err); {
 		case kind == directory.KindConflict, kind == directory.KindNotFound, err == nil && result.Version < uint64(len(steps)):
 			return directory.Errorf(directory.KindStale, "", "the organization was modified during the import")
@@ -102,7 +104,8 @@ func batchSize(steps []command.Payload) int {
 	size := 0
 	for i, step := range steps {
 		size += len((&command.Command{Payload: step}).Encode())
-		if i > 0 && (needsOwnCommand(step) || needsOwnCommand(steps[0]) || size > command.MaxEntryBytes || i == command.MaxImportSteps) {
+		if i > 0 && (needsOwnCommand(step) || needsOwnCommand(steps[0]) || size > command.MaxEntryBytes ||
+			i == command.MaxImportSteps) {
 			return i
 		}
 	}
@@ -112,7 +115,8 @@ func batchSize(steps []command.Payload) int {
 // needsOwnCommand reports whether a step must be proposed separately, so that it gets its own audit log entry.
 func needsOwnCommand(step command.Payload) bool {
 	switch step := step.(type) {
-	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken, *command.PutSCIMPath:
+	case *command.CreateOrganization, *command.UpdateOrganization, *command.PutConnection, *command.CreateToken,
+		*command.PutSCIMPath:
 		return true
 	case *command.ChangeGrants:
 		return slices.ContainsFunc(step.Put, func(g command.Grant) bool { return g.Role == directory.RoleOwner })

@@ -48,7 +48,8 @@ func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.
 		return a.UserFields.WithActive(a.Active && user.Active), nil
 	}
 	var merged, row map[string]json.RawMessage
-	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged), json.Unmarshal([]byte(a.Attributes), &row)); err != nil {
+	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged),
+		json.Unmarshal([]byte(a.Attributes), &row)); err != nil {
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""

@@ -25,7 +25,8 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	case 1:
 		return all[0], matchingField(all[0], in), nil
 	default:
-		return nil, "", rejectf("%q matches both %s and %s; specify the organization by its ID", in.KnownAs, all[0].Slug, all[1].Slug)
+		return nil, "", rejectf("%q matches both %s and %s; specify the organization by its ID", in.KnownAs,
+			all[0].Slug, all[1].Slug)
 	}
 }
 
@@ -45,7 +46,8 @@ func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	if move == nil {
 		return nil
 	}
-	return rejectf("organization %s has moved to %s, cluster %s; run the import there", move.Slug, move.Other.Region.URL, move.Other.ID)
+	return rejectf("organization %s has moved to %s, cluster %s; run the import there", move.Slug,
+		move.Other.Region.URL, move.Other.ID)
 }
 
 // matchingOrganizations returns the organizations that match in.KnownAs. Organizations that have a reference ID are

@@ -96,7 +96,9 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 	case current != "":
 		return rejectf("a %s with this name already exists with a different reference ID, %q", kind, current)
 	}
-	return p.apply(&command.PutReferences{References: []directory.Reference{{Kind: kind, ID: id, Value: value}}, OnlyFirst: true})
+	return p.apply(&command.PutReferences{
+		References: []directory.Reference{{Kind: kind, ID: id, Value: value}}, OnlyFirst: true,
+	})
 }
 
 // setSCIMID records the ID by which the identity provider knows a user or group. It returns an error if a different one

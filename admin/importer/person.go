@@ -73,7 +73,9 @@ func (p *Part) findUser(a *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	provisioned, _ := o.BySCIMID(false, a.SCIMID)
 	referred, _ := o.ByReferenceID(directory.ReferenceUser, a.ReferenceID)
-	for _, id := range []directory.ResourceID{provisioned, directory.ResourceID(referred), directory.ResourceID(a.ID), p.derivedID(a)} {
+	for _, id := range []directory.ResourceID{
+		provisioned, directory.ResourceID(referred), directory.ResourceID(a.ID), p.derivedID(a),
+	} {
 		if user, ok := o.User(id); ok {
 			return user, p.checkSameUser(user, a)
 		}
@@ -83,7 +85,8 @@ func (p *Part) findUser(a *personRow) (*directory.User, error) {
 	}
 	// Check this before matching by email address, so that a new owner of the address does not get the erased person's
 	// roles.
-	if p.Draft.view.IsErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID, append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
+	if p.Draft.view.IsErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID,
+		append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
 		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
 	}
 	user, err := p.findByAddress(a)
@@ -142,7 +145,9 @@ func (p *Part) newUserID(a *personRow) directory.ResourceID {
 
 func (p *Part) createUser(a *personRow) (*directory.User, error) {
 	o := p.currentOrg()
-	cmd := &command.CreateUser{ID: p.newUserID(a), Source: directory.SourceInvited, UserFields: a.UserFields, EmailUnverified: a.isUnverified()}
+	cmd := &command.CreateUser{
+		ID: p.newUserID(a), Source: directory.SourceInvited, UserFields: a.UserFields, EmailUnverified: a.isUnverified(),
+	}
 	switch {
 	case a.UserName == "":
 		return nil, rejectf("the row has no email address, and no existing user has this ID")
@@ -165,12 +170,14 @@ func (p *Part) createUser(a *personRow) (*directory.User, error) {
 // noteDifferences adds a note for each difference between the user and the row that affects access.
 func noteDifferences(user *directory.User, a *personRow, row *api.ImportOutcome) {
 	if a.ID != "" && a.ID != string(user.ID) {
-		addNote(row, "applications will see a new sub: the ID is not a UUID, another organization uses it, or the user already existed")
+		addNote(row,
+			"applications will see a new sub: the ID is not a UUID, another organization uses it, or the user already existed")
 	}
 	switch {
 	case a.UserName == "" || user.Active == a.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
-		addNote(row, "the user is active here, and stays so; to end their access, deactivate them again at the identity provider")
+		addNote(row,
+			"the user is active here, and stays so; to end their access, deactivate them again at the identity provider")
 	case user.Active:
 		addNote(row, "the user is active here, and stays so; to end their access, run domicile user update --active false")
 	default:
@@ -180,7 +187,8 @@ func noteDifferences(user *directory.User, a *personRow, row *api.ImportOutcome)
 		addNote(row, "the email address is unverified in the source and remains unverified; "+trustHint)
 	}
 	if user.Source == directory.SourceInvited && (a.ProviderOnly && len(a.Accounts) > 0 || a.ProviderPending) {
-		addNote(row, "the user already existed and can still sign in with a code by email; to prevent that, require single sign-on")
+		addNote(row,
+			"the user already existed and can still sign in with a code by email; to prevent that, require single sign-on")
 	}
 	if len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
 		addNote(row, "the existing user has a different email address, which was not changed")
@@ -193,10 +201,13 @@ func (p *Part) addToTeams(user *directory.User, memberships []api.ImportPlace, r
 		if !ok {
 			continue
 		}
-		grant := command.Grant{User: user.ID, Team: target.id, Role: cmp.Or(directory.RoleID(membership.Role), directory.RoleMember)}
+		grant := command.Grant{
+			User: user.ID, Team: target.id, Role: cmp.Or(directory.RoleID(membership.Role), directory.RoleMember),
+		}
 		if target.group != "" && user.Source == directory.SourceSCIM {
 			p.addMember(target.group, user.ID, row)
-			if grant.Override = true; grant.Role == directory.RoleMember { // other roles are granted below and end with the group membership
+			if grant.Override = true; grant.Role == directory.RoleMember {
+				// other roles are granted below and end with the group membership
 				continue
 			}
 		}
@@ -214,7 +225,9 @@ func (p *Part) grantRoles(user *directory.User, roles []string, row *api.ImportO
 
 // grantRole creates a manual role assignment, unless the user already has that role or a higher one.
 func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.ImportOutcome, description string) {
-	old, has := p.currentOrg().Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role})
+	old, has := p.currentOrg().Grant(&directory.Grant{
+		User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role,
+	})
 	if !has || old.Role.Rank() < grant.Role.Rank() {
 		p.applyOptional(&command.ChangeGrants{Put: []command.Grant{grant}}, row, description)
 	}
@@ -229,11 +242,16 @@ func (p *Part) linkAccounts(user *directory.User, a *personRow, row *api.ImportO
 		case account.Subject == "" || len(account.Subject) > maxSubject:
 			addNote(row, "skipped a linked account: its subject must be 1 to %d characters long", maxSubject)
 		case a.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
-			addNote(row, "an account with an unverified address is linked to %s; if it is not theirs, run domicile link delete", user.UserName)
+			addNote(row,
+				"an account with an unverified address is linked to %s; if it is not theirs, run domicile link delete",
+				user.UserName)
 		case a.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
-			addNote(row, "skipped a linked account: its email address is unverified, and the existing user may be a different person; "+trustHint)
+			addNote(row,
+				"skipped a linked account: its email address is unverified, and the existing user may be a different person; "+trustHint)
 		case ok:
-			p.applyOptional(&command.PutLink{Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: a.isUnverified()}, row, "a linked account")
+			p.applyOptional(&command.PutLink{
+				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: a.isUnverified(),
+			}, row, "a linked account")
 		case !p.dryRun:
 			addNote(row, "skipped a linked account: its connection does not exist in the organization")
 		}

@@ -34,7 +34,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	case err != nil:
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
-		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" { // the manually created team may already have the reference ID
+		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" {
+			// the manually created team may already have the reference ID
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -65,7 +66,8 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	}
 	duplicate := hasGroupTeam && manualTeam != ""
 	if duplicate {
-		addNote(row, "two teams have this name, so users that the identity provider removes from its group remain in the other team; run domicile team delete %s %s, then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
+		addNote(row,
+			"two teams have this name, so users that the identity provider removes from its group remain in the other team; run domicile team delete %s %s, then import your table and the SCIM lists together", p.currentOrg().Record().Slug, manualTeam)
 	}
 	return duplicate
 }
@@ -112,7 +114,9 @@ func (p *Part) findOrCreateTeam(in *api.ImportTeam, fields *command.GroupFields,
 	}
 	created := team{id: directory.TeamID(strings.ReplaceAll(p.NewID(), "-", ""))}
 	row.Outcome = api.ImportCreated
-	return created, p.apply(&command.PutTeam{ID: created.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey})
+	return created, p.apply(&command.PutTeam{
+		ID: created.id, TeamFields: directory.TeamFields{Name: fields.DisplayName}, NameKey: fields.DisplayNameKey,
+	})
 }
 
 // findOrCreateGroup finds an identity provider's group by its SCIM ID or name, or creates it.
@@ -163,8 +167,11 @@ func (p *Part) addMember(group, member directory.ResourceID, row *api.ImportOutc
 	switch {
 	case o.IsMember(groupNumber, memberNumber):
 	case p.provisioning:
-		addNote(row, "skipped a membership: the identity provider has already started provisioning and controls the members of its groups")
+		addNote(row,
+			"skipped a membership: the identity provider has already started provisioning and controls the members of its groups")
 	default:
-		p.applyOptional(&command.UpdateGroup{ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member}}, row, "a membership")
+		p.applyOptional(&command.UpdateGroup{
+			ID: group, Mode: command.MembersDelta, Add: []directory.ResourceID{member},
+		}, row, "a membership")
 	}
 }

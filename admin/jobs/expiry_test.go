@@ -16,7 +16,9 @@ func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 	w.MustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}",
 	}})
-	w.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: toLedgerTime(w.Now().Add(time.Hour))}}})
+	w.MustApply("acme", &command.ChangeGrants{
+		Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: toLedgerTime(w.Now().Add(time.Hour))}},
+	})
 	roles := func() (roles []directory.RoleID) {
 		for row := range w.FSM.View().Events(directory.EventPosition{}) {
 			if row.Kind == directory.RoleChanged {

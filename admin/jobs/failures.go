@@ -157,7 +157,9 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 }
 
 // scheduleRetry schedules another attempt for an organization with exponential backoff, and logs the error.
-func (f *failureNotifier) scheduleRetry(ctx context.Context, org directory.OrganizationID, p *pendingReport, minDelay, maxDelay time.Duration, err error) {
+func (f *failureNotifier) scheduleRetry(
+	ctx context.Context, org directory.OrganizationID, p *pendingReport, minDelay, maxDelay time.Duration, err error,
+) {
 	p.increase(f.Now(), minDelay, maxDelay)
 	f.Logger.LogAttrs(ctx, slog.LevelWarn, "failed to notify owners of sync failures",
 		slog.String("organization", string(org)), slog.Any("error", err), slog.Duration("again_in", p.wait))

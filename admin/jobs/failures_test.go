@@ -222,7 +222,8 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
 	rows := []directory.SyncRow{{Status: 409, ScimType: "uniqueness", Resource: "User", Name: "ana@acme.example",
-		Detail: "userName \"ana@acme.example\" is taken", SyncNote: directory.SyncNote{Method: directory.SyncPost, Request: "r-1"}}}
+		Detail:   "userName \"ana@acme.example\" is taken",
+		SyncNote: directory.SyncNote{Method: directory.SyncPost, Request: "r-1"}}}
 	for i := range 12 {
 		rows = append(rows, directory.SyncRow{Status: 400, ScimType: "invalidValue", Resource: "Group", ID: "g1",
 			Detail: fmt.Sprintf("value %d", i), SyncNote: directory.SyncNote{Method: directory.SyncPatch}})
@@ -231,7 +232,8 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	w.addFailures("acme", rows...)
 	o, _ := w.FSM.View().Organization("acme")
 	l := w.composer().failureEmail(o)
-	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" || l.ID != "sync-failures.acme.14" {
+	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" ||
+		l.ID != "sync-failures.acme.14" {
 		t.Errorf("unexpected email: %+v", l)
 	}
 	for _, want := range []string{
@@ -251,7 +253,8 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	w.addFailures("acme", rows[0])
 	o, _ = w.FSM.View().Organization("acme")
 	l = w.composer().failureEmail(o)
-	if text := l.String(); !strings.Contains(text, "Add ana@acme.example: userName") || !strings.Contains(text, "1 change by your identity provider was refused") ||
+	if text := l.String(); !strings.Contains(text, "Add ana@acme.example: userName") ||
+		!strings.Contains(text, "1 change by your identity provider was refused") ||
 		strings.Contains(text, "latest") {
 		t.Errorf("the text is\n%s", text)
 	}
@@ -265,7 +268,8 @@ func TestFailureEmail_countsExpiredFailures(t *testing.T) {
 	w.Advance(31 * 24 * time.Hour)
 	w.MustApply("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
 	o, _ := w.FSM.View().Organization("acme")
-	if l := w.composer().failureEmail(o); !strings.Contains(l.String(), "1 change by your identity provider was refused") || len(l.Text) != 1 {
+	if l := w.composer().failureEmail(o); !strings.Contains(l.String(),
+		"1 change by your identity provider was refused") || len(l.Text) != 1 {
 		t.Errorf("the text is\n%s", l.String())
 	}
 }
@@ -299,12 +303,17 @@ func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
 	defer w.startMailServer()()
 	w.createOrganization("acme", "rosa@acme.example")
 	for name, active := range map[string]bool{"leaver": true, "fixed": false} {
-		w.MustApply("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-			Active: active, UserName: name, UserNameKey: name, Attributes: "{}",
-		}})
+		w.MustApply("acme", &command.CreateUser{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+			UserFields: command.UserFields{
+				Active: active, UserName: name, UserNameKey: name, Attributes: "{}",
+			},
+		})
 	}
 	retry := func(name string) {
-		w.addFailures("acme", directory.SyncRow{ID: directory.ResourceID(name), Name: name, Detail: directory.NotDeactivated + "unknown path"})
+		w.addFailures("acme", directory.SyncRow{
+			ID: directory.ResourceID(name), Name: name, Detail: directory.NotDeactivated + "unknown path",
+		})
 	}
 	f := &failureNotifier{Deps: w.deps()}
 	retry("leaver")
@@ -323,7 +332,8 @@ func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
 	if len(emails) != 1 {
 		t.Fatalf("%d emails within an hour", len(emails))
 	}
-	if l := emails[0]; !strings.Contains(l.Subject, "deactivation failed") || strings.Count(l.Body, "leaver") != 1 || strings.Contains(l.Body, "fixed") {
+	if l := emails[0]; !strings.Contains(l.Subject, "deactivation failed") || strings.Count(l.Body, "leaver") != 1 ||
+		strings.Contains(l.Body, "fixed") {
 		t.Errorf("%s\n%s", l.Subject, l.Body)
 	}
 }

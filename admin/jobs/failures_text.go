@@ -21,14 +21,22 @@ func (t composer) failureEmail(o *state.Organization) mail.Message {
 	unreported := counts.Failures - counts.Notified
 	rows, active := newestFailures(o, unreported)
 	email := mail.Message{
-		ID: fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures), To: org.RootEmail, Language: t.Language, Name: o.NameByEmail(org.RootEmail),
-		Organization: org.ID, Subject: t.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
+		ID:           fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures),
+		To:           org.RootEmail,
+		Language:     t.Language,
+		Name:         o.NameByEmail(org.RootEmail),
+		Organization: org.ID,
+		Subject:      t.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
 		Text: []string{
-			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.", int(unreported)),
+			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.",
+				int(unreported)),
 		},
-		Button: mail.Button{Title: t.Text(directorySyncPage.title), URL: pageOrigin(t.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1)},
-		After:  []string{t.Text("We send at most one email per hour about this.")},
-		Why:    strings.Replace(t.Text(reasonOwner), "{organization}", org.Name, 1),
+		Button: mail.Button{
+			Title: t.Text(directorySyncPage.title),
+			URL:   pageOrigin(t.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1),
+		},
+		After: []string{t.Text("We send at most one email per hour about this.")},
+		Why:   strings.Replace(t.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {
 		email.Subject = t.Text("Directory sync of %s: a deactivation failed", org.Name)
@@ -45,12 +53,15 @@ func (t composer) failureEmail(o *state.Organization) mail.Message {
 
 func (t composer) failureLine(row *directory.SyncRow) string {
 	detail := cmp.Or(row.Detail, t.Text("The request was refused"))
-	return t.FormatTime(fromLedgerTime(row.At)) + " · " + t.describeRequest(row) + ": " + strings.TrimSuffix(detail, ".") + ". " + t.Text(adviceFor(row))
+	return t.FormatTime(fromLedgerTime(row.At)) + " · " + t.describeRequest(row) + ": " +
+		strings.TrimSuffix(detail, ".") + ". " + t.Text(adviceFor(row))
 }
 
 // failedDeactivationText returns the paragraphs that list failed deactivations.
 func (t composer) failedDeactivationText(rows []*directory.SyncRow) []string {
-	text := []string{t.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:")}
+	text := []string{
+		t.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:"),
+	}
 	for _, row := range rows[:min(len(rows), maxListedFailures)] {
 		text = append(text, t.failureLine(row))
 	}
@@ -109,20 +120,34 @@ type advice struct {
 
 // adviceTable is searched in order, and the first match is used.
 var adviceTable = [...]advice{
-	{409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider."},
+	{
+		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider.",
+	},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
 	{400, "invalidValue", "Correct the value of the person or group in the identity provider, or the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
 	{400, "noTarget", "The request changes a value that does not exist. Restart the full sync in the identity provider."},
 	{400, "mutability", "The attribute mapping contains a read-only attribute. Remove it from the mapping."},
-	{400, "invalidFilter", "The identity provider searches by an attribute that does not support it. Match people by userName or externalId."},
-	{400, "tooMany", "The identity provider requests too many results at once. Configure it to search for people individually."},
+	{
+		400, "invalidFilter",
+		"The identity provider searches by an attribute that does not support it. Match people by userName or externalId.",
+	},
+	{
+		400, "tooMany",
+		"The identity provider requests too many results at once. Configure it to search for people individually.",
+	},
 	{403, "", "This connection does not have the required permission. Contact the operator of the service."},
-	{404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider."},
+	{
+		404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider.",
+	},
 	{412, "", "The same resource was changed at the same time. Most identity providers retry automatically."},
-	{413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches."},
+	{
+		413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches.",
+	},
 	{501, "", "The identity provider uses a feature that is not supported. Disable it there."},
-	{400, "", "The identity provider sent an invalid request. See the sync log, and contact its vendor or the operator of the service."},
+	{
+		400, "", "The identity provider sent an invalid request. See the sync log, and contact its vendor or the operator of the service.",
+	},
 }
 
 // serverErrorAdvice is the advice for an internal server error.

@@ -71,7 +71,8 @@ func (w *testEnv) deps() Deps {
 	}
 	return Deps{
 		Viewer: w, Proposer: w, IsLeader: w.isLeader.Load, Mailer: sender, Now: w.Now, Logger: slog.New(slog.DiscardHandler),
-		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, Language: ui.New().Languages()[0], Metrics: NewMetrics(prometheus.NewRegistry()),
+		Region:   directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
+		Language: ui.New().Languages()[0], Metrics: NewMetrics(prometheus.NewRegistry()),
 	}
 }
 
@@ -89,7 +90,10 @@ func (w *testEnv) startMailServer() (stop func()) {
 	w.address = listener.Addr().String()
 	server, done := w.sink.Server(), make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
-	return sync.OnceFunc(func() { _, _ = server.Close(), listener.Close(); <-done })
+	return sync.OnceFunc(func() {
+		_, _ = server.Close(), listener.Close()
+		<-done
+	})
 }
 
 func (w *testEnv) createOrganization(id directory.OrganizationID, root string) {
@@ -124,8 +128,11 @@ func (w *testEnv) createApplications(ids ...directory.ApplicationID) {
 	w.Helper()
 	for _, id := range ids {
 		w.MustApply("", &command.PutApplication{
-			ID:                id,
-			ApplicationFields: directory.ApplicationFields{Name: "The " + string(id), RedirectURIs: []string{"https://app.example/callback"}, BackChannelURI: "https://app.example/logout"},
+			ID: id,
+			ApplicationFields: directory.ApplicationFields{
+				Name: "The " + string(id), RedirectURIs: []string{"https://app.example/callback"},
+				BackChannelURI: "https://app.example/logout",
+			},
 		})
 	}
 }
@@ -134,8 +141,11 @@ func (w *testEnv) createApplications(ids ...directory.ApplicationID) {
 // that the expiry is unknown.
 func (w *testEnv) createConnection(org directory.OrganizationID, id directory.ConnectionID, expires directory.Time) {
 	w.Helper()
-	w.putConnection(org, &command.PutConnection{ID: id, Issuer: "https://idp.example", ClientID: "client of " + string(id), Enabled: true,
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, SecretExpires: expires})
+	w.putConnection(org, &command.PutConnection{
+		ID: id, Issuer: "https://idp.example",
+		ClientID: "client of " + string(id), Enabled: true,
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, SecretExpires: expires,
+	})
 }
 
 // putConnection stores a connection and acknowledges the resulting messages, so that no email is sent.
@@ -176,12 +186,19 @@ func (w *testEnv) queueLogoutsWithPrefix(application directory.ApplicationID, pr
 		copy(hash[:], name)
 		copy(transaction[:], "transaction "+name)
 		copy(code[:], "code "+name)
-		w.MustApply(org, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-			Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
-		}})
-		w.MustApply(org, &command.OpenSession{ID: directory.SessionID(name), Hash: hash, User: directory.ResourceID(name), Connection: "idp",
-			ConnectionVersion: connection.Version, Transaction: transaction, TransactionExpiry: expiry, Lifetime: int64(time.Hour / time.Microsecond),
-			Issuer: "https://idp.example", Subject: name})
+		w.MustApply(org, &command.CreateUser{
+			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+			UserFields: command.UserFields{
+				Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
+			},
+		})
+		w.MustApply(org, &command.OpenSession{
+			ID: directory.SessionID(name), Hash: hash,
+			User: directory.ResourceID(name), Connection: "idp",
+			ConnectionVersion: connection.Version, Transaction: transaction, TransactionExpiry: expiry,
+			Lifetime: int64(time.Hour / time.Microsecond),
+			Issuer:   "https://idp.example", Subject: name,
+		})
 		w.MustApply(org, &command.JoinSession{Session: hash, Application: application, Code: code, CodeExpiry: expiry})
 		w.MustApply(org, &command.CloseSession{Hash: hash})
 		sids = append(sids, name)

@@ -14,7 +14,10 @@ import (
 func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
-	group := &command.CreateGroup{ID: "site", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "site-a", DisplayNameKey: "site-a"}}
+	group := &command.CreateGroup{
+		ID: "site", Source: directory.SourceSCIM,
+		GroupFields: command.GroupFields{DisplayName: "site-a", DisplayNameKey: "site-a"},
+	}
 	for i := range 12 {
 		id := directory.ResourceID(fmt.Sprint("person-", i))
 		w.MustApply("acme", &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
@@ -23,8 +26,12 @@ func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 		group.Members = append(group.Members, id)
 	}
 	w.MustApply("acme", group)
-	w.MustApply("acme", &command.PutAccess{Settings: directory.AccessSettings{Auto: directory.AccessRules{Filter: []string{"site-*"}}}})
-	w.MustApply("acme", &command.UpdateGroup{ID: "site", Fields: &command.GroupFields{DisplayName: "Standort A", DisplayNameKey: "standort a"}})
+	w.MustApply("acme", &command.PutAccess{
+		Settings: directory.AccessSettings{Auto: directory.AccessRules{Filter: []string{"site-*"}}},
+	})
+	w.MustApply("acme", &command.UpdateGroup{
+		ID: "site", Fields: &command.GroupFields{DisplayName: "Standort A", DisplayNameKey: "standort a"},
+	})
 	count := 0
 	for message := range w.FSM.View().Messages() {
 		if message.Kind != directory.MessageLoss {
@@ -32,7 +39,8 @@ func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 		}
 		count++
 		to, _, text := w.render(message)
-		if len(to) != 3 || !strings.Contains(text, "Cause: the group site-a was renamed to Standort A, which the filter site-* excludes") ||
+		if len(to) != 3 ||
+			!strings.Contains(text, "Cause: the group site-a was renamed to Standort A, which the filter site-* excludes") ||
 			!strings.Contains(text, "12 of 12 people of The acme have lost") {
 			t.Errorf("to %v:\n%s", to, text)
 		}

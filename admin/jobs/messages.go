@@ -82,7 +82,8 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 		return nil
 	}
 	n, org := &notices[i], o.Record()
-	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", t.formatDetail(m), "{issuer}", t.issuerOf(o, m)).Replace
+	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", t.formatDetail(m),
+		"{issuer}", t.issuerOf(o, m)).Replace
 	render := func(text string) string { return fill(t.Text(text)) }
 	var emails []mail.Message
 	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(t, org, m))
@@ -93,8 +94,14 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	slices.Sort(to)
 	for _, address := range slices.Compact(to) {
 		email := mail.Message{
-			ID: fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal), To: address, Language: t.Language, Name: o.NameByEmail(address),
-			Subject: render(n.subject), Text: []string{render(n.summary), render(n.advice)}, Facts: t.facts(o, m, n), Why: render(t.recipientReason(org, owners, address)),
+			ID:       fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal),
+			To:       address,
+			Language: t.Language,
+			Name:     o.NameByEmail(address),
+			Subject:  render(n.subject),
+			Text:     []string{render(n.summary), render(n.advice)},
+			Facts:    t.facts(o, m, n),
+			Why:      render(t.recipientReason(org, owners, address)),
 		}
 		if !slices.Contains(t.operators, address) {
 			email.Organization = org.ID
@@ -115,7 +122,11 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 			}
 		}
 		if link.path != "" {
-			email.Button = mail.Button{Title: t.Text(link.title), URL: pageOrigin(t.region) + strings.NewReplacer("{slug}", org.Slug, "{subject}", url.PathEscape(m.Subject)).Replace(link.path)}
+			email.Button = mail.Button{
+				Title: t.Text(link.title),
+				URL: pageOrigin(t.region) +
+					strings.NewReplacer("{slug}", org.Slug, "{subject}", url.PathEscape(m.Subject)).Replace(link.path),
+			}
 		}
 		emails = append(emails, email)
 	}
@@ -130,13 +141,19 @@ func (t composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 	}
 	for _, operator := range t.operators {
 		emails = append(emails, mail.Message{
-			ID: fmt.Sprintf("errand.region.%d.%d", m.Seq, m.Ordinal), To: operator, Language: t.Language, Subject: t.Text("A webhook of the region was stopped"),
+			ID:       fmt.Sprintf("errand.region.%d.%d", m.Seq, m.Ordinal),
+			To:       operator,
+			Language: t.Language,
+			Subject:  t.Text("A webhook of the region was stopped"),
 			Text: []string{
 				t.Text("The application responded with 410 Gone, so we no longer send it events."),
 				t.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. It continues where it stopped."),
 			},
-			Facts:  []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}},
-			Button: mail.Button{Title: t.Text(webhookPage.title), URL: pageOrigin(t.region) + "/region/webhooks/" + url.PathEscape(m.Subject)}, Why: t.Text(reasonOperator),
+			Facts: []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}},
+			Button: mail.Button{
+				Title: t.Text(webhookPage.title), URL: pageOrigin(t.region) + "/region/webhooks/" + url.PathEscape(m.Subject),
+			},
+			Why: t.Text(reasonOperator),
 		})
 	}
 	return emails
@@ -168,7 +185,8 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	switch {
 	case m.Kind == directory.MessageBreakGlass:
 		return address == m.Subject
-	case m.Detail == directory.DetailAlgorithmMoved, m.Detail == directory.DetailAlgorithmOffered: // the user only signed in and changed nothing
+	case m.Detail == directory.DetailAlgorithmMoved, m.Detail == directory.DetailAlgorithmOffered:
+		// the user only signed in and changed nothing
 		return false
 	}
 	for row := range o.Audit() {
@@ -176,7 +194,8 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 			continue
 		}
 		actor, known := o.UserByActor(row.Actor)
-		return row.Seq == m.Seq && (known && slices.Contains(actor.Emails, address) || row.Actor == directory.ActorSetupLink && address == m.Subject)
+		return row.Seq == m.Seq &&
+			(known && slices.Contains(actor.Emails, address) || row.Actor == directory.ActorSetupLink && address == m.Subject)
 	}
 	return false
 }

@@ -15,7 +15,9 @@ import (
 )
 
 func (w *testEnv) composer(operators ...string) composer {
-	return composer{directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0]}
+	return composer{
+		directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0],
+	}
 }
 
 // render returns the recipients and subject of a message's emails, and the text that the owner or the operators
@@ -41,11 +43,17 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	w.createOrganization("acme", "rosa@acme.example")
 	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
 	w.createConnection("acme", "idp", 0)
-	w.MustApply("acme", &command.PutConnectionRequest{ID: "r1", Connection: "idp2", ConnectionRequestChoices: directory.ConnectionRequestChoices{
-		Issuer: "https://login.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-	}})
+	w.MustApply("acme", &command.PutConnectionRequest{
+		ID: "r1", Connection: "idp2",
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://login.example", ClientID: "c",
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		},
+	})
 	w.MustApply("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestSubmitted})
-	w.MustApply("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestReturned, Note: "Please ask for a smaller set of scopes."})
+	w.MustApply("acme", &command.StepConnectionRequest{
+		ID: "r1", To: directory.ConnectionRequestReturned, Note: "Please ask for a smaller set of scopes.",
+	})
 	operators := []string{"desk@saas.example", "review@saas.example"}
 	owner := []string{"rosa@acme.example"}
 	ownerAndBreakGlass := []string{"ana@acme.example", "bo@acme.example", "rosa@acme.example"}
@@ -55,9 +63,15 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		to              []string
 		want            []string
 	}{
-		{directory.MessageConnectionRequest, "r1", "submitted", operators, []string{"through https://login.example", "https://us.example.com/region/reviews\n"}},
+		{
+			directory.MessageConnectionRequest, "r1", "submitted", operators,
+			[]string{"through https://login.example", "https://us.example.com/region/reviews\n"},
+		},
 		{directory.MessageConnectionRequest, "r1", "draft", owner, []string{"withdrawn or edited"}},
-		{directory.MessageConnectionRequest, "r1", "changes_requested", owner, []string{"Note from the reviewer: Please ask for a smaller set of scopes.\n"}},
+		{
+			directory.MessageConnectionRequest, "r1", "changes_requested", owner,
+			[]string{"Note from the reviewer: Please ask for a smaller set of scopes.\n"},
+		},
 		{directory.MessageConnectionRequest, "r1", "approved", owner, []string{"not active yet"}},
 		{directory.MessageConnectionRequest, "r1", "active", owner, []string{"now sign in through"}},
 		{directory.MessageConnectionRequest, "r1", "disabled", owner, []string{"have ended"}},
@@ -77,20 +91,29 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{directory.MessageDomain, "acme.example", "verified", owner, []string{"We found the DNS record"}},
 		{directory.MessageDomain, "acme.example", "missed", owner, []string{"TXT record _domicile-challenge.acme.example"}},
 		{directory.MessageDomain, "acme.example", "lost", owner, []string{"missing for a week"}},
-		{directory.MessageCredentials, "ana@acme.example", "passkey added", []string{"ana@acme.example", "rosa@acme.example"}, []string{
-			"Changed: New passkey\n"}},
+		{
+			directory.MessageCredentials, "ana@acme.example", "passkey added",
+			[]string{"ana@acme.example", "rosa@acme.example"}, []string{
+				"Changed: New passkey\n"},
+		},
 		{directory.MessageConnection, "idp", "client_secret, disabled", owner, []string{
 			"to https://idp.example", "Changed: Client secret, Disabled\n"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmOffered, owner, []string{
 			"A sign-in to The acme was refused", "accept the new algorithm"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmMoved, owner, []string{
 			"https://idp.example now signs sign-ins to The acme", "no longer announces the previous one"}},
-		{directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example", append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{
-			"changed to eve@evil.example, and the previous address rosa@acme.example"}},
+		{
+			directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example",
+			append([]string{"desk@saas.example"}, "review@saas.example", "rosa@acme.example"), []string{
+				"changed to eve@evil.example, and the previous address rosa@acme.example"},
+		},
 		{directory.MessageDomain, "acme.example", "painted", nil, nil},
 		{99, "x", "", nil, nil},
 	} {
-		e := &directory.Message{Seq: 7, Ordinal: 1, At: toLedgerTime(w.Now()), Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
+		e := &directory.Message{
+			Seq: 7, Ordinal: 1, At: toLedgerTime(w.Now()), Kind: tc.kind, Organization: "acme", Subject: tc.subject,
+			Detail: tc.detail,
+		}
 		to, subject, text := w.render(e)
 		if !slices.Equal(to, tc.to) {
 			t.Errorf("%s %s goes to %v, want %v", kindName(e), tc.detail, to, tc.to)
@@ -98,7 +121,8 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		if tc.to == nil {
 			continue
 		}
-		for _, want := range append(tc.want, "Hello,\n", "\nWhen: Nov 22, 2026, 12:00 PM UTC\n", "You received this mail because ") {
+		for _, want := range append(tc.want, "Hello,\n", "\nWhen: Nov 22, 2026, 12:00 PM UTC\n",
+			"You received this mail because ") {
 			if !strings.Contains(text, want) {
 				t.Errorf("%s %s lacks %q:\n%s", kindName(e), tc.detail, want, text)
 			}
@@ -121,7 +145,9 @@ func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
 	o, _ := w.FSM.View().Organization("acme")
 	since := o.Record().SCIMSince
 	for at, want := range map[directory.Time]bool{since: true, since - 1: false} {
-		_, _, text := w.render(&directory.Message{At: at, Kind: directory.MessageDirectorySync, Organization: "acme", Detail: directory.DetailReturned})
+		_, _, text := w.render(&directory.Message{
+			At: at, Kind: directory.MessageDirectorySync, Organization: "acme", Detail: directory.DetailReturned,
+		})
 		if strings.Contains(text, "Note from the reviewer: Sign the contract.\n") != want {
 			t.Errorf("want note: %t; got:\n%s", want, text)
 		}
@@ -132,11 +158,15 @@ func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
 func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "rosa@acme.example")
-	emails := w.composer().emails(w.FSM.View(), &directory.Message{Seq: 7, Kind: directory.MessageUserEmailChanged, Organization: "acme", Subject: "ann@else.example"})
+	emails := w.composer().emails(w.FSM.View(), &directory.Message{
+		Seq: 7, Kind: directory.MessageUserEmailChanged, Organization: "acme", Subject: "ann@else.example",
+	})
 	if len(emails) != 1 || emails[0].To != "ann@else.example" {
 		t.Fatalf("unexpected emails: %+v", emails)
 	}
-	for _, want := range []string{"no longer sign in with ann@else.example", "tell the owner of The acme", "used to sign in to The acme"} {
+	for _, want := range []string{
+		"no longer sign in with ann@else.example", "tell the owner of The acme", "used to sign in to The acme",
+	} {
 		if text := emails[0].String() + emails[0].Why; !strings.Contains(text, want) {
 			t.Errorf("the email does not contain %q:\n%s", want, text)
 		}
@@ -159,8 +189,14 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 			"rosa@acme.example": people, "ana@acme.example": emergency, "bo@acme.example": emergency}},
 		{directory.MessageBreakGlassList, "", "old@acme.example", map[string]string{
 			"rosa@acme.example": signIn, "ana@acme.example": emergency, "bo@acme.example": emergency, "old@acme.example": ""}},
-		{directory.MessageCredentials, "bo@acme.example", "passkey added", map[string]string{"rosa@acme.example": people, "bo@acme.example": emergency}},
-		{directory.MessageCredentials, "guest@contractor.org", "passkey added", map[string]string{"rosa@acme.example": people, "guest@contractor.org": ""}},
+		{
+			directory.MessageCredentials, "bo@acme.example", "passkey added",
+			map[string]string{"rosa@acme.example": people, "bo@acme.example": emergency},
+		},
+		{
+			directory.MessageCredentials, "guest@contractor.org", "passkey added",
+			map[string]string{"rosa@acme.example": people, "guest@contractor.org": ""},
+		},
 	} {
 		e := &directory.Message{Seq: 7, Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
 		emails := w.composer().emails(w.FSM.View(), e)
@@ -171,7 +207,8 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 			if l.Button.URL != tc.want[l.To] {
 				t.Errorf("%s to %s links to %q", kindName(e), l.To, l.Button.URL)
 			}
-			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "tell the owner") || strings.ContainsAny(l.String()+l.Why, "{}") {
+			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "tell the owner") ||
+				strings.ContainsAny(l.String()+l.Why, "{}") {
 				t.Errorf("%s to %s:\n%s", kindName(e), l.To, l.String())
 			}
 		}
@@ -183,7 +220,8 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 	w := newTestEnv(t)
 	w.createOrganization("acme", "")
 	w.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind", Emails: []string{"rosa@acme.example"}, Attributes: "{}",
+		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind",
+		Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
 	w.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's address to Rosa's.
 	for i, tc := range []struct {
@@ -191,13 +229,29 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 		do    command.Payload
 		want  []string // expected text for each recipient
 	}{
-		{"user:rosa", &command.PutConnection{ID: "a", Issuer: "https://a.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}}, nil},
-		{"operator", &command.PutConnection{ID: "b", Issuer: "https://b.example", ClientID: "c", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}},
-			[]string{"Hello Rosa Lind,\n\nSomebody changed"}},
-		{"user:rosa", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}}, []string{"You changed how you sign in"}},
+		{
+			"user:rosa",
+			&command.PutConnection{
+				ID: "a", Issuer: "https://a.example", ClientID: "c",
+				ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+			}, nil,
+		},
+		{
+			"operator",
+			&command.PutConnection{
+				ID: "b", Issuer: "https://b.example", ClientID: "c",
+				ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+			},
+			[]string{"Hello Rosa Lind,\n\nSomebody changed"},
+		},
+		{
+			"user:rosa", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}},
+			[]string{"You changed how you sign in"},
+		},
 		{"operator", &command.DeleteCredentials{Email: "rosa@acme.example"}, []string{"were changed"}},
 	} {
-		if _, err := w.Propose(t.Context(), command.Command{Organization: "acme", Actor: tc.actor, Payload: tc.do}); err != nil {
+		if _, err := w.Propose(t.Context(),
+			command.Command{Organization: "acme", Actor: tc.actor, Payload: tc.do}); err != nil {
 			t.Fatal(err)
 		}
 		var last *directory.Message
@@ -236,12 +290,17 @@ func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
 	w.createOrganization("acme", "")
 	for _, name := range []string{"ann", "bob"} {
 		email := name + "@acme.example"
-		w.MustApply("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceInvited, UserFields: command.UserFields{
-			Active: true, UserName: email, UserNameKey: email, DisplayName: name, Emails: []string{email}, Attributes: "{}",
-		}})
+		w.MustApply("acme", &command.CreateUser{
+			ID: directory.ResourceID(name), Source: directory.SourceInvited,
+			UserFields: command.UserFields{
+				Active: true, UserName: email, UserNameKey: email, DisplayName: name, Emails: []string{email}, Attributes: "{}",
+			},
+		})
 	}
 	w.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
-	to, _, _ := w.render(&directory.Message{Kind: directory.MessageDomain, Organization: "acme", Subject: "acme.example", Detail: "lost"})
+	to, _, _ := w.render(&directory.Message{
+		Kind: directory.MessageDomain, Organization: "acme", Subject: "acme.example", Detail: "lost",
+	})
 	if !slices.Equal(to, []string{"ann@acme.example"}) {
 		t.Errorf("recipients are %v", to)
 	}
@@ -254,7 +313,9 @@ func TestEmails_haveStableIDs(t *testing.T) {
 	ids := make(map[string]bool)
 	for range 2 {
 		for _, ordinal := range []uint32{0, 1} {
-			e := &directory.Message{Seq: 7, Ordinal: ordinal, Kind: directory.MessageDomain, Organization: "acme", Detail: "lost"}
+			e := &directory.Message{
+				Seq: 7, Ordinal: ordinal, Kind: directory.MessageDomain, Organization: "acme", Detail: "lost",
+			}
 			for _, l := range w.composer().emails(w.FSM.View(), e) {
 				ids[l.ID] = true
 			}
@@ -269,7 +330,9 @@ func TestEmails_haveStableIDs(t *testing.T) {
 // Every connection request state and every emailed message kind has a notice, and every kind has a unique name.
 func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	has := func(kind directory.MessageKind, detail string) bool {
-		return slices.ContainsFunc(notices[:], func(n notice) bool { return n.kind == kind && (n.detail == "" || n.detail == detail) })
+		return slices.ContainsFunc(notices[:], func(n notice) bool {
+			return n.kind == kind && (n.detail == "" || n.detail == detail)
+		})
 	}
 	for state := directory.ConnectionRequestState(0); state.Valid(); state++ {
 		if !has(directory.MessageConnectionRequest, state.String()) {
@@ -279,7 +342,9 @@ func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	names := make(map[string]bool)
 	for kind := directory.MessageConnectionRequest; kind <= directory.MessageDirectorySync; kind++ {
 		names[kindName(&directory.Message{Kind: kind})] = true
-		if kind != directory.MessageLogout && kind != directory.MessageSetup && kind != directory.MessageRootEmailChanged && !has(kind, directory.DomainLost.String()) && kind != directory.MessageConnectionRequest && kind != directory.MessageDirectorySync {
+		if kind != directory.MessageLogout && kind != directory.MessageSetup &&
+			kind != directory.MessageRootEmailChanged && !has(kind, directory.DomainLost.String()) &&
+			kind != directory.MessageConnectionRequest && kind != directory.MessageDirectorySync {
 			t.Errorf("no notice for message kind %d", kind)
 		}
 	}
@@ -301,7 +366,9 @@ func TestNotices_linkToAccessiblePages(t *testing.T) {
 	}
 	allowed := pathsOf(api.Caller{Authority: api.Owner})
 	for _, n := range append(notices[:], notice{subject: "failed requests", page: directorySyncPage}) {
-		if paths := strings.NewReplacer("%7B", "{", "%7D", "}").Replace(strings.Join(allowed, " ")); n.page.path != "" && !slices.Contains(strings.Fields(paths), n.page.path) {
+		if paths := strings.NewReplacer("%7B", "{", "%7D",
+			"}").Replace(strings.Join(allowed, " ")); n.page.path != "" &&
+			!slices.Contains(strings.Fields(paths), n.page.path) {
 			t.Errorf("%q: page %s is not among the owner's pages %s", n.subject, n.page.path, paths)
 		}
 	}

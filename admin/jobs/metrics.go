@@ -105,13 +105,15 @@ type Gauges struct {
 func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
 	return &Gauges{
 		viewer: viewer, now: now,
-		waiting: prometheus.NewDesc("domicile_errands_waiting", "Number of outbox messages waiting for delivery, by kind.", []string{"kind"}, nil),
+		waiting: prometheus.NewDesc("domicile_errands_waiting",
+			"Number of outbox messages waiting for delivery, by kind.", []string{"kind"}, nil),
 		oldest: prometheus.NewDesc("domicile_errand_oldest_seconds",
 			"Age of the oldest outbox message waiting for delivery, by kind; 0 if there is none.", []string{"kind"}, nil),
 		secrets: prometheus.NewDesc("domicile_oidc_client_secret_expires_in_seconds",
 			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time.",
 			[]string{"connection"}, nil),
-		refused: prometheus.NewDesc("domicile_webhook_refused_seconds", "Seconds for which a webhook has been rejecting its next event; 0 if it accepts events.",
+		refused: prometheus.NewDesc("domicile_webhook_refused_seconds",
+			"Seconds for which a webhook has been rejecting its next event; 0 if it accepts events.",
 			[]string{"webhook"}, nil),
 	}
 }

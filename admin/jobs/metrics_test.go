@@ -18,7 +18,8 @@ func TestGauges(t *testing.T) {
 	w.createConnection("acme", "soon", toLedgerTime(w.Now().Add(time.Hour)))
 	w.createConnection("acme", "past", toLedgerTime(w.Now().Add(-time.Hour)))
 	w.MustApply("acme", &command.PutConnection{ID: "off", Issuer: "https://idp.example", ClientID: "off",
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, SecretExpires: toLedgerTime(w.Now())})
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		SecretExpires:      toLedgerTime(w.Now())})
 	w.Advance(90 * time.Second)
 	w.createConnection("acme", "unknown", 0)
 	w.setBreakGlass("acme", "", "ana@acme.example")

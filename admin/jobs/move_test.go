@@ -12,7 +12,9 @@ func TestEmails_moveWithinRegionMentionsCluster(t *testing.T) {
 	w.createOrganization("acme", "rosa@acme.example")
 	for region, want := range map[string]bool{w.composer().region.Name: true, "Elsewhere": false} {
 		for _, detail := range []string{"", directory.DetailArrived} {
-			_, _, text := w.render(&directory.Message{Organization: "acme", Kind: directory.MessageMove, Subject: region, Detail: detail})
+			_, _, text := w.render(&directory.Message{
+				Organization: "acme", Kind: directory.MessageMove, Subject: region, Detail: detail,
+			})
 			if text == "" || strings.Contains(text, "another cluster in "+region) != want {
 				t.Errorf("unexpected email about %q:\n%s", region, text)
 			}

@@ -137,9 +137,11 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 		w.Advance(time.Second)
 	}
 	// The first change is emailed to the current list. The second is emailed to the current list and the previous one.
-	w.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example", "rosa@acme.example")
+	w.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example",
+		"rosa@acme.example")
 	if w.pendingMessages() != 0 || len(o.deliveries) != 0 || w.ackCommands.Load() != 1 {
-		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", w.pendingMessages(), len(o.deliveries), w.ackCommands.Load())
+		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", w.pendingMessages(),
+			len(o.deliveries), w.ackCommands.Load())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeDelivered)); n != 2 {
 		t.Errorf("%v counted as delivered", n)
@@ -152,7 +154,11 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	w := newTestEnv(t)
 	defer w.startMailServer()()
 	var calls []string
-	results := []error{directory.Unavailable(time.Second, nil, "no mail server"), nil, directory.Errorf(directory.KindInvalid, "email", "an outsider")}
+	results := []error{
+		directory.Unavailable(time.Second, nil, "no mail server"),
+		nil,
+		directory.Errorf(directory.KindInvalid, "email", "an outsider"),
+	}
 	o := w.newOutbox(func(d *Deps) {
 		d.Setup = func(_ context.Context, organization directory.OrganizationID, address string) error {
 			calls = append(calls, string(organization)+" "+address)
@@ -160,10 +166,20 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 		}
 	})
 	w.createOrganization("acme", "rosa@acme.example")
-	eventually(t, "it is acknowledged", func() bool { w.runOutbox(o); w.Advance(time.Second); return w.pendingMessages() == 0 })
+	eventually(t, "it is acknowledged", func() bool {
+		w.runOutbox(o)
+		w.Advance(time.Second)
+		return w.pendingMessages() == 0
+	})
 	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
-	eventually(t, "the second address is processed", func() bool { w.runOutbox(o); w.Advance(time.Second); return len(calls) == 3 })
-	if want := []string{"acme rosa@acme.example", "acme rosa@acme.example", "acme ana@acme.example"}; !slices.Equal(calls, want) {
+	eventually(t, "the second address is processed", func() bool {
+		w.runOutbox(o)
+		w.Advance(time.Second)
+		return len(calls) == 3
+	})
+	if want := []string{
+		"acme rosa@acme.example", "acme rosa@acme.example", "acme ana@acme.example",
+	}; !slices.Equal(calls, want) {
 		t.Errorf("Setup was called with %v, want %v", calls, want)
 	}
 }
@@ -175,7 +191,10 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	defer w.startMailServer()()
 	w.createOrganization("acme", "rosa@acme.example")
 	w.MustApply("acme", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}})
-	w.MustApply("acme", &command.MoveRoot{From: "rosa@acme.example", To: "it@acme.example", Challenge: directory.Hash{2}, ChallengeExpiry: toLedgerTime(w.Now().Add(time.Minute))})
+	w.MustApply("acme", &command.MoveRoot{
+		From: "rosa@acme.example", To: "it@acme.example", Challenge: directory.Hash{2},
+		ChallengeExpiry: toLedgerTime(w.Now().Add(time.Minute)),
+	})
 	o, _ := w.FSM.View().Organization("acme")
 	var seqs []uint64
 	jobs := w.newOutbox(func(d *Deps) {
@@ -184,7 +203,11 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 			return directory.Errorf(directory.KindNotFound, "", "taken back already")
 		}
 	})
-	eventually(t, "it is acknowledged", func() bool { w.runOutbox(jobs); w.Advance(time.Second); return w.pendingMessages() == 0 })
+	eventually(t, "it is acknowledged", func() bool {
+		w.runOutbox(jobs)
+		w.Advance(time.Second)
+		return w.pendingMessages() == 0
+	})
 	if want := o.Record().RootMoves[0].Seq; len(seqs) != 1 || seqs[0] != want {
 		t.Errorf("Moved was called with %v, want %d", seqs, want)
 	}
@@ -202,7 +225,10 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	w.queueLogouts("shop", 1)
 	w.address = "127.0.0.1:1"
 	o := w.newOutbox(func(d *Deps) { d.Mailer = nil })
-	eventually(t, "all are acknowledged", func() bool { w.runOutbox(o); return w.pendingMessages() == 0 })
+	eventually(t, "all are acknowledged", func() bool {
+		w.runOutbox(o)
+		return w.pendingMessages() == 0
+	})
 	if w.ackCommands.Load() != 3 { // each list change also queues an email to the new address
 		t.Errorf("%d commands acknowledged %d messages", w.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
 	}
@@ -269,9 +295,13 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	c := newFastScheduler(deps)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { c.Run(ctx); close(done) }()
+	go func() {
+		c.Run(ctx)
+		close(done)
+	}()
 	eventually(t, "the other messages are delivered, and the slow receiver gets requests", func() bool {
-		return len(quick.receivedSIDs()) == len(sids) && len(w.sink.Messages()) == 1 && w.pendingMessages() == 50 && slow.requests.Load() >= queueWorkers
+		return len(quick.receivedSIDs()) == len(sids) && len(w.sink.Messages()) == 1 && w.pendingMessages() == 50 &&
+			slow.requests.Load() >= queueWorkers
 	})
 	if n := slow.requests.Load(); n != queueWorkers || len(slow.receivedSIDs()) != 0 {
 		t.Errorf("the slow receiver got %d concurrent requests", n)
@@ -341,7 +371,8 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 	if w.pendingMessages() != 0 {
 		t.Errorf("%d messages are still pending", w.pendingMessages())
 	}
-	if text := log.String(); strings.Contains(text, "@") || strings.Contains(text, "The acme") || !strings.Contains(text, "organization=acme") {
+	if text := log.String(); strings.Contains(text, "@") || strings.Contains(text, "The acme") ||
+		!strings.Contains(text, "organization=acme") {
 		t.Errorf("unexpected log output:\n%.1000s", text)
 	}
 }
@@ -374,7 +405,8 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 		w.Advance(5 * time.Minute)
 	}
 	w.checkRecipients("with one rejected address", "rosa@acme.example")
-	if refused != 7 || w.pendingMessages() != 0 { // immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
+	if refused != 7 || w.pendingMessages() != 0 {
+		// immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
 		t.Errorf("tried %d times, %d messages are pending", refused, w.pendingMessages())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {

@@ -12,7 +12,10 @@ func TestSkipIfQuiet(t *testing.T) {
 	quiet.Store(true)
 	runs := 0
 	deps := Deps{Quiet: quiet.Load}
-	run := deps.skipIfQuiet(func(context.Context) error { runs++; return nil })
+	run := deps.skipIfQuiet(func(context.Context) error {
+		runs++
+		return nil
+	})
 	for range 2 {
 		if err := run(t.Context()); err != nil || runs != 0 {
 			t.Fatalf("the job ran %d times in quiet mode: %v", runs, err)

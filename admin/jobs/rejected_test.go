@@ -48,7 +48,8 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 	}
 	runForMinutes(1)
 	if n := rejected.Load() / 2; w.pendingMessages() != 2 || n < 47*5 || n > 47*7 {
-		t.Errorf("%d messages are pending, each was tried %d times; want an attempt about every ten minutes", w.pendingMessages(), n)
+		t.Errorf("%d messages are pending, each was tried %d times; want an attempt about every ten minutes",
+			w.pendingMessages(), n)
 	}
 	runForMinutes(58)
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || w.pendingMessages() != 0 {
@@ -84,9 +85,15 @@ func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	eventually(t, "a retry is in progress", func() bool { poll(); return rejected.Load() > many })
+	eventually(t, "a retry is in progress", func() bool {
+		poll()
+		return rejected.Load() > many
+	})
 	w.queueLogoutsWithPrefix("shop", "later", 1)
-	eventually(t, "the new logout is delivered", func() bool { poll(); return delivered.Load() == 1 })
+	eventually(t, "the new logout is delivered", func() bool {
+		poll()
+		return delivered.Load() == 1
+	})
 	if n := rejected.Load() - many; n != 1 {
 		t.Errorf("%d retries are in progress", n)
 	}

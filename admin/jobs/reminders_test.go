@@ -67,7 +67,8 @@ func TestReminders_combinesOverdueStages(t *testing.T) {
 	w.runReminders(r, o)
 	w.checkRecipients("for the new secret", "rosa@acme.example", "rosa@acme.example")
 	w.putConnection("acme", &command.PutConnection{ID: "idp", Issuer: "https://idp.example", ClientID: "client of idp",
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}, SecretExpires: toLedgerTime(w.Now().Add(fullDay / 2))})
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		SecretExpires:      toLedgerTime(w.Now().Add(fullDay / 2))})
 	w.runReminders(r, o)
 	w.checkRecipients("while the connection is disabled", "rosa@acme.example", "rosa@acme.example")
 }

@@ -22,7 +22,8 @@ func TestEmails_reportStoppedWebhook(t *testing.T) {
 		emails := w.composer("review@saas.example").emails(w.FSM.View(), &directory.Message{
 			Seq: 7, Organization: organization, Kind: directory.MessageWebhook, Subject: "hook-1", Detail: directory.DetailGone,
 		})
-		if len(emails) != 1 || emails[0].To != want.to || !strings.HasSuffix(emails[0].Button.URL, want.link) || !strings.Contains(emails[0].String(), "410") {
+		if len(emails) != 1 || emails[0].To != want.to || !strings.HasSuffix(emails[0].Button.URL, want.link) ||
+			!strings.Contains(emails[0].String(), "410") {
 			t.Errorf("emails for organization %q: %+v", organization, emails)
 		}
 	}
@@ -35,7 +36,9 @@ func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 	tomorrow := w.Now().Add(20 * time.Hour)
 	w.sink.Reject = func(string) *smtp.SMTPError {
 		if w.Now().Before(tomorrow) {
-			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 4, 5}, Message: "Daily SMTP relay limit exceeded for customer"}
+			return &smtp.SMTPError{
+				Code: 550, EnhancedCode: smtp.EnhancedCode{5, 4, 5}, Message: "Daily SMTP relay limit exceeded for customer",
+			}
 		}
 		return nil
 	}
@@ -44,7 +47,9 @@ func TestOutbox_retriesUntilMailQuotaResets(t *testing.T) {
 	deps := w.deps()
 	o := w.newOutbox(func(d *Deps) {
 		d.Setup = func(ctx context.Context, _ directory.OrganizationID, address string) error {
-			return deps.Mailer.Send(ctx, mail.Message{ID: "setup", To: address, Language: deps.Language, Subject: "Set up", Text: []string{"Here."}})
+			return deps.Mailer.Send(ctx, mail.Message{
+				ID: "setup", To: address, Language: deps.Language, Subject: "Set up", Text: []string{"Here."},
+			})
 		}
 	})
 	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")

@@ -188,7 +188,8 @@ func (s *Scheduler) runOnce(ctx context.Context, j job) {
 func runWithRecover(ctx context.Context, run func(context.Context) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack()) // the panic value is omitted because it may contain personal data
+			// the panic value is omitted because it may contain personal data
+			err = fmt.Errorf("panic of type %T\n%s", r, debug.Stack())
 		}
 	}()
 	return run(ctx)

@@ -30,7 +30,8 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 	var good atomic.Int64
 	var log strings.Builder
 	c := New(Deps{
-		Viewer: newTestEnv(t), IsLeader: leads.Load, Logger: slog.New(slog.NewTextHandler(&log, nil)), Metrics: NewMetrics(prometheus.NewRegistry()),
+		Viewer: newTestEnv(t), IsLeader: leads.Load, Logger: slog.New(slog.NewTextHandler(&log, nil)),
+		Metrics: NewMetrics(prometheus.NewRegistry()),
 	})
 	for _, d := range c.jobs {
 		if d.name != "errands" && d.name != "secret reminders" && d.name != "ends" {
@@ -38,14 +39,24 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 		}
 	}
 	c.jobs = []job{
-		{"hangs", time.Millisecond, func(ctx context.Context) error { hangs.Store(true); <-ctx.Done(); return ctx.Err() }, nil},
+		{"hangs", time.Millisecond, func(ctx context.Context) error {
+			hangs.Store(true)
+			<-ctx.Done()
+			return ctx.Err()
+		}, nil},
 		{"panics", time.Millisecond, func(context.Context) error { panic("rosa@acme.example") }, nil},
 		{"fails", time.Millisecond, func(context.Context) error { return errors.New("no") }, nil},
-		{"good", time.Millisecond, func(context.Context) error { good.Add(1); return nil }, nil},
+		{"good", time.Millisecond, func(context.Context) error {
+			good.Add(1)
+			return nil
+		}, nil},
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { c.Run(ctx); close(done) }()
+	go func() {
+		c.Run(ctx)
+		close(done)
+	}()
 	leads.Store(true)
 	eventually(t, "all jobs run", func() bool {
 		return hangs.Load() && good.Load() > 10 && counterValue(t, c.Metrics.runs.WithLabelValues("panics", "failed")) > 2 &&
@@ -61,11 +72,20 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 
 func TestScheduler_followerRunsNoJobs(t *testing.T) {
 	var checks, ran atomic.Int64
-	c := New(Deps{IsLeader: func() bool { checks.Add(1); return false }, Metrics: NewMetrics(prometheus.NewRegistry())})
-	c.jobs = []job{{"good", time.Millisecond, func(context.Context) error { ran.Add(1); return nil }, nil}}
+	c := New(Deps{IsLeader: func() bool {
+		checks.Add(1)
+		return false
+	}, Metrics: NewMetrics(prometheus.NewRegistry())})
+	c.jobs = []job{{"good", time.Millisecond, func(context.Context) error {
+		ran.Add(1)
+		return nil
+	}, nil}}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { c.Run(ctx); close(done) }()
+	go func() {
+		c.Run(ctx)
+		close(done)
+	}()
 	eventually(t, "the follower has checked for leadership", func() bool { return checks.Load() > 5 })
 	cancel()
 	<-done
@@ -78,12 +98,21 @@ func TestScheduler_followerRunsNoJobs(t *testing.T) {
 func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 	var leads atomic.Bool
 	var ran, waited, checks atomic.Int64
-	c := New(Deps{Viewer: newTestEnv(t), IsLeader: func() bool { checks.Add(1); return leads.Load() }, Metrics: NewMetrics(prometheus.NewRegistry())})
+	c := New(Deps{Viewer: newTestEnv(t), IsLeader: func() bool {
+		checks.Add(1)
+		return leads.Load()
+	}, Metrics: NewMetrics(prometheus.NewRegistry())})
 	c.poll = time.Millisecond
-	c.jobs = []job{{"rare", 24 * time.Hour, func(context.Context) error { ran.Add(1); return nil }, func() { waited.Add(1) }}}
+	c.jobs = []job{{"rare", 24 * time.Hour, func(context.Context) error {
+		ran.Add(1)
+		return nil
+	}, func() { waited.Add(1) }}}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { c.Run(ctx); close(done) }()
+	go func() {
+		c.Run(ctx)
+		close(done)
+	}()
 	for term := range int64(2) {
 		leads.Store(true)
 		eventually(t, "the job runs", func() bool { return ran.Load() == term+1 })

@@ -115,8 +115,13 @@ func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
 	c.poll = time.Millisecond
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { c.Run(ctx); close(done) }()
-	eventually(t, "the job has run", func() bool { return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0 })
+	go func() {
+		c.Run(ctx)
+		close(done)
+	}()
+	eventually(t, "the job has run", func() bool {
+		return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0
+	})
 	w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
 	eventually(t, "the keys exist", func() bool { return w.keyCount(directory.KeyIDToken) == 1 })
 	stop()

@@ -42,7 +42,9 @@ func (l Ledger) Read(ctx context.Context, call api.Call) (*state.View, *state.Or
 }
 
 // WithOrganization returns an API method that looks up the operation's organization and passes it to run.
-func WithOrganization[I, O any](l Ledger, run func(context.Context, api.Call, *state.Organization, I) (O, error)) api.Method[I, O] {
+func WithOrganization[I, O any](
+	l Ledger, run func(context.Context, api.Call, *state.Organization, I) (O, error),
+) api.Method[I, O] {
 	return func(ctx context.Context, call api.Call, in I) (out O, err error) {
 		o, err := l.Organization(ctx, call)
 		if err != nil {
@@ -80,7 +82,12 @@ func (l Ledger) FindMoved(ctx context.Context, name string) (*directory.Move, bo
 // newCommand builds a command on behalf of the caller. It sets ProtectOwners centrally, so that operations do not have
 // to check whether they affect an owner.
 func newCommand(call api.Call, p command.Payload) command.Command {
-	return command.Command{Organization: directory.OrganizationID(call.Organization), Actor: call.Actor, ProtectOwners: !call.CanChangeOwners(), Payload: p}
+	return command.Command{
+		Organization:  directory.OrganizationID(call.Organization),
+		Actor:         call.Actor,
+		ProtectOwners: !call.CanChangeOwners(),
+		Payload:       p,
+	}
 }
 
 // Propose proposes a change on behalf of the caller. It returns an error if the ledger rejects the change.
@@ -89,7 +96,9 @@ func (l Ledger) Propose(ctx context.Context, call api.Call, p command.Payload) (
 }
 
 // ProposeWithSyncNote is like Propose, but also records the change in the organization's sync log.
-func (l Ledger) ProposeWithSyncNote(ctx context.Context, call api.Call, method directory.SyncMethod, p command.Payload) (command.Result, error) {
+func (l Ledger) ProposeWithSyncNote(
+	ctx context.Context, call api.Call, method directory.SyncMethod, p command.Payload,
+) (command.Result, error) {
 	c := newCommand(call, p)
 	c.Note = &directory.SyncNote{Method: method, Request: telemetry.RequestID(ctx)}
 	return l.ProposeCommand(ctx, c)
@@ -157,7 +166,9 @@ func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.Vi
 func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	next, err := patch.Apply(current)
 	if err != nil {
-		return next, &directory.Error{Kind: directory.KindInvalid, Detail: "the request body contains an invalid value", Err: err}
+		return next, &directory.Error{
+			Kind: directory.KindInvalid, Detail: "the request body contains an invalid value", Err: err,
+		}
 	}
 	return next, nil
 }

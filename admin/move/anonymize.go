@@ -18,7 +18,13 @@ func anonymize(fork *state.State, o *state.Organization) {
 	fork.PutOrganization(&directory.Organization{
 		ID: org.ID, Created: org.Created, Modified: org.Modified, Version: org.Version,
 		OrganizationFields: directory.OrganizationFields{
-			Slug: org.Slug, Name: org.Name, Profile: org.Profile, SCIM: org.SCIM, DeletePolicy: org.DeletePolicy, SignIn: org.SignIn, Phone: org.Phone,
+			Slug:         org.Slug,
+			Name:         org.Name,
+			Profile:      org.Profile,
+			SCIM:         org.SCIM,
+			DeletePolicy: org.DeletePolicy,
+			SignIn:       org.SignIn,
+			Phone:        org.Phone,
 		},
 	})
 	for deleted := range o.DeletedUsers() {
@@ -26,13 +32,24 @@ func anonymize(fork *state.State, o *state.Organization) {
 	}
 	users, groups := schema.User(), schema.Group()
 	for _, old := range slices.Collect(o.AllUsers()) {
-		address, name := fmt.Sprintf("user-%d@%s.invalid", old.Number, org.Slug), fmt.Sprint("User ", old.Number)
+		address := fmt.Sprintf("user-%d@%s.invalid", old.Number, org.Slug)
+		name := fmt.Sprint("User ", old.Number)
 		user := &directory.User{
-			ID: old.ID, Number: old.Number, Source: old.Source, Active: old.Active, Created: old.Created, Modified: old.Modified, Version: old.Version,
-			UserName: address, UserNameKey: address, DisplayName: name, Emails: []string{address},
+			ID:          old.ID,
+			Number:      old.Number,
+			Source:      old.Source,
+			Active:      old.Active,
+			Created:     old.Created,
+			Modified:    old.Modified,
+			Version:     old.Version,
+			UserName:    address,
+			UserNameKey: address,
+			DisplayName: name,
+			Emails:      []string{address},
 		}
 		user.SetDocument(string(schema.Encode(users, schema.Object{
-			"userName": address, "displayName": name, "active": old.Active, "emails": []any{schema.Object{"value": address, "primary": true}},
+			"userName": address, "displayName": name, "active": old.Active,
+			"emails": []any{schema.Object{"value": address, "primary": true}},
 		})))
 		o.PutUser(old, user)
 	}
@@ -41,8 +58,16 @@ func anonymize(fork *state.State, o *state.Organization) {
 		name := redactIfEmail(old.DisplayName, fmt.Sprint("Group ", old.Number))
 		renamed[old.DisplayNameKey] = directory.Fold(name)
 		o.PutGroup(old, &directory.Group{
-			ID: old.ID, Number: old.Number, Source: old.Source, Former: old.Former, Created: old.Created, Modified: old.Modified, Version: old.Version,
-			DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: string(schema.Encode(groups, schema.Object{"displayName": name})),
+			ID:             old.ID,
+			Number:         old.Number,
+			Source:         old.Source,
+			Former:         old.Former,
+			Created:        old.Created,
+			Modified:       old.Modified,
+			Version:        old.Version,
+			DisplayName:    name,
+			DisplayNameKey: directory.Fold(name),
+			Attributes:     string(schema.Encode(groups, schema.Object{"displayName": name})),
 		})
 	}
 	rules := *o.Rules().Settings()

@@ -58,7 +58,11 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		return nil, err
 	}
 	fork, o := view.ForkOrganization(live)
-	c := &outgoingArchive{o: o, index: index{From: toAPIDestination(s.localCluster()), Created: s.Now().UTC(), Level: view.Level(), Copy: note.Copy}}
+	c := &outgoingArchive{
+		o: o, index: index{
+			From: toAPIDestination(s.localCluster()), Created: s.Now().UTC(), Level: view.Level(), Copy: note.Copy,
+		},
+	}
 	c.index.OfCopy = live.IsTestCopy()
 	if note.Copy {
 		anonymize(fork, o)
@@ -73,14 +77,17 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		if move.State == directory.MoveFrozen { // the data is the same no matter when the archive is written
 			c.index.Created = move.Modified.UTC()
 		}
-		c.scope, c.index.Frozen, c.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live, &s.Region, to)
+		c.scope, c.index.Frozen, c.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live,
+			&s.Region, to)
 		prepareWebhooks(fork, o, to.ID != s.Region.ID)
 		if c.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
 			return nil, err
 		}
 	}
 	c.view = fork.Publish()
-	if c.index.Frozen == 0 { // Check the size while the response can still be an error. Skip this for a frozen organization to keep the downtime short.
+	if c.index.Frozen == 0 {
+		// Check the size while the response can still be an error. Skip this for a frozen organization to keep the
+		// downtime short.
 		_, err = Parts(c.view, o, c.scope, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
 	return c, err
@@ -116,7 +123,8 @@ func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 
 func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all []secret, err error) {
 	for _, stored := range view.Secrets(o.Record().ID) {
-		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID), *stored.Sealed)
+		text, err := s.Keyring.Open(stored.Row.SealContext(s.Identity.Region, s.Identity.Cluster, o.Record().ID),
+			*stored.Sealed)
 		if err != nil {
 			return nil, conflict("cannot decrypt the secret of %s with the key ring; replace the secret first", stored.Row.ID)
 		}

@@ -15,12 +15,19 @@ func TestConsent_existingKeysCountIfAnOwnerCreatedThem(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
 		us, eu := newCluster(t, "us", "one"), newCluster(t, "eu", "two")
 		us.log = fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.NinthLevel)
-		us.Proposer, us.Viewer, us.Ledger.Try = us.log, us.log, us.Try
-		us.log.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
-		for i, key := range [][2]string{{"a", "user:ann"}, {"b", "key:a"}, {"c", "operator"}, {"d", "key:c"}, {"e", "key:revoked"}} {
+		us.Proposer = us.log
+		us.Viewer = us.log
+		us.Ledger.Try = us.Try
+		us.log.MustApply(acme, &command.CreateOrganization{
+			OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"},
+		})
+		for i, key := range [][2]string{
+			{"a", "user:ann"}, {"b", "key:a"}, {"c", "operator"}, {"d", "key:c"}, {"e", "key:revoked"},
+		} {
 			must(us.log.Propose(t.Context(), command.Command{Organization: acme, Actor: key[1], Payload: &command.CreateKey{
 				ID: directory.KeyID(key[0]), Hash: directory.Hash{byte(i + 1)}, KeyFields: directory.KeyFields{
-					Name: key[0], Rights: []string{"organizations:write"}, Expires: directory.Time(us.log.Now().Add(time.Hour).UnixMicro()),
+					Name: key[0], Rights: []string{"organizations:write"},
+					Expires: directory.Time(us.log.Now().Add(time.Hour).UnixMicro()),
 				},
 			}}))
 		}

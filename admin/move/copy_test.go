@@ -25,9 +25,12 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 }
 
 func TestCopy_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
-	home, staging, development := newSourceCluster(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
+	home := newSourceCluster(t, 0)
+	staging := newCluster(t, "us", "two")
+	development := newCluster(t, "us", "three")
 	copyTo := func(from, to *cluster) (api.Arrival, error) {
-		return to.importArchive(parseEnvelopes(from.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(to.localCluster()))})))
+		return to.importArchive(parseEnvelopes(
+			from.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(to.localCluster()))})))
 	}
 	must(copyTo(home, staging))
 	home.log.MustApply(acme, &command.DeleteOrganization{})
@@ -43,15 +46,20 @@ func TestMove_transfersErasureRecords(t *testing.T) {
 	us.log.MustApply(acme, &command.EraseUser{ID: "bob"})
 	us.moveTo(eu)
 	for c, want := range map[*cluster]bool{us: false, eu: true} {
-		if view := c.view(); view.IsErased(acme, "bob") != want || view.IsErasedIdentity(acme, "", "", "real-bob@acme.example") != want {
+		if view := c.view(); view.IsErased(acme, "bob") != want ||
+			view.IsErasedIdentity(acme, "", "", "real-bob@acme.example") != want {
 			t.Errorf("region %s: wrong erasure state, want erased = %t", c.Region.ID, want)
 		}
 	}
 }
 
 func TestMove_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
-	home, staging, development := newSourceCluster(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
-	must(staging.importArchive(parseEnvelopes(home.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(staging.localCluster()))}))))
+	home := newSourceCluster(t, 0)
+	staging := newCluster(t, "us", "two")
+	development := newCluster(t, "us", "three")
+	must(staging.importArchive(parseEnvelopes(home.writeArchive(api.ArchiveOrder{
+		CopyFor: new(toAPIDestination(staging.localCluster())),
+	}))))
 	staging.moveTo(development)
 	home.log.MustApply(acme, &command.EraseUser{ID: "bob"})
 	home.log.MustApply(acme, &command.DeleteOrganization{})

@@ -61,7 +61,11 @@ type sender struct {
 
 func (s *Service) newSender(organization, ownKey string, to *directory.Cluster) (sender, error) {
 	box, err := s.Keyring.SharedBox(s.Identity, ownKey, to.Key)
-	return sender{api.Envelope{Format: formatVersion, Organization: organization, For: clusterName(to), FromKey: ownKey, ToKey: to.Key}, box}, err
+	return sender{
+		api.Envelope{
+			Format: formatVersion, Organization: organization, For: clusterName(to), FromKey: ownKey, ToKey: to.Key,
+		}, box,
+	}, err
 }
 
 func (s sender) seal(kind, part string, content []byte) *api.Envelope {

@@ -65,7 +65,9 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 			return api.Arrival{}, err
 		}
 	}
-	result := api.Arrival{Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: collections.Count(o.AllUsers()), Tasks: x.Tasks}
+	result := api.Arrival{
+		Outcome: "checked", ID: string(id), Slug: o.Record().Slug, Users: collections.Count(o.AllUsers()), Tasks: x.Tasks,
+	}
 	switch {
 	case x.Copy:
 		result.Outcome = "copied"
@@ -112,7 +114,8 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 		return conflict("the archive is from a newer release; upgrade this cluster first")
 	case exists:
 		return conflict("the organization already exists in this cluster as %s; if that is a test copy, delete it first", o.Record().Slug)
-	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted: // The copy would overwrite the record that is needed to restore the original.
+	case x.Copy && tombstone.Arrived != 0 && created <= tombstone.Deleted:
+		// The copy would overwrite the record that is needed to restore the original.
 		return conflict("the original organization was deleted in this cluster after this copy was made; create a new copy")
 	case x.OfCopy && tombstone.Original && move.State != directory.MoveLeft:
 		return conflict("the original organization was deleted in this cluster, and its test copy would prevent restoring it; use another cluster")

@@ -44,10 +44,12 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, region, id string) *cluster {
-	log, address := fsmtest.New(t, state.Identity{Region: region, Cluster: id}, command.MaxLevel), "https://"+region+".example.com"
+	log := fsmtest.New(t, state.Identity{Region: region, Cluster: id}, command.MaxLevel)
+	address := "https://" + region + ".example.com"
 	return &cluster{t: t, log: log, Service: &Service{
-		Ledger: ledger.Ledger{Proposer: log, Viewer: log, Try: fsm.DryRun}, Keyring: seal.GenerateKeyring(), Identity: seal.Identity{Region: region, Cluster: id},
-		Region: directory.Region{ID: region, Name: region, URL: address, LoginURL: address + "/login"}, Now: log.Now,
+		Ledger: ledger.Ledger{Proposer: log, Viewer: log, Try: fsm.DryRun}, Keyring: seal.GenerateKeyring(),
+		Identity: seal.Identity{Region: region, Cluster: id},
+		Region:   directory.Region{ID: region, Name: region, URL: address, LoginURL: address + "/login"}, Now: log.Now,
 	}}
 }
 
@@ -71,7 +73,8 @@ func wantError(t *testing.T, substr string) func(any, error) {
 func createUserCommand(id string) *command.CreateUser {
 	name := "real-" + id + "@acme.example"
 	return &command.CreateUser{ID: directory.ResourceID(id), Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: name, UserNameKey: name, ExternalID: "real-" + id, Emails: []string{name}, Attributes: fmt.Sprintf(`{"userName":%q}`, name),
+		Active: true, UserName: name, UserNameKey: name, ExternalID: "real-" + id, Emails: []string{name},
+		Attributes: fmt.Sprintf(`{"userName":%q}`, name),
 	}}
 }
 
@@ -84,18 +87,36 @@ func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 	}
 	for _, p := range []command.Payload{
 		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
-			Slug: acme, Name: "Acme", Domains: []string{"acme.example"}, RootEmail: "real-root@acme.example", SCIM: directory.SCIMActive,
+			Slug: acme, Name: "Acme", Domains: []string{"acme.example"}, RootEmail: "real-root@acme.example",
+			SCIM: directory.SCIMActive,
 		}},
-		createUserCommand("ann"), createUserCommand("bob"), &command.ChangeGrants{Put: []command.Grant{{User: "bob", Role: directory.RoleAdministrator}}}, &command.DeleteUser{ID: "bob"},
-		&command.CreateGroup{ID: "devs", Source: directory.SourceSCIM, Members: []directory.ResourceID{"ann"}, GroupFields: command.GroupFields{
-			DisplayName: "devs@acme.example", DisplayNameKey: "devs@acme.example", Attributes: `{"displayName":"devs@acme.example"}`,
-		}},
-		&command.PutConnection{ID: "entra", Issuer: "https://real.example", ClientID: "client", ClientSecret: sealed(directory.ConnectionID("entra").SecretRow()), Enabled: true},
+		createUserCommand("ann"), createUserCommand("bob"),
+		&command.ChangeGrants{Put: []command.Grant{{User: "bob", Role: directory.RoleAdministrator}}},
+		&command.DeleteUser{ID: "bob"},
+		&command.CreateGroup{
+			ID: "devs", Source: directory.SourceSCIM, Members: []directory.ResourceID{"ann"},
+			GroupFields: command.GroupFields{
+				DisplayName: "devs@acme.example", DisplayNameKey: "devs@acme.example",
+				Attributes: `{"displayName":"devs@acme.example"}`,
+			},
+		},
+		&command.PutConnection{
+			ID: "entra", Issuer: "https://real.example", ClientID: "client",
+			ClientSecret: sealed(directory.ConnectionID("entra").SecretRow()), Enabled: true,
+		},
 		&command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: directory.Hash{1}, Name: "real token"}}},
 		&command.CreateSCIMClient{ID: "client", Name: "real client", SecretHash: directory.Hash{2}},
-		&command.CreateKey{ID: "key", Hash: directory.Hash{3}, KeyFields: directory.KeyFields{Name: "real key", Rights: []string{"events:read"}, Expires: directory.Time(c.Now().Add(time.Hour).UnixMicro())}},
+		&command.CreateKey{
+			ID: "key", Hash: directory.Hash{3},
+			KeyFields: directory.KeyFields{
+				Name: "real key", Rights: []string{"events:read"}, Expires: directory.Time(c.Now().Add(time.Hour).UnixMicro()),
+			},
+		},
 		&command.PutRecovery{Email: "real-root@acme.example", Handle: "handle", Hashes: []directory.Hash{{4}}},
-		&command.PutWebhook{ID: "hook", WebhookFields: directory.WebhookFields{Name: "App", URL: "https://real.example/hook"}, Secret: sealed(directory.WebhookID("hook").SecretRow())},
+		&command.PutWebhook{
+			ID: "hook", WebhookFields: directory.WebhookFields{Name: "App", URL: "https://real.example/hook"},
+			Secret: sealed(directory.WebhookID("hook").SecretRow()),
+		},
 	} {
 		c.log.MustApply(acme, p)
 	}
@@ -204,13 +225,18 @@ func TestMove_withinARegionAndBack(t *testing.T) {
 func TestMove_toAnotherRegion(t *testing.T) {
 	us, eu := newSourceCluster(t, 0), newCluster(t, "eu", "two")
 	tasks := us.moveTo(eu).Tasks
-	if hook, _ := eu.view().Webhook(acme, "hook"); !hook.Paused || eu.describe() != strings.ReplaceAll(fullDescription, "true", "false") {
+	if hook, _ := eu.view().Webhook(acme, "hook"); !hook.Paused ||
+		eu.describe() != strings.ReplaceAll(fullDescription, "true", "false") {
 		t.Errorf("arrived: %s; %+v", eu.describe(), hook)
 	}
-	if messages := slices.Collect(eu.view().Messages()); len(messages) != 2 || messages[0].Kind != directory.MessageSetup || messages[1].Detail != directory.DetailArrived {
+	if messages := slices.Collect(eu.view().Messages()); len(messages) != 2 ||
+		messages[0].Kind != directory.MessageSetup || messages[1].Detail != directory.DetailArrived {
 		t.Errorf("want a setup email for the root user and a notification for the owners, got %+v", messages)
 	}
-	for _, want := range []string{"https://eu.example.com/scim/v2/acme", "https://eu.example.com/signin-oidc/entra", "real token", "real client", "real key", "App"} {
+	for _, want := range []string{
+		"https://eu.example.com/scim/v2/acme", "https://eu.example.com/signin-oidc/entra", "real token", "real client",
+		"real key", "App",
+	} {
 		if !slices.ContainsFunc(tasks, func(task api.MoveTask) bool { return task.Value == want }) {
 			t.Errorf("no task about %s in %+v", want, tasks)
 		}
@@ -242,19 +268,22 @@ func TestMove_isReportedInBothEventFeeds(t *testing.T) {
 		0:      "organization.created connection.created user.created group.created team.created group.member.added role.changed team.member.added",
 		10_000: "read a snapshot",
 	} {
-		one, two := newSourceCluster(t, extraUsers), newCluster(t, "us", "two")
+		one := newSourceCluster(t, extraUsers)
+		two := newCluster(t, "us", "two")
 		read := func(c *cluster, call api.Call, after string) (types, next string) {
 			page, err := events.New(c.log).List(t.Context(), call, api.EventQuery{After: after})
 			if err != nil {
 				return err.Error(), ""
 			}
-			return strings.Join(collections.Map(page.Events, func(e api.Event) string { return e.Type + e.MovedTo }), " "), page.Next
+			return strings.Join(collections.Map(page.Events, func(e api.Event) string { return e.Type + e.MovedTo }),
+				" "), page.Next
 		}
 		_, before := read(one, owner, "latest")
 		one.moveTo(two)
 		region, _ := read(one, api.Call{}, before)
 		own, next := read(one, owner, before)
-		if then, _ := read(one, owner, next); region != "organization.movedhttps://us.example.com" || own != region || !strings.Contains(then, "has moved") {
+		if then, _ := read(one, owner, next); region != "organization.movedhttps://us.example.com" || own != region ||
+			!strings.Contains(then, "has moved") {
 			t.Errorf("old cluster: the region's feed has %q; the organization's feed has %q, followed by %q", region, own, then)
 		}
 		if got, _ := read(two, api.Call{}, ""); !strings.Contains(got, want) {
@@ -269,7 +298,9 @@ func TestMove_isReportedInBothEventFeeds(t *testing.T) {
 }
 
 func TestMove_needsConsent(t *testing.T) {
-	ctx, us, eu := t.Context(), newSourceCluster(t, 0), newCluster(t, "eu", "two")
+	ctx := t.Context()
+	us := newSourceCluster(t, 0)
+	eu := newCluster(t, "eu", "two")
 	wantError(t, "is this cluster")(us.request(ctx, operator, toAPIDestination(us.localCluster())))
 	script := toAPIDestination(eu.localCluster())
 	script.LoginURL = "javascript://x/%0aalert(1)"
@@ -292,7 +323,9 @@ func TestMove_needsConsent(t *testing.T) {
 // No write is lost in a move. Writes are rejected after the final archive, and unfreezing the organization invalidates
 // the receipt for that archive.
 func TestMove_freezePreventsLostWrites(t *testing.T) {
-	ctx, one, two := t.Context(), newSourceCluster(t, 0), newCluster(t, "us", "two")
+	ctx := t.Context()
+	one := newSourceCluster(t, 0)
+	two := newCluster(t, "us", "two")
 	archive := one.finalArchive(two)
 	wantError(t, "is being moved")(one.Propose(ctx, operator, createUserCommand("late")))
 	var imports sync.WaitGroup
@@ -326,7 +359,9 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 // If the source cluster never got its receipt, it cannot send its stale data again after the organization has moved on
 // to a third cluster.
 func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
-	one, two, three := newSourceCluster(t, 0), newCluster(t, "us", "two"), newCluster(t, "us", "three")
+	one := newSourceCluster(t, 0)
+	two := newCluster(t, "us", "two")
+	three := newCluster(t, "us", "three")
 	must(two.importArchive(one.finalArchive(two)))
 	two.moveTo(three)
 	wantError(t, "has left this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
@@ -395,7 +430,12 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 			c.log.MustApply("other", &command.PutConnection{ID: "theirs", Issuer: "https://real.example", ClientID: "client"})
 		},
 		"the same credential": func(c *cluster, _ *api.Envelope) {
-			c.log.MustApply("", &command.CreateKey{ID: "theirs", Hash: directory.Hash{3}, KeyFields: directory.KeyFields{Name: "x", Rights: []string{"events:read"}, Expires: directory.Time(c.Now().Add(time.Hour).UnixMicro())}})
+			c.log.MustApply("", &command.CreateKey{
+				ID: "theirs", Hash: directory.Hash{3},
+				KeyFields: directory.KeyFields{
+					Name: "x", Rights: []string{"events:read"}, Expires: directory.Time(c.Now().Add(time.Hour).UnixMicro()),
+				},
+			})
 		},
 	} {
 		one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
@@ -419,12 +459,16 @@ func TestCopy_containsNoRealData(t *testing.T) {
 		rules.Auto.Filter = []string{filter}
 		live.log.MustApply(acme, &command.PutAccess{ExpectVersion: rules.Version, Settings: rules})
 	}
-	arrival := must(test.importArchive(parseEnvelopes(live.writeArchive(api.ArchiveOrder{CopyFor: new(toAPIDestination(test.localCluster()))}))))
-	if want := "user-1@acme.invalid in Group 3; credentials false false false false"; test.describe() != want || arrival.Users != 4 || live.describe() != fullDescription {
+	arrival := must(test.importArchive(parseEnvelopes(live.writeArchive(api.ArchiveOrder{
+		CopyFor: new(toAPIDestination(test.localCluster())),
+	}))))
+	if want := "user-1@acme.invalid in Group 3; credentials false false false false"; test.describe() != want ||
+		arrival.Users != 4 || live.describe() != fullDescription {
 		t.Errorf("%+v: %s; the original: %s", arrival, test.describe(), live.describe())
 	}
 	var all bytes.Buffer
-	if must(0, test.view().Snapshot(&all)); strings.Contains(all.String(), "real") || strings.Contains(all.String(), "acme.example") {
+	if must(0, test.view().Snapshot(&all)); strings.Contains(all.String(), "real") ||
+		strings.Contains(all.String(), "acme.example") {
 		t.Errorf("the copy contains real data: %q", all.String())
 	}
 }
@@ -454,7 +498,8 @@ func TestArchive_golden(t *testing.T) {
 	for _, file := range files {
 		two := destination()
 		two.Keyring = two.Keyring.Rotate()
-		if _, err := two.importArchive(parseEnvelopes(must(os.ReadFile(file)))); err != nil || two.describe() != fullDescription {
+		if _, err := two.importArchive(parseEnvelopes(must(os.ReadFile(file)))); err != nil ||
+			two.describe() != fullDescription {
 			t.Errorf("%s: %v; %s", file, err, two.describe())
 		}
 	}
@@ -462,13 +507,17 @@ func TestArchive_golden(t *testing.T) {
 
 // A cluster can only open an unmodified envelope that was sealed for it.
 func FuzzEnvelope(f *testing.F) {
-	s := &Service{Keyring: must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))), Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"}}
+	s := &Service{
+		Keyring:  must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))),
+		Identity: seal.Identity{Region: "us", Cluster: "two"}, Region: directory.Region{ID: "us"},
+	}
 	good := must(s.newSender(acme, s.localCluster().Key, new(s.localCluster()))).seal(api.EnvelopePart, "id", []byte("content"))
 	f.Add(must(json.Marshal(good)))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		var e api.Envelope
 		_ = json.Unmarshal(line, &e) // a partly decoded envelope is tested too
-		if content, err := s.open(&e, e.Kind); err == nil && (string(content) != "content" || !bytes.Equal(associatedData(&e), associatedData(good))) {
+		if content, err := s.open(&e, e.Kind); err == nil &&
+			(string(content) != "content" || !bytes.Equal(associatedData(&e), associatedData(good))) {
 			t.Errorf("a modified envelope was opened: %+v", e)
 		}
 	})

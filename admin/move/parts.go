@@ -28,7 +28,9 @@ var gear = func() (table [256]uint64) {
 
 // Parts splits an organization's archive into parts, calls emit for each, and returns the part IDs in order. The emit
 // function must not retain the bytes.
-func Parts(view *state.View, o *state.Organization, scope state.Scope, emit func(directory.PartID, []byte) error) ([]directory.PartID, error) {
+func Parts(
+	view *state.View, o *state.Organization, scope state.Scope, emit func(directory.PartID, []byte) error,
+) ([]directory.PartID, error) {
 	c := chunker{emit: emit}
 	if err := view.Archive(&c, o, scope); err != nil {
 		return nil, err
@@ -48,7 +50,8 @@ type chunker struct {
 // Write implements io.Writer.
 func (c *chunker) Write(p []byte) (int, error) {
 	if c.size += len(p); c.size > directory.MaxArchiveBytes {
-		return 0, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB", directory.MaxArchiveBytes>>20)
+		return 0, directory.Errorf(directory.KindTooLarge, "", "an archive must be at most %d MiB",
+			directory.MaxArchiveBytes>>20)
 	}
 	hash, from := c.hash, 0
 	for i, b := range p {

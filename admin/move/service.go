@@ -25,10 +25,19 @@ type Service struct {
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
 	return []api.Handler{
-		api.Bind(do.GetMove, s.get), api.Bind(do.RequestMove, s.request), api.Bind(do.ConsentToMove, s.consent), api.Bind(do.CancelMove, s.cancel),
-		api.Bind(do.FreezeMove, s.freeze), api.Bind(do.UnfreezeMove, s.unfreeze), api.Bind(do.CreateArchive, s.createArchive), api.Bind(do.FinishMove, s.finish),
-		api.Bind(do.GetDestination, s.destination), api.Bind(do.AddArchivePart, s.addPart), api.Bind(do.ListArchiveParts, s.listParts),
-		api.Bind(do.DeleteArchiveParts, s.deleteParts), api.Bind(do.ImportArchive, s.receiveArchive),
+		api.Bind(do.GetMove, s.get),
+		api.Bind(do.RequestMove, s.request),
+		api.Bind(do.ConsentToMove, s.consent),
+		api.Bind(do.CancelMove, s.cancel),
+		api.Bind(do.FreezeMove, s.freeze),
+		api.Bind(do.UnfreezeMove, s.unfreeze),
+		api.Bind(do.CreateArchive, s.createArchive),
+		api.Bind(do.FinishMove, s.finish),
+		api.Bind(do.GetDestination, s.destination),
+		api.Bind(do.AddArchivePart, s.addPart),
+		api.Bind(do.ListArchiveParts, s.listParts),
+		api.Bind(do.DeleteArchiveParts, s.deleteParts),
+		api.Bind(do.ImportArchive, s.receiveArchive),
 	}
 }
 
@@ -41,16 +50,21 @@ func (s *Service) destination(context.Context, api.Call, api.None) (api.Destinat
 }
 
 func toAPIDestination(c directory.Cluster) api.Destination {
-	return api.Destination{Region: c.Region.ID, Name: c.Region.Name, Cluster: c.ID, URL: c.Region.URL, LoginURL: c.Region.LoginURL, Key: c.Key}
+	return api.Destination{
+		Region: c.Region.ID, Name: c.Region.Name, Cluster: c.ID, URL: c.Region.URL, LoginURL: c.Region.LoginURL, Key: c.Key,
+	}
 }
 
 // parseDestination validates the description of another cluster and converts it to a directory.Cluster.
 func (s *Service) parseDestination(d api.Destination) (directory.Cluster, error) {
-	c := directory.Cluster{Region: directory.Region{ID: d.Region, Name: d.Name, URL: d.URL, LoginURL: d.LoginURL}, ID: d.Cluster, Key: d.Key}
+	c := directory.Cluster{
+		Region: directory.Region{ID: d.Region, Name: d.Name, URL: d.URL, LoginURL: d.LoginURL}, ID: d.Cluster, Key: d.Key,
+	}
 	_, keyErr := s.Keyring.SharedBox(s.Identity, s.localCluster().Key, d.Key)
 	switch {
 	case keyErr != nil || d.Region == "" || d.Name == "" || d.Cluster == "" || hostOf(d.URL) == "" || hostOf(d.LoginURL) == "":
-		return c, directory.Errorf(directory.KindInvalid, "", "invalid destination; use the description exactly as the destination cluster returns it")
+		return c, directory.Errorf(directory.KindInvalid, "",
+			"invalid destination; use the description exactly as the destination cluster returns it")
 	case d.Cluster == s.Identity.Cluster:
 		return c, conflict("the destination is this cluster")
 	}

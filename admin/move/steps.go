@@ -12,7 +12,9 @@ import (
 )
 
 // findMove returns the move of an organization that is in this cluster or has moved away. In the latter case, o is nil.
-func (s *Service) findMove(ctx context.Context, call api.Call) (view *state.View, o *state.Organization, move *directory.Move, err error) {
+func (s *Service) findMove(
+	ctx context.Context, call api.Call,
+) (view *state.View, o *state.Organization, move *directory.Move, err error) {
 	if view, err = s.Viewer.View(ctx, state.Confirmed()); err != nil {
 		return nil, nil, nil, err
 	}
@@ -42,7 +44,9 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveS
 
 // transition advances a move to the state p.To. It does nothing if the move is already in that state, so every request
 // is idempotent. The check function may reject the transition based on the current state.
-func (s *Service) transition(ctx context.Context, call api.Call, p command.StepMove, check func(*directory.Move) error) (api.MoveStatus, error) {
+func (s *Service) transition(
+	ctx context.Context, call api.Call, p command.StepMove, check func(*directory.Move) error,
+) (api.MoveStatus, error) {
 	err := ledger.RetryIfStale(func() error {
 		_, _, move, err := s.findMove(ctx, call)
 		if err != nil {
@@ -66,12 +70,13 @@ func (s *Service) request(ctx context.Context, call api.Call, in api.Destination
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	return s.transition(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to}, func(move *directory.Move) error {
-		if move.State != directory.MoveNone && move.State != directory.MoveArrived && move.Other != to {
-			return conflict("a move to %s is in progress; cancel it first", clusterName(&move.Other))
-		}
-		return nil
-	})
+	return s.transition(ctx, call, command.StepMove{To: directory.MoveRequested, Destination: to},
+		func(move *directory.Move) error {
+			if move.State != directory.MoveNone && move.State != directory.MoveArrived && move.Other != to {
+				return conflict("a move to %s is in progress; cancel it first", clusterName(&move.Other))
+			}
+			return nil
+		})
 }
 
 func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent) (api.MoveStatus, error) {

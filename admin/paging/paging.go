@@ -19,7 +19,8 @@ const (
 // first page. Invalid input results in a KindInvalid error.
 func Parse(p api.Paging) (size int, after string, err error) {
 	if p.PageSize < 0 || p.PageSize > maxPageSize {
-		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be between 1 and %d", "page_size", maxPageSize)
+		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be between 1 and %d", "page_size",
+			maxPageSize)
 	}
 	position, err := base64.RawURLEncoding.Strict().DecodeString(p.PageToken)
 	if err != nil {
@@ -59,7 +60,8 @@ func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal ui
 }
 
 func InvalidToken() error {
-	return directory.Errorf(directory.KindInvalid, "page_token", "page_token must be the next_page_token of a previous response")
+	return directory.Errorf(directory.KindInvalid, "page_token",
+		"page_token must be the next_page_token of a previous response")
 }
 
 // Take returns the first size rows. If more rows follow, it also returns the token for the next page, which encodes the

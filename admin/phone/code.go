@@ -52,7 +52,8 @@ func (c *challenge) hashCode(code string) directory.Hash {
 // to Confirm.
 func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, sent api.PhoneCode, err error) {
 	if s.Sender == nil {
-		return "", sent, directory.Errorf(directory.KindConflict, "", "this region cannot send confirmation codes because its operator has not configured text messages")
+		return "", sent, directory.Errorf(directory.KindConflict, "",
+			"this region cannot send confirmation codes because its operator has not configured text messages")
 	}
 	n, err := s.lookupNumber(ctx, call)
 	if err != nil {
@@ -123,7 +124,8 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 	}
 	c, ok := s.openChallenge(call, sealed)
 	if !ok || s.Now().Unix() >= c.Expires {
-		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "", "the code has expired, or was requested in another browser; request a new one")
+		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "",
+			"the code has expired, or was requested in another browser; request a new one")
 	}
 	if err := s.countAttempt(ctx, maxAttempts, CodeTTL+clockSkewMargin, "tried", c.ID); err != nil {
 		if directory.KindOf(err) == directory.KindTooLarge {
@@ -139,7 +141,8 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 		return api.OwnPhone{}, err
 	}
 	if c.Number != n.Own && c.Number != n.Provided {
-		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "", "your phone number has changed since the code was sent; request a new code")
+		return api.OwnPhone{}, directory.Errorf(directory.KindConflict, "",
+			"your phone number has changed since the code was sent; request a new code")
 	}
 	_, err = s.Propose(ctx, call, &command.ConfirmPhone{
 		User: directory.ResourceID(call.User), Number: c.Number, Challenge: seal.HashToken("telephone challenge " + c.ID),

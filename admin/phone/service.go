@@ -102,7 +102,12 @@ func (s *Service) lookupNumber(ctx context.Context, call api.Call) (directory.Ph
 
 func toAPIPhone(n *directory.PhoneNumber) api.OwnPhone {
 	return api.OwnPhone{
-		Number: n.Number, Confirmed: n.Confirmed, Own: n.Own, Provided: n.Provided, MayChange: n.MayChange, MustConfirm: n.MustConfirm,
+		Number:      n.Number,
+		Confirmed:   n.Confirmed,
+		Own:         n.Own,
+		Provided:    n.Provided,
+		MayChange:   n.MayChange,
+		MustConfirm: n.MustConfirm,
 	}
 }
 

@@ -63,8 +63,9 @@ func newHarness(t *testing.T, policy directory.PhonePolicy) *harness {
 
 func (h *harness) newService(sender phone.Sender) *phone.Service {
 	return phone.New(phone.Deps{
-		Ledger: ledger.Ledger{Proposer: h, Viewer: h}, Keyring: ring, Identity: state.Identity{Region: "eu", Cluster: "cluster-1"},
-		Region: directory.Region{ID: "eu", LoginURL: "https://login.eu.example/login"}, Sender: sender, Now: h.Now,
+		Ledger: ledger.Ledger{Proposer: h, Viewer: h}, Keyring: ring,
+		Identity: state.Identity{Region: "eu", Cluster: "cluster-1"},
+		Region:   directory.Region{ID: "eu", LoginURL: "https://login.eu.example/login"}, Sender: sender, Now: h.Now,
 		Logger: slog.New(slog.NewTextHandler(&h.logs, nil)), Registry: prometheus.NewRegistry(),
 	})
 }
@@ -98,7 +99,8 @@ func (h *harness) requestCode(user, to string) (challenge, code string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	last := h.messages[len(h.messages)-1]
-	if last.To != to || !strings.Contains(last.Text, last.Code[:4]+" "+last.Code[4:]) || !strings.Contains(last.Text, "login.eu.example") || len(last.Text) > 160 {
+	if last.To != to || !strings.Contains(last.Text, last.Code[:4]+" "+last.Code[4:]) ||
+		!strings.Contains(last.Text, "login.eu.example") || len(last.Text) > 160 {
 		h.Fatalf("unexpected message %+v", last)
 	}
 	return challenge, last.Code
@@ -145,7 +147,8 @@ func TestService_invitedUserCanAlwaysSetNumber(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{MustConfirm: true})
 	_, _, err := h.SendCode(t.Context(), callAs("guest"))
 	wantError(t, "without a number", err, directory.KindConflict, "set one first")
-	if n, err := h.SetNumber(t.Context(), callAs("guest"), api.PhoneChoice{Number: own}); err != nil || n.Number != own || n.Confirmed || n.MustConfirm {
+	if n, err := h.SetNumber(t.Context(), callAs("guest"), api.PhoneChoice{Number: own}); err != nil ||
+		n.Number != own || n.Confirmed || n.MustConfirm {
 		t.Errorf("%+v, %v", n, err)
 	}
 	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})

@@ -20,7 +20,9 @@ import (
 
 func newWebhook(t *testing.T, address, secret string) *phone.Webhook {
 	t.Helper()
-	client := egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, BeforeConnect: egresstest.LoopbackOnly(t)})
+	client := egress.New(egress.Config{
+		AllowLoopback: true, AllowHTTP: true, TotalTimeout: 200 * time.Millisecond, BeforeConnect: egresstest.LoopbackOnly(t),
+	})
 	hook, err := phone.NewWebhook(address, seal.NewSecret(secret), client, time.Now)
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +45,8 @@ func TestWebhook_signsAndRetries(t *testing.T) {
 	}))
 	defer server.Close()
 	want := phone.Message{ID: "one", To: own, Text: "1234 5678 <is> your code", Code: "12345678"}
-	if err := newWebhook(t, server.URL, "whsec_"+secret).Send(t.Context(), want); err != nil || len(got) != 1 || got[0] != want {
+	if err := newWebhook(t, server.URL, "whsec_"+secret).Send(t.Context(), want); err != nil || len(got) != 1 ||
+		got[0] != want {
 		t.Errorf("%v, %+v", err, got)
 	}
 	if err := newWebhook(t, server.URL, seal.RandomText(32)).Send(t.Context(), want); err == nil || len(got) != 1 {
@@ -86,7 +89,8 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 			defer server.Close()
 			ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
 			defer cancel()
-			err := newWebhook(t, server.URL+"/?key=hidden", secret).Send(ctx, phone.Message{ID: "one", To: own, Code: "12345678"})
+			err := newWebhook(t, server.URL+"/?key=hidden", secret).Send(ctx,
+				phone.Message{ID: "one", To: own, Code: "12345678"})
 			if err == nil || test.want != nil && !errors.Is(err, test.want) || (requests.Load() > 1) != test.retried {
 				t.Errorf("%v after %d attempts", err, requests.Load())
 			}
@@ -101,7 +105,8 @@ func TestWebhook_handlesReceiverFailures(t *testing.T) {
 
 func TestNewWebhook_rejectsInvalidSecret(t *testing.T) {
 	for _, secret := range []string{"", "short", "whsec_", "not base64 at all, and long enough"} {
-		if _, err := phone.NewWebhook("https://sms.example", seal.NewSecret(secret), egress.New(egress.Config{}), time.Now); err == nil {
+		if _, err := phone.NewWebhook("https://sms.example", seal.NewSecret(secret), egress.New(egress.Config{}),
+			time.Now); err == nil {
 			t.Errorf("secret %q was accepted", secret)
 		}
 	}

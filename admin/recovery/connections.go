@@ -42,14 +42,17 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 			return !old.SameCredentialType(current) || !bytes.Equal(now.ClientSecret, then.ClientSecret)
 		},
 		copy: func(to, from *fields) {
-			to.ClientSecret, to.PreviousSecret, to.SecretExpires = from.ClientSecret, from.PreviousSecret, from.SecretExpires
+			to.ClientSecret = from.ClientSecret
+			to.PreviousSecret = from.PreviousSecret
+			to.SecretExpires = from.SecretExpires
 			if !old.SameCredentialType(current) {
 				to.AuthMethod = from.AuthMethod
 			}
 		},
 	}
 	wanted, now := connectionFields(old), connectionFields(current)
-	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Re-encryption changes a secret's bytes, but not the version.
+	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
+		// Re-encryption changes a secret's bytes, but not the version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
@@ -57,20 +60,24 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		newSafeguard(id+"domains", reasonStricter, func(c *fields) *[]string { return &c.Domains }, allowsMore),
 		newSafeguard(id+"acr_values", reasonStricter, func(c *fields) *[]string { return &c.ACRValues }, allowsMore),
 		newSafeguard(id+"max_age", reasonStricter, func(c *fields) *int64 { return &c.MaxAge }, raisesLimit[int64]),
-		newSafeguard(id+"prompt", reasonStricter, func(c *fields) *string { return &c.Prompt }, func(now, then string) bool { return now == "login" && then != now }),
+		newSafeguard(id+"prompt", reasonStricter, func(c *fields) *string { return &c.Prompt },
+			func(now, then string) bool { return now == "login" && then != now }),
 		newSafeguard(id+"shared_redirect", reasonStricter, func(c *fields) *bool { return &c.SharedRedirect }, turnsOn),
 		newSafeguard(id+"names_issuer", reasonStricter, func(c *fields) *bool { return &c.NamesIssuer }, turnsOff),
 		newSafeguard(id+"just_in_time", reasonStricter, func(c *fields) *bool { return &c.JustInTime }, turnsOn),
 		newSafeguard(id+"vouches_for_domains", reasonStricter, func(c *fields) *bool { return &c.Authoritative }, turnsOn),
 		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, turnsOn),
 	}
-	latest := func() *directory.Connection { // If the connection was just deleted, use its last version, so that the ledger rejects the step.
+	latest := func() *directory.Connection {
+		// If the connection was just deleted, use its last version, so that the ledger rejects the step.
 		if c, ok := p.now.Connection(old.ID); ok {
 			return c
 		}
 		return current
 	}
-	restoreFields(p, connectionStep(changeRevert, old, nil), wanted, guards, func() fields { return connectionFields(latest()) }, func(next fields) command.Payload {
+	restoreFields(p, connectionStep(changeRevert, old, nil), wanted, guards, func() fields {
+		return connectionFields(latest())
+	}, func(next fields) command.Payload {
 		next.ExpectVersion = latest().Version
 		return &next
 	})
@@ -86,8 +93,15 @@ func (p *planner) removeConnections() {
 
 func connectionFields(c *directory.Connection) command.PutConnection {
 	return command.PutConnection{
-		ID: c.ID, Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret, ConnectionSettings: c.ConnectionSettings,
-		Enabled: c.Enabled, SecretExpires: c.SecretExpires, PreviousSecret: c.PreviousSecret, Domains: c.Domains,
+		ID:                 c.ID,
+		Issuer:             c.Issuer,
+		ClientID:           c.ClientID,
+		ClientSecret:       c.ClientSecret,
+		ConnectionSettings: c.ConnectionSettings,
+		Enabled:            c.Enabled,
+		SecretExpires:      c.SecretExpires,
+		PreviousSecret:     c.PreviousSecret,
+		Domains:            c.Domains,
 	}
 }
 
@@ -96,6 +110,8 @@ func connectionName(c *directory.Connection) string { return cmp.Or(c.Name, c.Is
 func connectionStep(change string, c *directory.Connection, payload command.Payload) step {
 	return newStep(change, c.ID, connectionName(c), payload).withFields(func(org orgView) []fieldValue {
 		found := orZero(org.Connection(c.ID))
-		return []fieldValue{visibleField("name", found.Name), visibleField("names_issuer", strconv.FormatBool(found.NamesIssuer))}
+		return []fieldValue{
+			visibleField("name", found.Name), visibleField("names_issuer", strconv.FormatBool(found.NamesIssuer)),
+		}
 	})
 }

@@ -15,7 +15,9 @@ func (p *planner) restoreCredentials() {
 	id, at := p.now.Record().ID, p.now.region.At()
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
-			create := &command.CreateSCIMClient{ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, RedirectURIs: old.RedirectURIs}
+			create := &command.CreateSCIMClient{
+				ID: old.ID, Name: old.Name, SecretHash: old.SecretHash, RedirectURIs: old.RedirectURIs,
+			}
 			p.applyStep(clientStep(changeRestore, old, create).requireOptIn(reason))
 		}
 	}
@@ -29,7 +31,9 @@ func (p *planner) restoreCredentials() {
 	}
 	for old := range p.then.region.KeysOf(id) {
 		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
-			p.applyStep(newStep(changeRestore, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyToRestore(old, p.now.region.Level())}).requireOptIn(reason))
+			p.applyStep(newStep(changeRestore, old.ID, old.Name, &command.CreateKey{
+				ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyToRestore(old, p.now.region.Level()),
+			}).requireOptIn(reason))
 		}
 	}
 }

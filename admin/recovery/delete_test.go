@@ -35,8 +35,12 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 		}
 		w.MustApply(acme, createUserCommand("late", directory.SourceSCIM))
 		w.MustApply(acme, &command.DeleteUser{ID: "bob"})
-		w.MustApply(acme, &command.PutSetupLink{Email: "ann@acme.example", Handle: "ann", Hash: directory.Hash{8}, Expires: w.view().At() + directory.MaxEnrollmentLinkTTL})
-		before, audit := w.describe(), slices.Collect(w.organization().AuditFrom(0))
+		w.MustApply(acme, &command.PutSetupLink{
+			Email: "ann@acme.example", Handle: "ann", Hash: directory.Hash{8},
+			Expires: w.view().At() + directory.MaxEnrollmentLinkTTL,
+		})
+		before := w.describe()
+		audit := slices.Collect(w.organization().AuditFrom(0))
 		w.delete()
 		if done := w.restore(in); len(done.Doubts) != 0 {
 			t.Errorf("unexpected warnings: %q", done.Doubts)
@@ -82,7 +86,8 @@ func TestRecover_findsADeletedOrganizationBySlug(t *testing.T) {
 
 func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
 	w := newWorld(t)
-	feed, want := events.New(w.Ledger), events.ReadOptions{Size: 1000, Logs: true}
+	feed := events.New(w.Ledger)
+	want := events.ReadOptions{Size: 1000, Logs: true}
 	page, err := feed.ReadAfter(t.Context(), asOperator, directory.EventPosition{}, want)
 	if err != nil || page.Events[len(page.Events)-1].Log == nil {
 		t.Fatalf("the feed does not end with a log entry: %v", err)
@@ -97,8 +102,12 @@ func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
 
 func TestDelete_copyHasNoOtherOrganization(t *testing.T) {
 	w := newWorld(t)
-	w.MustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "marker", Name: "marker"}})
-	w.MustApply("other", &command.PutWebhook{ID: "theirs", WebhookFields: directory.WebhookFields{Name: "marker", URL: "https://app.example"}})
+	w.MustApply("other", &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "marker", Name: "marker"},
+	})
+	w.MustApply("other", &command.PutWebhook{
+		ID: "theirs", WebhookFields: directory.WebhookFields{Name: "marker", URL: "https://app.example"},
+	})
 	w.delete()
 	content, err := os.ReadFile(w.copyFiles()[0])
 	if err != nil || bytes.Contains(content, []byte("marker")) || !bytes.Contains(content, []byte("ann@acme.example")) {
@@ -203,7 +212,10 @@ func TestDelete_withoutACopyKeepsSecurityChanges(t *testing.T) {
 			}
 			done := w.restore(api.Recovery{Backup: backup})
 			w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "token", "withheld_attributes:title")
-			for _, want := range []string{"group memberships", "connection https://login.example/1", "webhook App", "are missing: 1", "taken them over: 1"} {
+			for _, want := range []string{
+				"group memberships", "connection https://login.example/1", "webhook App", "are missing: 1",
+				"taken them over: 1",
+			} {
 				if !strings.Contains(strings.Join(done.Doubts, "\n"), want) {
 					t.Errorf("no warning about %q in %q", want, done.Doubts)
 				}
@@ -234,7 +246,8 @@ func TestRecover_failsIfTheCopyIsUnreadable(t *testing.T) {
 	if err := os.Truncate(w.copyFiles()[0], 100); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.recover(t.Context(), asOperator, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict || w.organization() != nil {
+	if _, err := w.recover(t.Context(), asOperator,
+		api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict || w.organization() != nil {
 		t.Errorf("recover returned %v", err)
 	}
 }
@@ -258,7 +271,8 @@ func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 	w.restore(api.Recovery{Backup: name})
 	arrive(state.FullScope, directory.ArrivalMoved)
 	wantConflict := func(when string) {
-		if _, err := w.recover(t.Context(), asOperator, api.Recovery{Backup: name, Exactly: true}); directory.KindOf(err) != directory.KindConflict {
+		if _, err := w.recover(t.Context(), asOperator,
+			api.Recovery{Backup: name, Exactly: true}); directory.KindOf(err) != directory.KindConflict {
 			t.Errorf("%s: %v", when, err)
 		}
 	}
@@ -286,7 +300,8 @@ func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 	if err := os.Remove(w.copyFiles()[0]); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil || !strings.Contains(err.Error(), "name a backup") {
+	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil ||
+		!strings.Contains(err.Error(), "name a backup") {
 		t.Errorf("recover returned %v", err)
 	}
 }
@@ -294,10 +309,13 @@ func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 func TestRecover_reportsARoleThatWasDeletedAfterTheOrganization(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply("", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})
-	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: "auditor"}, {User: "cat", Role: "auditor"}}})
+	w.MustApply(acme, &command.ChangeGrants{
+		Put: []command.Grant{{User: "ann", Role: "auditor"}, {User: "cat", Role: "auditor"}},
+	})
 	w.delete()
 	w.MustApply("", &command.DeleteRole{ID: "auditor"})
-	if steps := w.restore(api.Recovery{}).Steps; len(steps) != 2 || steps[1].ID != "auditor" || steps[1].Outcome != outcomeSkipped {
+	if steps := w.restore(api.Recovery{}).Steps; len(steps) != 2 || steps[1].ID != "auditor" ||
+		steps[1].Outcome != outcomeSkipped {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
@@ -307,7 +325,9 @@ func TestRecover_earlierCopyDoesNotRestoreAnErasedPerson(t *testing.T) {
 		w := newWorld(t)
 		w.delete()
 		earlier := w.restore(api.Recovery{}).Backup.Name
-		w.MustApply(acme, &command.MoveUser{ID: "ann", UserFields: createUserCommand("annie", directory.SourceInvited).UserFields})
+		w.MustApply(acme, &command.MoveUser{
+			ID: "ann", UserFields: createUserCommand("annie", directory.SourceInvited).UserFields,
+		})
 		w.MustApply(acme, &command.DeleteUser{ID: "ann"})
 		w.MustApply(acme, &command.EraseUser{ID: "ann"})
 		if withCopy {

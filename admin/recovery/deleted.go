@@ -33,11 +33,13 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	_, slugExists := view.OrganizationBySlug(name)
 	switch tombstone := view.Tombstone(id); {
 	case exists(id) || slugExists && tombstone.Deleted == 0:
-		return nil, directory.Errorf(directory.KindInvalid, "backup", "the organization is not deleted; specify a backup to restore it from")
+		return nil, directory.Errorf(directory.KindInvalid, "backup",
+			"the organization is not deleted; specify a backup to restore it from")
 	case tombstone.Deleted == 0:
 		return nil, ledger.OrganizationNotFound(id)
 	case tombstone.Copy == "":
-		return nil, directory.Errorf(directory.KindConflict, "backup", "no copy was saved when the organization was deleted; specify a backup to restore it from")
+		return nil, directory.Errorf(directory.KindConflict, "backup",
+			"no copy was saved when the organization was deleted; specify a backup to restore it from")
 	default:
 		return tombstone, nil
 	}
@@ -98,9 +100,12 @@ func (r *recovery) openCopy(ctx context.Context, then orgView, t *directory.Tomb
 }
 
 // recreate stages the parts of a draft organization and then creates the organization in a single command.
-func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Organization, now *state.View) (*state.View, error) {
+func (r *recovery) recreate(
+	ctx context.Context, fork *state.State, o *state.Organization, now *state.View,
+) (*state.View, error) {
 	id := o.Record().ID
-	lost, missing := dropConflicts(fork, o, now), dropMissingRolesAndPlan(fork, o, now)
+	lost := dropConflicts(fork, o, now)
+	missing := dropMissingRolesAndPlan(fork, o, now)
 	orphans := keysOfRevokedCreators(fork, id, now)
 	for _, key := range orphans {
 		if !slices.Contains(r.Also, string(key.ID)) {
@@ -139,16 +144,24 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 			r.result.Gain++
 		}
 	}
-	r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: string(id), Name: o.Record().Slug, Widens: true, Fields: []api.RecoveryField{
-		{Field: "deleted", Current: "true", New: "false"}, {Field: "active_users", Current: "0", New: strconv.Itoa(r.result.Gain)},
-	}}, outcomeDone, "")
+	r.recordStep(api.RecoveryStep{
+		Part: "settings", Change: changeRestore, ID: string(id), Name: o.Record().Slug,
+		Widens: true, Fields: []api.RecoveryField{
+			{Field: "deleted", Current: "true", New: "false"},
+			{Field: "active_users", Current: "0", New: strconv.Itoa(r.result.Gain)},
+		},
+	}, outcomeDone, "")
 	for _, name := range lost {
-		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeRefused, "another organization now uses this name")
+		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeRefused,
+			"another organization now uses this name")
 	}
 	for _, key := range orphans {
-		step := api.RecoveryStep{Part: "credentials", Change: changeRestore, ID: string(key.ID), Name: key.Name, Widens: true, Fields: []api.RecoveryField{
-			{Field: "rights", New: strings.Join(key.Rights, ", ")},
-		}}
+		step := api.RecoveryStep{
+			Part: "credentials", Change: changeRestore, ID: string(key.ID), Name: key.Name,
+			Widens: true, Fields: []api.RecoveryField{
+				{Field: "rights", New: strings.Join(key.Rights, ", ")},
+			},
+		}
 		if slices.Contains(r.Also, step.ID) {
 			r.recordStep(step, outcomeDone, "")
 		} else {
@@ -156,7 +169,8 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 		}
 	}
 	for _, name := range missing {
-		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeSkipped, "this role or plan no longer exists in the region")
+		r.recordStep(api.RecoveryStep{Part: "settings", Change: changeRestore, ID: name, Name: name}, outcomeSkipped,
+			"this role or plan no longer exists in the region")
 	}
 	return now, nil
 }
@@ -165,7 +179,8 @@ func (r *recovery) recreate(ctx context.Context, fork *state.State, o *state.Org
 // IDs as its original, so their backups could be confused.
 func checkSameOrigin(then, now *state.Organization) error {
 	if then.IsTestCopy() != now.IsTestCopy() {
-		return directory.Errorf(directory.KindConflict, "backup", "a test copy and its original cannot be restored from each other's backups; specify a newer backup")
+		return directory.Errorf(directory.KindConflict, "backup",
+			"a test copy and its original cannot be restored from each other's backups; specify a newer backup")
 	}
 	return nil
 }

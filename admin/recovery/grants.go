@@ -68,7 +68,9 @@ func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) 
 
 // findGrant returns the user's unexpired grant that has the same target as like.
 func (p *planner) findGrant(org orgView, user *directory.User, like *directory.Grant, converted bool) (*directory.Grant, bool) {
-	grant, ok := org.Grant(&directory.Grant{User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted})
+	grant, ok := org.Grant(&directory.Grant{
+		User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted,
+	})
 	return grant, ok && !grant.Expired(p.now.region.At())
 }
 
@@ -100,7 +102,9 @@ func grantStep(change string, source orgView, user *directory.User, grant *direc
 	s := newStep(change, user.ID, name, payload)
 	s.widens = gainsAccess(user.ID)
 	return s.withFields(func(org orgView) []fieldValue {
-		g := orZero(org.Grant(&directory.Grant{User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role}))
+		g := orZero(org.Grant(&directory.Grant{
+			User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role,
+		}))
 		expires := ""
 		if g.Expires != 0 {
 			expires = g.Expires.UTC().Format(time.RFC3339)

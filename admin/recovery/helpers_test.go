@@ -79,7 +79,8 @@ func describeFields(done api.Recovered, id string) string {
 
 func (w *world) applyAsIdP(p command.Payload) {
 	w.t.Helper()
-	if _, err := w.ProposeCommand(w.t.Context(), command.Command{Organization: acme, Actor: "token:token", Payload: p}); err != nil {
+	if _, err := w.ProposeCommand(w.t.Context(),
+		command.Command{Organization: acme, Actor: "token:token", Payload: p}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -130,7 +131,8 @@ func (w *world) changeWebhook(change func(*command.PutWebhook)) {
 // fieldsWithTitle returns a user's fields with the given job title and active state.
 func fieldsWithTitle(id directory.ResourceID, title string, active bool) command.UserFields {
 	fields := createUserCommand(id, directory.SourceSCIM).UserFields
-	fields.Active, fields.Attributes = active, fmt.Sprintf(`{"userName":%q,"title":%q,"active":%t}`, fields.UserName, title, active)
+	fields.Active, fields.Attributes = active, fmt.Sprintf(`{"userName":%q,"title":%q,"active":%t}`, fields.UserName,
+		title, active)
 	return fields
 }
 

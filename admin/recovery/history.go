@@ -34,7 +34,8 @@ func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.Au
 		switch {
 		case row.Subject == id && row.Event == kind+".changed":
 			return nil, false
-		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."): // Rows for connection requests do not identify the connection.
+		case deletion == nil && kind == "connection" && strings.HasPrefix(row.Event, "request."):
+			// Rows for connection requests do not identify the connection.
 			return nil, false
 		case row.Subject == id && row.Event == kind+".deleted":
 			deletion = row
@@ -53,7 +54,8 @@ func wasSet(row *directory.AuditRow, field string) bool {
 func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
 	for row := range p.auditSinceBackup() { // The audit log does not record changes by the identity provider.
-		if row.Event == "user.changed" && slices.Contains(row.Changes, directory.AuditChange{Field: "active", Old: "false", New: "true"}) {
+		if row.Event == "user.changed" &&
+			slices.Contains(row.Changes, directory.AuditChange{Field: "active", Old: "false", New: "true"}) {
 			last[directory.ResourceID(row.Subject)] = row.Seq
 		}
 	}

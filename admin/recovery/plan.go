@@ -95,9 +95,13 @@ func (p *planner) putBrand(change string) {
 		return
 	}
 	put := &command.PutBrand{ExpectVersion: current.Version, BrandFields: old.BrandFields}
-	p.applyStep(newStep(change, "brand", cmp.Or(old.Name, current.Name, p.now.Record().Name), put).withFields(func(org orgView) []fieldValue {
+	p.applyStep(newStep(change, "brand", cmp.Or(old.Name, current.Name, p.now.Record().Name),
+		put).withFields(func(org orgView) []fieldValue {
 		b := org.Brand()
-		return []fieldValue{visibleField("name", b.Name), visibleField("color", b.Color), visibleField("support_url", b.Support), hiddenField("logo", b.Logo)}
+		return []fieldValue{
+			visibleField("name", b.Name), visibleField("color", b.Color), visibleField("support_url", b.Support),
+			hiddenField("logo", b.Logo),
+		}
 	}))
 }
 
@@ -125,7 +129,8 @@ func (p *planner) restoreSchemas() {
 func (p *planner) removeSchemas() {
 	for current := range p.now.Schemas() {
 		if _, existed := p.then.Schema(current.URN); !existed {
-			p.applyStep(newStep(changeRemove, current.URN, current.URN, &command.DeleteSchema{URN: current.URN}).withFields(schemaValues(current.URN)))
+			p.applyStep(newStep(changeRemove, current.URN, current.URN,
+				&command.DeleteSchema{URN: current.URN}).withFields(schemaValues(current.URN)))
 		}
 	}
 }
@@ -147,7 +152,8 @@ func schemaValues(urn string) func(orgView) []fieldValue {
 func (p *planner) restoreTeams() {
 	for old := range p.then.StoredTeamsFromName("") {
 		current, exists := p.now.StoredTeam(old.ID)
-		if isDerivedFromGroup(p.then, old.ID) || isDerivedFromGroup(p.now, old.ID) || exists && current.TeamFields == old.TeamFields {
+		if isDerivedFromGroup(p.then, old.ID) || isDerivedFromGroup(p.now, old.ID) ||
+			exists && current.TeamFields == old.TeamFields {
 			continue
 		}
 		s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
@@ -176,8 +182,10 @@ func (p *planner) nameTakenSinceBackup(team *directory.Team) bool {
 
 func (p *planner) removeTeams() {
 	for current := range p.now.StoredTeamsFromName("") {
-		if _, existed := p.then.StoredTeam(current.ID); !existed && !isDerivedFromGroup(p.then, current.ID) && !isDerivedFromGroup(p.now, current.ID) {
-			p.applyStep(newStep(changeRemove, current.ID, current.Name, &command.DeleteTeam{ID: current.ID}).withFields(teamValues(current.ID)))
+		if _, existed := p.then.StoredTeam(current.ID); !existed && !isDerivedFromGroup(p.then, current.ID) &&
+			!isDerivedFromGroup(p.now, current.ID) {
+			p.applyStep(newStep(changeRemove, current.ID, current.Name,
+				&command.DeleteTeam{ID: current.ID}).withFields(teamValues(current.ID)))
 		}
 	}
 }
@@ -194,7 +202,8 @@ func isDerivedFromGroup(org orgView, team directory.TeamID) bool {
 }
 
 func (p *planner) restoreMappings() {
-	old, current := dropInvalidMappings(p.then.Rules().Settings(), p.now), p.now.Rules().Settings()
+	old := dropInvalidMappings(p.then.Rules().Settings(), p.now)
+	current := p.now.Rules().Settings()
 	if old.Equivalent(current) {
 		return
 	}
@@ -217,7 +226,9 @@ func (p *planner) restoreMappings() {
 func dropInvalidMappings(old *directory.AccessSettings, now orgView) directory.AccessSettings {
 	next := *old
 	for _, rules := range []*directory.AccessRules{&next.Auto, &next.Manual} {
-		rules.Roles = slices.DeleteFunc(slices.Clone(rules.Roles), func(m directory.GroupRole) bool { return !now.region.HasRole(m.Role) })
+		rules.Roles = slices.DeleteFunc(slices.Clone(rules.Roles), func(m directory.GroupRole) bool {
+			return !now.region.HasRole(m.Role)
+		})
 	}
 	next.Manual.Teams = slices.DeleteFunc(slices.Clone(next.Manual.Teams), func(m directory.GroupTeam) bool {
 		_, ok := now.StoredTeam(m.Team)

@@ -38,13 +38,21 @@ func newWorld(t *testing.T) *world { return newWorldAtLevel(t, command.MaxLevel)
 
 func newWorldAtLevel(t *testing.T, level uint64) *world {
 	identity := state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
-	w := &world{t: t, Ledger: fsmtest.New(t, identity, level), backupDir: backup.Directory{Path: t.TempDir(), AllowLocalDisk: true}}
+	w := &world{
+		t: t, Ledger: fsmtest.New(t, identity, level), backupDir: backup.Directory{Path: t.TempDir(), AllowLocalDisk: true},
+	}
 	view, err := w.Ledger.View(t.Context(), state.Confirmed())
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := &backup.Store{Location: w.backupDir, Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster}, Open: func(r io.Reader) (io.Reader, error) { return r, nil }}
-	w.Service = &Service{Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger, Try: fsm.DryRun}, Backups: store, Now: w.Clock.Now}
+	store := &backup.Store{
+		Location: w.backupDir,
+		Identity: seal.Identity{Region: view.Identity().Region, Cluster: view.Identity().Cluster},
+		Open:     func(r io.Reader) (io.Reader, error) { return r, nil },
+	}
+	w.Service = &Service{
+		Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger, Try: fsm.DryRun}, Backups: store, Now: w.Clock.Now,
+	}
 	w.Logger = slog.New(slog.DiscardHandler)
 	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
 	w.Write = func(to io.Writer, view *state.View) error { return view.Snapshot(to) }
@@ -52,19 +60,38 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 		return errors.Join(w.view().Snapshot(to), to.Close())
 	}
 	for _, p := range []command.Payload{
-		&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
-		createUserCommand("ann", directory.SourceInvited), createUserCommand("bob", directory.SourceSCIM), createUserCommand("cat", directory.SourceInvited),
+		&command.CreateOrganization{
+			OrganizationFields: command.OrganizationFields{
+				Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive,
+			},
+		},
+		createUserCommand("ann", directory.SourceInvited), createUserCommand("bob", directory.SourceSCIM),
+		createUserCommand("cat", directory.SourceInvited),
 		&command.PutBrand{BrandFields: directory.BrandFields{Name: "Harbour", Logo: "<svg/>"}},
 		&command.PutSchema{URN: "urn:acme:badge", Resource: "User", Document: `{"id":"urn:acme:badge"}`},
-		&command.CreateGroup{ID: "devs", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Devs", DisplayNameKey: "devs", Attributes: "{}"}, Members: []directory.ResourceID{"bob"}},
+		&command.CreateGroup{
+			ID: "devs", Source: directory.SourceSCIM,
+			GroupFields: command.GroupFields{DisplayName: "Devs", DisplayNameKey: "devs", Attributes: "{}"},
+			Members:     []directory.ResourceID{"bob"},
+		},
 		&command.PutTeam{ID: "support", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support"},
-		&command.ChangeGrants{Put: []command.Grant{{User: "ann", Team: "support", Role: directory.RoleAdministrator}, {User: "cat", Role: directory.RoleOwner}}},
+		&command.ChangeGrants{
+			Put: []command.Grant{
+				{User: "ann", Team: "support", Role: directory.RoleAdministrator}, {User: "cat", Role: directory.RoleOwner},
+			},
+		},
 		&command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessManual, Manual: directory.AccessRules{
 			Teams: []directory.GroupTeam{{Group: "devs", Team: "support", Role: directory.RoleMember}},
 		}}},
 		&command.PutDomain{Name: "acme.test", Challenge: "domicile=1"},
-		&command.PutConnection{ID: "entra", Issuer: "https://login.example/1", ClientID: "client", ClientSecret: seal.Sealed("sealed"), Enabled: true},
-		&command.PutWebhook{ID: "hook", WebhookFields: directory.WebhookFields{Name: "App", URL: "https://app.example/hook"}, Secret: []byte("sealed")},
+		&command.PutConnection{
+			ID: "entra", Issuer: "https://login.example/1", ClientID: "client", ClientSecret: seal.Sealed("sealed"),
+			Enabled: true,
+		},
+		&command.PutWebhook{
+			ID: "hook", WebhookFields: directory.WebhookFields{Name: "App", URL: "https://app.example/hook"},
+			Secret: []byte("sealed"),
+		},
 		&command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: directory.Hash{1}, Name: "Entra"}}},
 		&command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: directory.Hash{2}},
 	} {
@@ -76,7 +103,8 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 func createUserCommand(id directory.ResourceID, source directory.Source) *command.CreateUser {
 	name := string(id) + "@acme.example"
 	return &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
-		Active: true, UserName: name, UserNameKey: name, Emails: []string{name}, Attributes: fmt.Sprintf(`{"userName":%q,"active":true}`, name),
+		Active: true, UserName: name, UserNameKey: name, Emails: []string{name},
+		Attributes: fmt.Sprintf(`{"userName":%q,"active":true}`, name),
 	}}
 }
 
@@ -177,7 +205,11 @@ func (w *world) damage() {
 		&command.DeleteDomain{Name: "acme.test"}, &command.DeleteConnection{ID: "entra"}, &command.DeleteWebhook{ID: "hook"},
 		&command.PutBrand{ExpectVersion: w.organization().Brand().Version},
 		&command.RevokeToken{ID: "token"}, &command.DeleteSCIMClient{ID: "client"},
-		&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Emca", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive}},
+		&command.UpdateOrganization{
+			OrganizationFields: command.OrganizationFields{
+				Slug: "acme", Name: "Emca", Domains: []string{"acme.example"}, SCIM: directory.SCIMActive,
+			},
+		},
 	} {
 		w.MustApply(acme, p)
 	}
@@ -223,7 +255,8 @@ func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	w.damage()
 	ruined := w.describe()
 	w.Take = func(context.Context, io.WriteCloser) error { return errors.New("no space left") }
-	if _, err := w.recover(t.Context(), api.Call{Organization: string(acme)}, api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict {
+	if _, err := w.recover(t.Context(), api.Call{Organization: string(acme)},
+		api.Recovery{Backup: name}); directory.KindOf(err) != directory.KindConflict {
 		t.Errorf("without room for a backup: %v", err)
 	}
 	w.wantState(ruined)
@@ -256,7 +289,8 @@ func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *testing.T) {
 	w := newWorld(t)
 	fields := command.OrganizationFields(w.organization().Record().OrganizationFields)
-	fields.RootEmail, fields.BreakGlass = "old@acme.example", []string{"fired@acme.example", "stays@acme.example"}
+	fields.RootEmail = "old@acme.example"
+	fields.BreakGlass = []string{"fired@acme.example", "stays@acme.example"}
 	w.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
 	w.MustApply(acme, &command.PutRecovery{Email: fields.RootEmail, Handle: "old", Hashes: []directory.Hash{{9}}})
 	name := w.backup()
@@ -266,10 +300,12 @@ func TestRecover_deletedOrganizationDropsFormerRootAndBreakGlassAccounts(t *test
 	late, _ := w.organization().User("late")
 	w.MustApply(acme, &command.DeleteOrganization{})
 	warnings := fmt.Sprint(w.run(w.recover, api.Recovery{Backup: name}).Doubts)
-	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) || !org.Suspended {
+	if org := w.organization().Record(); org.RootEmail != "" || !slices.Equal(org.BreakGlass, fields.BreakGlass) ||
+		!org.Suspended {
 		t.Errorf("the organization was restored as %+v", org)
 	}
-	if !strings.Contains(warnings, "root user was replaced") || !strings.Contains(warnings, "added after the backup are missing: 1") {
+	if !strings.Contains(warnings, "root user was replaced") ||
+		!strings.Contains(warnings, "added after the backup are missing: 1") {
 		t.Errorf("unexpected warnings: %s", warnings)
 	}
 	w.MustApply(acme, createUserCommand("next", directory.SourceSCIM))
@@ -284,9 +320,14 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	for i := range 3000 {
 		w.MustApply(acme, createUserCommand(directory.ResourceID(fmt.Sprint("user-", i)), directory.SourceSCIM))
 	}
-	before, name, now := w.describe(), w.backup(), w.Clock.Now()
+	before := w.describe()
+	name := w.backup()
+	now := w.Clock.Now()
 	w.MustApply(acme, &command.DeleteOrganization{})
-	w.Service.Now = func() time.Time { now = now.Add(requestTimeout / 3); return now }
+	w.Service.Now = func() time.Time {
+		now = now.Add(requestTimeout / 3)
+		return now
+	}
 	requests := 1
 	for ; w.run(w.recover, api.Recovery{Backup: name}).Left > 0; requests++ {
 		if w.organization() != nil || requests > 50 {
@@ -306,8 +347,12 @@ func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
 	w.MustApply(acme, &command.DeleteUser{ID: "bob"})
 	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
 	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
-	w.MustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other", Name: "Other"}})
-	w.MustApply("other", &command.PutConnection{ID: "theirs", Issuer: "https://login.example/1", ClientID: "client", Enabled: true})
+	w.MustApply("other", &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "other", Name: "Other"},
+	})
+	w.MustApply("other", &command.PutConnection{
+		ID: "theirs", Issuer: "https://login.example/1", ClientID: "client", Enabled: true,
+	})
 	done := w.run(w.recover, api.Recovery{Backup: name})
 	outcomes := map[string]string{}
 	for _, step := range done.Steps {
@@ -328,7 +373,9 @@ func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	w.MustApply(acme, &command.DeleteUser{ID: "cat", Erase: true})
 	before := w.describe()
 	w.MustApply(acme, &command.DeleteOrganization{})
-	w.MustApply("thief", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "thief", Name: "Thief", Domains: []string{"acme.example"}}})
+	w.MustApply("thief", &command.CreateOrganization{
+		OrganizationFields: command.OrganizationFields{Slug: "thief", Name: "Thief", Domains: []string{"acme.example"}},
+	})
 	in := api.Recovery{Backup: name}
 	call := api.Call{Organization: "acme", Caller: api.Caller{Actor: "operator"}}
 	preview, err := w.preview(t.Context(), call, in)
@@ -350,8 +397,11 @@ func TestRecover_restoresDeletedOrganization(t *testing.T) {
 func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
-	w.MustApply(acme, &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: createUserCommand("guest", directory.SourceInvited).UserFields,
-		Invitation: command.Invitation{Expires: directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())}})
+	w.MustApply(acme, &command.CreateUser{
+		ID: "guest", Source: directory.SourceInvited,
+		UserFields: createUserCommand("guest", directory.SourceInvited).UserFields,
+		Invitation: command.Invitation{Expires: directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())},
+	})
 	settings := *w.organization().Rules().Settings()
 	settings.Manual.Roles = []directory.GroupRole{{Group: "devs", Role: "billing"}}
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: settings})
@@ -363,7 +413,8 @@ func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	if restored, open := w.organization().Invitation("guest"); !open || restored.Expires != invitation.Expires {
 		t.Errorf("the invitation is %+v", restored)
 	}
-	if rules := w.organization().Rules().Settings(); rules.Mode != directory.AccessManual || len(rules.Manual.Teams) != 1 || len(rules.Manual.Roles) != 0 {
+	if rules := w.organization().Rules().Settings(); rules.Mode != directory.AccessManual ||
+		len(rules.Manual.Teams) != 1 || len(rules.Manual.Roles) != 0 {
 		t.Errorf("unexpected group mappings %+v", rules)
 	}
 	w.MustApply(acme, &command.RevokeToken{ID: "token"})
@@ -399,7 +450,8 @@ func TestRecover_rejectsUnknownBackupOrOrganization(t *testing.T) {
 		"organization newer than the backup": {api.Call{Organization: "new"}, name, directory.KindNotFound},
 		"last backup before a time":          {call, "2026-12-24T00:00:00Z", 0},
 	} {
-		if _, err := w.recover(t.Context(), test.call, api.Recovery{Backup: test.backup}); directory.KindOf(err) != test.want && (err != nil || test.want != 0) {
+		if _, err := w.recover(t.Context(), test.call,
+			api.Recovery{Backup: test.backup}); directory.KindOf(err) != test.want && (err != nil || test.want != 0) {
 			t.Errorf("%s: %v", caseName, err)
 		}
 	}

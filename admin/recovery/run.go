@@ -69,8 +69,10 @@ func (r *recovery) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if view.Move(then.Record().ID).State == directory.MoveFrozen { // The long Retry-After keeps the CLI from waiting and retrying.
-		return directory.Unavailable(api.BackupLocationRetry, nil, "the organization is frozen for a move; finish or cancel the move first")
+	if view.Move(then.Record().ID).State == directory.MoveFrozen {
+		// The long Retry-After keeps the CLI from waiting and retrying.
+		return directory.Unavailable(api.BackupLocationRetry, nil,
+			"the organization is frozen for a move; finish or cancel the move first")
 	}
 	if o, exists := view.Organization(then.Record().ID); exists {
 		err = checkSameOrigin(then.Organization, o)
@@ -88,7 +90,8 @@ func (r *recovery) run(ctx context.Context) error {
 	after := r.runSteps(ctx, then, before)
 	if r.err == nil && after.Organization != before.Organization {
 		difference := access.Compare(before.Organization, after.Organization, access.CompareOptions{Now: after.region.At()})
-		r.result.Gain, r.result.Lose = r.result.Gain+difference.Gain, difference.Lose
+		r.result.Gain = r.result.Gain + difference.Gain
+		r.result.Lose = difference.Lose
 		r.result.UndoAlso = r.undoSelections(before, after)
 	}
 	return r.err
@@ -152,7 +155,13 @@ const maxPasses = 3
 func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	r.touched = make(map[string]bool)
 	r.heldBackDeadline = r.deadline.Add(-r.deadline.Sub(r.service.Now()) / 2)
-	p := planner{then: then, now: now, parts: r.Parts, exactly: r.Exactly, apply: func(now orgView, s step) orgView { return r.runStep(ctx, now, s) }}
+	p := planner{
+		then:    then,
+		now:     now,
+		parts:   r.Parts,
+		exactly: r.Exactly,
+		apply:   func(now orgView, s step) orgView { return r.runStep(ctx, now, s) },
+	}
 	first := len(r.result.Steps)
 	for pass := 1; ; pass++ {
 		doneBefore := r.result.Done
@@ -167,7 +176,8 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	}
 	for _, id := range r.Also {
 		if r.result.Left == 0 && !slices.ContainsFunc(r.result.Steps, func(s api.RecoveryStep) bool { return s.ID == id }) {
-			r.recordStep(api.RecoveryStep{ID: id, Name: id, Change: changeRestore}, outcomeSkipped, "no restorable item has this ID")
+			r.recordStep(api.RecoveryStep{ID: id, Name: id, Change: changeRestore}, outcomeSkipped,
+				"no restorable item has this ID")
 		}
 	}
 	return p.now
@@ -186,7 +196,8 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	case heldBack && r.service.Now().After(r.heldBackDeadline):
 		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Why)
 		return now
-	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0): // Outside a preview, each request applies at least one step.
+	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0):
+		// Outside a preview, each request applies at least one step.
 		r.postpone(s)
 		return now
 	}
@@ -280,7 +291,8 @@ func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 	case now.QuietSince() == 0:
 		saved, err := r.service.Backups.AddWithoutWaiting(ctx, r.service.Now(), r.service.Take)
 		if err != nil {
-			return directory.Errorf(directory.KindConflict, "without_undo", "nothing was changed, because the backup for undoing this restore failed: %v", err)
+			return directory.Errorf(directory.KindConflict, "without_undo",
+				"nothing was changed, because the backup for undoing this restore failed: %v", err)
 		}
 		r.result.Undo = saved.Name
 	}

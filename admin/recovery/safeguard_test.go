@@ -44,7 +44,8 @@ func TestRecover_enablingAConnectionIsSelectedSeparately(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.changeConnection(func(c *command.PutConnection) {
-		c.Enabled, c.MaxAge, c.Prompt, c.Scopes, c.ClientSecret = false, 300, "consent", []string{"groups"}, seal.Sealed("rotated")
+		c.Enabled, c.MaxAge, c.Prompt, c.Scopes, c.ClientSecret = false, 300, "consent", []string{"groups"}, seal.Sealed(
+			"rotated")
 	})
 	done := w.restore(api.Recovery{Backup: name, Also: []string{"entra:max_age"}})
 	for id, want := range map[string]string{
@@ -57,7 +58,8 @@ func TestRecover_enablingAConnectionIsSelectedSeparately(t *testing.T) {
 		}
 	}
 	w.wantHeldBack(done, "entra", "entra:client_secret")
-	if c := w.connection(); c.Enabled || c.MaxAge != 0 || c.Prompt != "" || len(c.Scopes) != 0 || string(c.ClientSecret) != "rotated" {
+	if c := w.connection(); c.Enabled || c.MaxAge != 0 || c.Prompt != "" || len(c.Scopes) != 0 ||
+		string(c.ClientSecret) != "rotated" {
 		t.Errorf("the connection is %+v", c)
 	}
 }
@@ -65,7 +67,9 @@ func TestRecover_enablingAConnectionIsSelectedSeparately(t *testing.T) {
 func TestRecover_ignoresReencryptedSecret(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.MustApply(acme, &command.Reseal{Secrets: []directory.Resealed{{Old: seal.Sealed("sealed"), New: seal.Sealed("resealed")}}})
+	w.MustApply(acme, &command.Reseal{
+		Secrets: []directory.Resealed{{Old: seal.Sealed("sealed"), New: seal.Sealed("resealed")}},
+	})
 	if done := w.restore(api.Recovery{Backup: name}); len(done.Steps) != 0 || string(w.webhook().Secret) != "resealed" {
 		t.Errorf("unexpected result %+v", done)
 	}
@@ -86,7 +90,11 @@ func TestRecover_holdsBackDeletedResourceWithAReplacedSecret(t *testing.T) {
 // If a recovery tightens a setting or revokes a credential, its result lists the IDs that an undo must select.
 func TestRecover_undoRestoresWhatTheRecoveryRevoked(t *testing.T) {
 	w := newWorld(t)
-	w.changeSettings(func(s *settings) { s.SingleToken, s.SignIn.RequireSSO, s.Withheld = true, true, []string{"title"} })
+	w.changeSettings(func(s *settings) {
+		s.SingleToken = true
+		s.SignIn.RequireSSO = true
+		s.Withheld = []string{"title"}
+	})
 	name := w.backup()
 	w.changeSettings(func(s *settings) { s.SignIn.RequireSSO, s.Withheld = false, []string{"manager"} })
 	w.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "newer", Hash: directory.Hash{7}, Name: "Okta"}}})
@@ -106,7 +114,8 @@ func TestRecover_restoredWebhookRequiresASnapshot(t *testing.T) {
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	w.restore(api.Recovery{Backup: name})
 	_, err := events.New(w.Ledger).ReadAfter(t.Context(), asOperator, w.webhook().Cursor, events.ReadOptions{Size: 1})
-	if w.webhook().Version == 0 || directory.KindOf(err) != directory.KindGone { // The sender turns this error into snapshot.needed.
+	if w.webhook().Version == 0 || directory.KindOf(err) != directory.KindGone {
+		// The sender turns this error into snapshot.needed.
 		t.Errorf("the webhook is %+v, and reading from its cursor returned %v", w.webhook(), err)
 	}
 }
@@ -129,7 +138,8 @@ func TestRecover_schemaDoesNotShrink(t *testing.T) {
 		name := w.backup()
 		old, _ := w.organization().Schema("urn:acme:badge")
 		w.MustApply(acme, &command.PutSchema{
-			URN: old.URN, ExpectVersion: old.Version, Resource: "User", Document: `{"id":"urn:acme:badge","attributes":[{"name":"floor","type":"string"}]}`,
+			URN: old.URN, ExpectVersion: old.Version, Resource: "User",
+			Document: `{"id":"urn:acme:badge","attributes":[{"name":"floor","type":"string"}]}`,
 		})
 		grown := w.describe()
 		done := w.restore(api.Recovery{Backup: name, Exactly: true})
@@ -144,7 +154,10 @@ func TestPreview_listsStepsPastTheDeadline(t *testing.T) {
 	name := w.backup()
 	w.damage()
 	now := w.Clock.Now()
-	w.Service.Now = func() time.Time { now = now.Add(requestTimeout / 8); return now }
+	w.Service.Now = func() time.Time {
+		now = now.Add(requestTimeout / 8)
+		return now
+	}
 	preview, untried := w.run(w.preview, api.Recovery{Backup: name}), 0
 	for _, step := range preview.Steps {
 		if step.Outcome == outcomeUntried {

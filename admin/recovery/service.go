@@ -55,7 +55,9 @@ const (
 // Operations lists the API operations that the service runs.
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
-	return []api.Handler{api.Bind(do.ListBackups, s.list), api.Bind(do.PreviewRecovery, s.preview), api.Bind(do.RecoverOrganization, s.recover)}
+	return []api.Handler{
+		api.Bind(do.ListBackups, s.list), api.Bind(do.PreviewRecovery, s.preview), api.Bind(do.RecoverOrganization, s.recover),
+	}
 }
 
 func (s *Service) list(ctx context.Context, _ api.Call, _ api.None) (api.Backups, error) {
@@ -63,7 +65,9 @@ func (s *Service) list(ctx context.Context, _ api.Call, _ api.None) (api.Backups
 	if err != nil {
 		return api.Backups{}, err
 	}
-	return api.Backups{Backups: collections.Map(found, func(b backup.Backup) api.Backup { return api.Backup{Name: b.Name, At: b.At} })}, nil
+	return api.Backups{
+		Backups: collections.Map(found, func(b backup.Backup) api.Backup { return api.Backup{Name: b.Name, At: b.At} }),
+	}, nil
 }
 
 // listBackups returns the backups, newest first.
@@ -75,7 +79,8 @@ func (s *Service) listBackups(ctx context.Context) ([]backup.Backup, error) {
 // API responses.
 func List(ctx context.Context, store *backup.Store) ([]backup.Backup, error) {
 	if store == nil {
-		return nil, directory.Errorf(directory.KindConflict, "", "backups are not configured for this region; set backup.to in the configuration of each node")
+		return nil, directory.Errorf(directory.KindConflict, "",
+			"backups are not configured for this region; set backup.to in the configuration of each node")
 	}
 	found, err := store.List(ctx)
 	if err != nil {
@@ -102,7 +107,9 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	}
 	i := backup.Index(found, wanted)
 	if i < 0 {
-		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup", "no backup matches %q; list the backups, then specify a name or a time such as 2030-01-31T12:00:00Z", directory.Truncate(wanted, 200))
+		return backup.Backup{}, directory.Errorf(directory.KindNotFound, "backup",
+			"no backup matches %q; list the backups, then specify a name or a time such as 2030-01-31T12:00:00Z",
+			directory.Truncate(wanted, 200))
 	}
 	return found[i], nil
 }
@@ -120,11 +127,13 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (or
 	}
 	switch {
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):
-		return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
+		return orgView{}, directory.Errorf(directory.KindNotFound, "backup",
+			"the copy %s has expired or was removed; specify a backup to restore the organization from", from.Name)
 	case errors.Is(read.err, fs.ErrNotExist):
 		return orgView{}, ledger.NotFound("backup", from.Name)
 	case read.err != nil:
-		return orgView{}, directory.Errorf(directory.KindConflict, "backup", "cannot read %s: %s; specify an older backup", from.Name, read.err)
+		return orgView{}, directory.Errorf(directory.KindConflict, "backup",
+			"cannot read %s: %s; specify an older backup", from.Name, read.err)
 	}
 	for o := range read.view.Organizations() {
 		return orgView{Organization: o, region: read.view}, nil
@@ -149,7 +158,8 @@ func (s *Service) startRead(from backup.Backup, name string) *backupRead {
 	go func() {
 		defer close(read.done)
 		read.err = s.Backups.Read(context.Background(), from.Name, func(r io.Reader) (err error) {
-			read.view, err = state.RestoreOrganization(r, identity, command.MaxLevel, func(o *directory.Organization) bool { return string(o.ID) == name || o.Slug == name })
+			read.view, err = state.RestoreOrganization(r, identity, command.MaxLevel,
+				func(o *directory.Organization) bool { return string(o.ID) == name || o.Slug == name })
 			return err
 		})
 	}()

@@ -13,9 +13,16 @@ type settings = directory.OrganizationFields
 // controls (slug, plan, suspension, SCIM and reference ID), the root user's address, and the break-glass addresses.
 func (p *planner) restoreSettings() {
 	old, current := p.then.Record().OrganizationFields, p.now.Record().OrganizationFields
-	old.Slug, old.Plan, old.Suspended, old.Profile = current.Slug, current.Plan, current.Suspended, current.Profile
-	old.SCIM, old.SCIMPaused, old.ReferenceID = current.SCIM, current.SCIMPaused, current.ReferenceID
-	old.Domains, old.RootEmail, old.BreakGlass = current.Domains, current.RootEmail, current.BreakGlass
+	old.Slug = current.Slug
+	old.Plan = current.Plan
+	old.Suspended = current.Suspended
+	old.Profile = current.Profile
+	old.SCIM = current.SCIM
+	old.SCIMPaused = current.SCIMPaused
+	old.ReferenceID = current.ReferenceID
+	old.Domains = current.Domains
+	old.RootEmail = current.RootEmail
+	old.BreakGlass = current.BreakGlass
 	old.Withheld = current.Withheld
 	for _, name := range p.then.Record().Withheld {
 		if !slices.Contains(old.Withheld, name) {
@@ -23,7 +30,8 @@ func (p *planner) restoreSettings() {
 		}
 	}
 	base := newStep(changeRevert, p.now.Record().ID, current.Name, nil)
-	restoreFields(p, base, old, settingsGuards(), func() settings { return p.now.Record().OrganizationFields }, p.updateSettingsCommand)
+	restoreFields(p, base, old, settingsGuards(), func() settings { return p.now.Record().OrganizationFields },
+		p.updateSettingsCommand)
 
 	base.item = base.ID
 	for _, name := range current.Withheld {
@@ -38,12 +46,18 @@ func (p *planner) restoreSettings() {
 
 func settingsGuards() []safeguard[settings] {
 	longer := func(current, old directory.Time) bool {
-		return directory.SignInPolicy{SessionLifetime: old}.Lifetime() > directory.SignInPolicy{SessionLifetime: current}.Lifetime()
+		return directory.SignInPolicy{
+			SessionLifetime: old,
+		}.Lifetime() > directory.SignInPolicy{SessionLifetime: current}.Lifetime()
 	}
 	return []safeguard[settings]{
 		newSafeguard("sign_in.require_sso", reasonStricter, func(s *settings) *bool { return &s.SignIn.RequireSSO }, turnsOff),
-		newSafeguard("sign_in.session_lifetime", reasonStricter, func(s *settings) *directory.Time { return &s.SignIn.SessionLifetime }, longer),
-		newSafeguard("sign_in.session_idle", reasonStricter, func(s *settings) *directory.Time { return &s.SignIn.SessionIdle }, raisesLimit[directory.Time]),
+		newSafeguard("sign_in.session_lifetime", reasonStricter, func(s *settings) *directory.Time {
+			return &s.SignIn.SessionLifetime
+		}, longer),
+		newSafeguard("sign_in.session_idle", reasonStricter, func(s *settings) *directory.Time {
+			return &s.SignIn.SessionIdle
+		}, raisesLimit[directory.Time]),
 		newSafeguard("single_token", reasonStricter, func(s *settings) *bool { return &s.SingleToken }, turnsOff),
 		newSafeguard("phone.may_change", reasonStricter, func(s *settings) *bool { return &s.Phone.MayChange }, turnsOn),
 		newSafeguard("phone.must_confirm", reasonStricter, func(s *settings) *bool { return &s.Phone.MustConfirm }, turnsOff),
@@ -51,7 +65,9 @@ func settingsGuards() []safeguard[settings] {
 }
 
 func (p *planner) updateSettingsCommand(next settings) command.Payload {
-	return &command.UpdateOrganization{ExpectVersion: p.now.Record().Version, OrganizationFields: command.OrganizationFields(next)}
+	return &command.UpdateOrganization{
+		ExpectVersion: p.now.Record().Version, OrganizationFields: command.OrganizationFields(next),
+	}
 }
 
 func removeString(list []string, item string) []string {
@@ -69,7 +85,9 @@ func (p *planner) restoreDomains() {
 	for _, name := range p.then.Record().Domains {
 		if next := p.now.Record().OrganizationFields; !slices.Contains(next.Domains, name) {
 			next.Domains = append(slices.Clip(next.Domains), name)
-			p.applyStep(newStep(changeRestore, name, name, p.updateSettingsCommand(next)).requireOptIn("this domain was removed and would be restored without verification"))
+			p.applyStep(newStep(changeRestore, name, name,
+				p.updateSettingsCommand(next)).requireOptIn(
+				"this domain was removed and would be restored without verification"))
 		}
 	}
 }

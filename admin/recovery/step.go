@@ -71,18 +71,22 @@ const maxValueLen = 2000
 func (s *step) describe(before, after orgView) {
 	for row := range after.AuditFrom(after.region.Seq()) {
 		for _, c := range row.Changes {
-			s.Fields = append(s.Fields, api.RecoveryField{Field: c.Field, Current: c.Old, New: c.New, Hidden: c.Old == "" && c.New == ""})
+			s.Fields = append(s.Fields, api.RecoveryField{
+				Field: c.Field, Current: c.Old, New: c.New, Hidden: c.Old == "" && c.New == "",
+			})
 		}
 	}
 	if s.values != nil {
 		current := s.values(before)
 		for i, v := range s.values(after) {
-			if v.text == current[i].text || slices.ContainsFunc(s.Fields, func(f api.RecoveryField) bool { return f.Field == v.field }) {
+			if v.text == current[i].text ||
+				slices.ContainsFunc(s.Fields, func(f api.RecoveryField) bool { return f.Field == v.field }) {
 				continue
 			}
 			field := api.RecoveryField{Field: v.field, Hidden: v.hidden}
 			if !v.hidden {
-				field.Current, field.New = directory.Truncate(current[i].text, maxValueLen), directory.Truncate(v.text, maxValueLen)
+				field.Current, field.New = directory.Truncate(current[i].text, maxValueLen), directory.Truncate(v.text,
+					maxValueLen)
 			}
 			s.Fields = append(s.Fields, field)
 		}

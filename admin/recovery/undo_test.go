@@ -16,7 +16,8 @@ func TestRecover_restoresTeamThatSharesAGroupName(t *testing.T) {
 	name := w.backup()
 	w.MustApply(acme, &command.DeleteTeam{ID: "support"})
 	w.applyAsIdP(&command.CreateGroup{
-		ID: "helpers", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayName: "Support", DisplayNameKey: "support", Attributes: "{}"},
+		ID: "helpers", Source: directory.SourceSCIM,
+		GroupFields: command.GroupFields{DisplayName: "Support", DisplayNameKey: "support", Attributes: "{}"},
 	})
 	done := w.restore(api.Recovery{Backup: name})
 	if _, ok := orZero(w.view().Organization(acme)).StoredTeam("support"); !ok {
@@ -40,14 +41,17 @@ func TestRecover_undoPreservesTheDataOfADeletedUser(t *testing.T) {
 func TestDelete_keyWithRevokedCreatorIsRestoredOnlyIfSelected(t *testing.T) {
 	for _, selected := range [][]string{nil, {"child"}} {
 		w := newWorld(t)
-		fields := directory.KeyFields{Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().At() + directory.DeletedRetention}
+		fields := directory.KeyFields{
+			Name: "Key", Rights: []string{"keys:write"}, Expires: w.view().At() + directory.DeletedRetention,
+		}
 		w.MustApply("", &command.CreateKey{ID: "parent", Hash: directory.Hash{8}, KeyFields: fields})
 		fields.Creators = []string{"operator", "key:parent"}
 		w.MustApply(acme, &command.CreateKey{ID: "child", Hash: directory.Hash{9}, KeyFields: fields})
 		w.delete()
 		w.MustApply("", &command.DeleteKey{ID: "parent"})
 		done := w.restore(api.Recovery{Also: selected})
-		if _, restored := w.view().Key(acme, "child"); restored != (selected != nil) || len(heldBackIDs(done)) != 1-len(selected) {
+		if _, restored := w.view().Key(acme, "child"); restored != (selected != nil) ||
+			len(heldBackIDs(done)) != 1-len(selected) {
 			t.Errorf("with also %q, API key restored: %t; steps: %+v", selected, restored, done.Steps)
 		}
 	}
@@ -123,12 +127,17 @@ func TestRecover_restoresTeamNamedLikeTheTeamOfADeletedGroup(t *testing.T) {
 func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	destination := directory.Cluster{ID: "two", Region: directory.Region{ID: "eu", Name: "EU", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login"}}
+	destination := directory.Cluster{
+		ID: "two", Region: directory.Region{
+			ID: "eu", Name: "EU", URL: "https://eu.example.com", LoginURL: "https://eu.example.com/login",
+		},
+	}
 	for _, state := range []directory.MoveState{directory.MoveRequested, directory.MoveConsented, directory.MoveFrozen} {
 		w.MustApply(acme, &command.StepMove{To: state, Destination: destination})
 	}
 	_, err := w.preview(t.Context(), asOperator, api.Recovery{Backup: name})
-	if refusal, ok := errors.AsType[*directory.Error](err); !ok || refusal.RetryAfter < api.BackupLocationRetry || !strings.Contains(refusal.Detail, "move") {
+	if refusal, ok := errors.AsType[*directory.Error](err); !ok || refusal.RetryAfter < api.BackupLocationRetry ||
+		!strings.Contains(refusal.Detail, "move") {
 		t.Errorf("the preview returned %v", err)
 	}
 }
@@ -152,7 +161,8 @@ func TestDelete_withoutACopyForgetsAPersonWhoCameAndWasErasedAfterTheBackup(t *t
 	if err := w.view().Snapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	if erased, other := strings.Contains(snapshot.String(), address), strings.Contains(snapshot.String(), "other@"); erased || !other {
+	if erased, other := strings.Contains(snapshot.String(), address), strings.Contains(snapshot.String(),
+		"other@"); erased || !other {
 		t.Errorf("the ledger has the erased address: %t, and the other one: %t", erased, other)
 	}
 }

@@ -14,7 +14,9 @@ func TestRecover_unverifiedAddressStaysUnverified(t *testing.T) {
 		"the organization is deleted": (*world).delete,
 		"there is no copy":            func(w *world) { w.MustApply(acme, &command.DeleteOrganization{}) },
 		"the address is changed": func(w *world) {
-			w.MustApply(acme, &command.MoveUser{ID: "kim", UserFields: createUserCommand("park", directory.SourceInvited).UserFields})
+			w.MustApply(acme, &command.MoveUser{
+				ID: "kim", UserFields: createUserCommand("park", directory.SourceInvited).UserFields,
+			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,13 +11,15 @@ import (
 // restoreUsers restores manually deleted users whose records the ledger still retains, and the data of invited users.
 // Deactivated users are reactivated only if they are selected.
 func (p *planner) restoreUsers() {
-	deprovisioned, restoredBefore := p.deprovisionedAddresses(), p.usersRestoredAfterIdPDeletion()
+	deprovisioned := p.deprovisionedAddresses()
+	restoredBefore := p.usersRestoredAfterIdPDeletion()
 	for old := range p.then.AllUsers() {
 		if deleted, ok := p.now.DeletedUser(old.ID); ok && !deleted.Expired(p.now.region.At()) {
 			p.restoreDeletedUser(deleted, deprovisioned, restoredBefore[old.ID])
 		}
 		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
-			p.applyStep(userStep(changeRevert, current, replaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
+			p.applyStep(userStep(changeRevert, current,
+				replaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
 		}
 		if current, ok := p.now.User(old.ID); ok && current.Source == directory.SourceInvited {
 			p.restoreInvitedUser(old, current)
@@ -47,11 +49,15 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	const reasonAddressChanged = "this user now has a different email address"
 	switch {
 	case old.UserNameKey != current.UserNameKey:
-		move := &command.MoveUser{ID: old.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(old).WithActive(current.Active)}
+		move := &command.MoveUser{
+			ID: old.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(old).WithActive(current.Active),
+		}
 		p.applyStep(userStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
-	case old.Source != directory.SourceInvited: // The identity provider may have changed the data before the user was converted.
+	case old.Source != directory.SourceInvited:
+		// The identity provider may have changed the data before the user was converted.
 	case !slices.Equal(old.Emails, current.Emails):
-		p.applyStep(userStep(changeRevert, old, replaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
+		p.applyStep(userStep(changeRevert, old,
+			replaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
 	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
 		p.applyStep(userStep(changeRevert, old, replaceUserCommand(current, old, current.Active)))
 	}
@@ -69,13 +75,16 @@ func (p *planner) removeUsers() {
 		if !ok || old != nil && !deleted || current.Source == directory.SourceRoot {
 			continue
 		}
-		if deleted && current.Source == directory.SourceInvited { // Revert the data first, so that a later restore finds it as it was when the user was deleted.
+		if deleted && current.Source == directory.SourceInvited {
+			// Revert the data first, so that a later restore finds it as it was when the user was deleted.
 			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue
 			}
 		}
-		s := userStep(changeRemove, current, &command.DeleteUser{ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.atTenthLevel()})
+		s := userStep(changeRemove, current, &command.DeleteUser{
+			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.atTenthLevel(),
+		})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
 			s = s.requireOptIn("this user came from the identity provider")
 		}
@@ -113,9 +122,12 @@ func userStep(change string, user *directory.User, payload command.Payload) step
 		for _, team := range access.Teams {
 			teams = append(teams, fmt.Sprintf("%s (%s)", team.Name, team.Role))
 		}
-		values := []fieldValue{visibleField("role", string(access.Role)), visibleField("roles", roles...), visibleField("teams", teams...)}
+		values := []fieldValue{
+			visibleField("role", string(access.Role)), visibleField("roles", roles...), visibleField("teams", teams...),
+		}
 		if replaces {
-			values = append(values, hiddenField("attributes", directory.WithActive(orZero(org.User(user.ID)).Attributes.Text(), true)))
+			values = append(values,
+				hiddenField("attributes", directory.WithActive(orZero(org.User(user.ID)).Attributes.Text(), true)))
 		}
 		return values
 	})
@@ -136,14 +148,19 @@ func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 		had, has := accessOf(before, id), accessOf(after, id)
 		newRole := func(role directory.RoleID) bool { return !slices.Contains(had.Roles, role) }
 		newTeam := func(team directory.TeamAccess) bool {
-			return !slices.ContainsFunc(had.Teams, func(t directory.TeamAccess) bool { return t.ID == team.ID && t.Role.Rank() >= team.Role.Rank() })
+			return !slices.ContainsFunc(had.Teams, func(t directory.TeamAccess) bool {
+				return t.ID == team.ID && t.Role.Rank() >= team.Role.Rank()
+			})
 		}
-		return has.Role.Rank() > had.Role.Rank() || slices.ContainsFunc(has.Roles, newRole) || slices.ContainsFunc(has.Teams, newTeam)
+		return has.Role.Rank() > had.Role.Rank() || slices.ContainsFunc(has.Roles, newRole) ||
+			slices.ContainsFunc(has.Teams, newTeam)
 	}
 }
 
 // replaceUserCommand returns a command that replaces the current user's fields with those of data, and sets whether the
 // user is active.
 func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
-	return &command.ReplaceUser{ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active)}
+	return &command.ReplaceUser{
+		ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active),
+	}
 }

@@ -44,7 +44,9 @@ func TestRecover_invitedUserWithDeprovisionedAddressStaysDeleted(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
-	w.applyAsIdP(&command.CreateUser{ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true)})
+	w.applyAsIdP(&command.CreateUser{
+		ID: "ann-2", Source: directory.SourceSCIM, UserFields: fieldsWithTitle("ann", "Chef", true),
+	})
 	w.applyAsIdP(&command.DeleteUser{ID: "ann-2"})
 	if w.wantHeldBack(w.restore(api.Recovery{Backup: name}), "ann"); w.user("ann").Active {
 		t.Error("the user was restored without being selected")
@@ -60,7 +62,8 @@ func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 	if got := w.user("bob").Attributes.Text(); got != fieldsWithTitle("bob", "Chef", true).Attributes {
 		t.Errorf("unexpected attributes %s", got)
 	}
-	if got, want := describeFields(done, "bob"), "active false>true; role >member; teams >Support (member); widens"; got != want {
+	if got, want := describeFields(done,
+		"bob"), "active false>true; role >member; teams >Support (member); widens"; got != want {
 		t.Errorf("the step shows %q, want %q", got, want)
 	}
 	w.restore(api.Recovery{Backup: done.Undo, Exactly: true})
@@ -98,7 +101,9 @@ func TestRecover_keepsAConcurrentWriteByIdP(t *testing.T) {
 func TestRecover_expiredMembershipDoesNotBlockARole(t *testing.T) {
 	w := newWorld(t)
 	ends := directory.Time(w.Clock.Now().Add(time.Hour).UnixMicro())
-	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "cat", Team: "support", Role: directory.RoleMember, Expires: ends}}})
+	w.MustApply(acme, &command.ChangeGrants{
+		Put: []command.Grant{{User: "cat", Team: "support", Role: directory.RoleMember, Expires: ends}},
+	})
 	name := w.backup()
 	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "cat", Role: directory.RoleOwner}}})
 	w.Advance(2 * time.Hour) // No command follows, so the ledger's time lags behind the clock.
@@ -127,7 +132,9 @@ func TestRecover_lowersARoleOnlyInExactMode(t *testing.T) {
 func TestRecover_accessRestoredFromALossStaysEnded(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		w := newWorld(t)
-		w.MustApply(acme, &command.PutAccess{ExpectVersion: w.mappingsVersion(), Settings: directory.AccessSettings{Mode: directory.AccessManual}})
+		w.MustApply(acme, &command.PutAccess{
+			ExpectVersion: w.mappingsVersion(), Settings: directory.AccessSettings{Mode: directory.AccessManual},
+		})
 		without := w.describe()
 		var loss uint64
 		for l := range w.organization().Losses() {
@@ -181,7 +188,9 @@ func TestRecover_heldBackStepsLeaveTimeForOtherSteps(t *testing.T) {
 	for i := range leavers {
 		w.applyAsIdP(&command.DeleteUser{ID: id(i)})
 	}
-	w.MustApply(acme, &command.ChangeGrants{Drop: []command.Grant{{User: "ann", Team: "support"}, {User: "cat", Role: directory.RoleOwner}}})
+	w.MustApply(acme, &command.ChangeGrants{
+		Drop: []command.Grant{{User: "ann", Team: "support"}, {User: "cat", Role: directory.RoleOwner}},
+	})
 	try := w.Service.Try
 	w.Service.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
 		w.Advance(requestTimeout / 20)

@@ -37,23 +37,28 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		copy:    func(to, from *fields) { to.Secret, to.Previous = from.Secret, from.Previous },
 	}
 	wanted, now := webhookFields(old), webhookFields(current)
-	if old.Version == current.Version || !secret.weakens(&now, &wanted) { // Re-encryption changes a secret's bytes, but not the version.
+	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
+		// Re-encryption changes a secret's bytes, but not the version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
 		secret,
-		newSafeguard(id+"url", "this webhook now has a different URL", func(w *fields) *string { return &w.URL }, func(now, then string) bool { return now != then }),
+		newSafeguard(id+"url", "this webhook now has a different URL", func(w *fields) *string { return &w.URL },
+			func(now, then string) bool { return now != then }),
 		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, sendsMore),
 		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, addsItems),
 		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, turnsOff),
 	}
-	latest := func() *directory.Webhook { // If the webhook was just deleted, use its last version, so that the ledger rejects the step.
+	latest := func() *directory.Webhook {
+		// If the webhook was just deleted, use its last version, so that the ledger rejects the step.
 		if w, ok := p.now.region.Webhook(old.Organization, old.ID); ok {
 			return w
 		}
 		return current
 	}
-	restoreFields(p, webhookStep(changeRevert, old, nil), wanted, guards, func() fields { return webhookFields(latest()) }, func(next fields) command.Payload {
+	restoreFields(p, webhookStep(changeRevert, old, nil), wanted, guards, func() fields {
+		return webhookFields(latest())
+	}, func(next fields) command.Payload {
 		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
 			next.Moves, next.From = true, move.StaleCursor
 		}
@@ -65,7 +70,8 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 // except log events.
 func sendsMore(current, old []string) bool {
 	now := directory.Webhook{WebhookFields: directory.WebhookFields{Types: current}}
-	return len(old) == 0 && len(current) > 0 || slices.ContainsFunc(old, func(eventType string) bool { return !now.Wants(eventType) })
+	return len(old) == 0 && len(current) > 0 ||
+		slices.ContainsFunc(old, func(eventType string) bool { return !now.Wants(eventType) })
 }
 
 func (p *planner) removeWebhooks() {

@@ -80,7 +80,12 @@ func (d *draft) reconcileUsers() {
 			fork.DeleteUser(o, user)
 			fork.DeleteStaleCredentials(o, user.UserNameKey)
 			fork.PutDeleted(o, &directory.DeletedUser{
-				Organization: t.Organization, User: user, Groups: groups, Seq: fork.NextSeq(), Deleted: t.Deleted, Expires: t.Deleted + directory.DeletedRetention,
+				Organization: t.Organization,
+				User:         user,
+				Groups:       groups,
+				Seq:          fork.NextSeq(),
+				Deleted:      t.Deleted,
+				Expires:      t.Deleted + directory.DeletedRetention,
 			})
 		case user.Active && (inactive || d.isAddressUncertain(user)):
 			if active {
@@ -151,7 +156,10 @@ func (d *draft) reconcileWebhooks() {
 func (d *draft) reconcileSettings() {
 	org, t := *d.o.Record(), d.tombstone
 	if t.Detailed {
-		org.SignIn, org.Phone, org.SingleToken, org.Withheld = t.SignIn, t.Phone, t.SingleToken, t.Withheld
+		org.SignIn = t.SignIn
+		org.Phone = t.Phone
+		org.SingleToken = t.SingleToken
+		org.Withheld = t.Withheld
 		org.SCIM, org.SCIMPaused = t.SCIM, t.SCIMPaused
 		org.Domains = slices.DeleteFunc(slices.Clone(org.Domains), func(name string) bool {
 			removed := !d.unchanged[d.o.DomainFingerprint(name)]

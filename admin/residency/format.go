@@ -30,22 +30,31 @@ type reportWriter struct{ bytes.Buffer }
 func formatReport(r *api.Residency) []byte {
 	var p reportWriter
 	p.writeTable(api.ResidencyTitle, [][]any{
-		{"as of", r.At}, {"region", r.Region + ", " + r.Name}, {"cluster", r.Cluster}, {"organizations", r.Organizations}, {"nodes", len(r.Nodes)},
+		{"as of", r.At}, {"region", r.Region + ", " + r.Name}, {"cluster", r.Cluster},
+		{"organizations", r.Organizations}, {"nodes", len(r.Nodes)},
 	})
 	for _, node := range r.Nodes {
 		p.writeNode(&node)
 	}
-	p.writeTable("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any { return []any{b.At, b.Name} }), "TAKEN", "FILE")
+	p.writeTable("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any {
+		return []any{b.At, b.Name}
+	}), "TAKEN", "FILE")
 	p.writeTable("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
 		return []any{k.ID, k.Active, k.Secrets, k.Backups}
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
-	p.writeTable("Nodes and backups that could not be checked", collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
-	p.writeTable("Region administrators, in addition to holders of the operator token", collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
-		return []any{a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"), cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP}
-	}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")
-	p.writeTable("Backups and archives that were manually exported or imported in the last year", collections.Map(r.Transfers, func(t api.Transfer) []any {
-		return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
-	}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
+	p.writeTable("Nodes and backups that could not be checked",
+		collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
+	p.writeTable("Region administrators, in addition to holders of the operator token",
+		collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
+			return []any{
+				a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"),
+				cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP,
+			}
+		}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")
+	p.writeTable("Backups and archives that were manually exported or imported in the last year",
+		collections.Map(r.Transfers, func(t api.Transfer) []any {
+			return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
+		}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
 	p.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")
 	return p.Bytes()
 }
@@ -56,16 +65,20 @@ func (p *reportWriter) writeNode(n *api.NodeReport) {
 		return
 	}
 	p.writeTable("Node "+n.Node, [][]any{
-		{"address", n.Address}, {"machine", n.Machine}, {"release", n.Version}, {"volume", n.Volume}, {"key ring", n.KeyringFrom},
+		{"address", n.Address}, {"machine", n.Machine}, {"release", n.Version}, {"volume", n.Volume},
+		{"key ring", n.KeyringFrom},
 		{"takes the operator's token", n.OperatorToken},
 	})
-	p.writeTable(n.Node+" may connect to", collections.Map(n.Allowed, func(a api.Allowed) []any { return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")} }), "KIND", "GETS", "WHERE")
+	p.writeTable(n.Node+" may connect to", collections.Map(n.Allowed, func(a api.Allowed) []any {
+		return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")}
+	}), "KIND", "GETS", "WHERE")
 	slices.SortFunc(n.Called, func(a, b api.Called) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Address, b.Address))
 	})
-	p.writeTable(n.Node+" has made these connections since "+formatCell(n.Since), collections.Map(n.Called, func(c api.Called) []any {
-		return []any{c.Kind, c.Host, c.Address, c.Count, c.First, c.Last}
-	}), "KIND", "HOST", "ADDRESS", "TIMES", "FIRST", "LAST")
+	p.writeTable(n.Node+" has made these connections since "+formatCell(n.Since),
+		collections.Map(n.Called, func(c api.Called) []any {
+			return []any{c.Kind, c.Host, c.Address, c.Count, c.First, c.Last}
+		}), "KIND", "HOST", "ADDRESS", "TIMES", "FIRST", "LAST")
 }
 
 func (p *reportWriter) writeTable(title string, rows [][]any, headers ...any) {

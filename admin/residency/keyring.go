@@ -100,7 +100,8 @@ func keyUsage(view *state.View, nodes []api.NodeReport, backups backupInventory)
 func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api.Keyring, error) {
 	for _, node := range s.collectNodeReports(ctx) {
 		if node.ActiveKey != s.Keyring.ActiveID() {
-			return api.Keyring{}, directory.Errorf(directory.KindConflict, "", "node %s does not respond or has a different active key; give every node the same key ring first", node.Node)
+			return api.Keyring{}, directory.Errorf(directory.KindConflict, "",
+				"node %s does not respond or has a different active key; give every node the same key ring first", node.Node)
 		}
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())
@@ -109,7 +110,8 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 	}
 	for _, owner := range view.SecretOwners() {
 		if p := s.buildReseal(view, owner); len(p.Secrets) > 0 {
-			if _, err := s.ProposeCommand(ctx, command.Command{Organization: owner, Actor: call.Actor, Payload: p}); err != nil {
+			if _, err := s.ProposeCommand(ctx,
+				command.Command{Organization: owner, Actor: call.Actor, Payload: p}); err != nil {
 				return api.Keyring{}, err
 			}
 		}

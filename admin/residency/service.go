@@ -40,11 +40,19 @@ type Service struct {
 // Operations lists the API operations that the service runs.
 func (s *Service) Operations() []api.Handler {
 	do := api.Do
-	return []api.Handler{api.Bind(do.GetResidency, s.report), api.Bind(do.SaveResidency, s.downloadReport), api.Bind(do.GetKeyring, s.getKeyring), api.Bind(do.Reseal, s.reseal)}
+	return []api.Handler{
+		api.Bind(do.GetResidency, s.report),
+		api.Bind(do.SaveResidency, s.downloadReport),
+		api.Bind(do.GetKeyring, s.getKeyring),
+		api.Bind(do.Reseal, s.reseal),
+	}
 }
 
 // transferEvents lists the events in the region's audit log that record a data transfer.
-var transferEvents = []string{"backup.taken", "archive.taken", "archive.copied", directory.AuditOrganizationMoved, "organization.arrived", "organization.copied"}
+var transferEvents = []string{
+	"backup.taken", "archive.taken", "archive.copied", directory.AuditOrganizationMoved, "organization.arrived",
+	"organization.copied",
+}
 
 // reportTimeout is how long a report waits for the nodes, and again for the backup location.
 const reportTimeout = 8 * time.Second
@@ -54,20 +62,33 @@ func (s *Service) report(ctx context.Context, _ api.Call, _ api.None) (api.Resid
 	if err != nil {
 		return api.Residency{}, err
 	}
-	r := api.Residency{Region: s.Region.ID, Name: s.Region.Name, Cluster: view.Identity().Cluster, Organizations: view.OrganizationCount(), Nodes: s.collectNodeReports(ctx)}
+	r := api.Residency{
+		Region:        s.Region.ID,
+		Name:          s.Region.Name,
+		Cluster:       view.Identity().Cluster,
+		Organizations: view.OrganizationCount(),
+		Nodes:         s.collectNodeReports(ctx),
+	}
 	inventory := s.inspectBackups(ctx)
 	r.At, r.Backups, r.Keyring = time.Now().UTC(), inventory.list, keyUsage(view, r.Nodes, inventory)
 	for key := range view.KeysOf("") {
 		if !key.Expired(view.At()) {
 			r.Administrators = append(r.Administrators, api.RegionAdmin{
-				ID: string(key.ID), Name: key.Name, Rights: key.EffectivePermissions(), LastUsed: key.LastUsed.UTCOrNil(), LastIP: key.LastIP,
-				Organizations: collections.Map(key.Organizations, func(id directory.OrganizationID) string { return string(id) }),
+				ID:       string(key.ID),
+				Name:     key.Name,
+				Rights:   key.EffectivePermissions(),
+				LastUsed: key.LastUsed.UTCOrNil(),
+				LastIP:   key.LastIP,
+				Organizations: collections.Map(key.Organizations,
+					func(id directory.OrganizationID) string { return string(id) }),
 			})
 		}
 	}
 	for row := range view.RegionAudit() {
 		if slices.Contains(transferEvents, row.Event) && row.Actor != "jobs" {
-			r.Transfers = append(r.Transfers, api.Transfer{At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Cluster: row.Detail})
+			r.Transfers = append(r.Transfers, api.Transfer{
+				At: row.At.UTC(), Actor: row.Actor, Event: row.Event, Subject: row.Subject, Cluster: row.Detail,
+			})
 		}
 	}
 	return r, nil

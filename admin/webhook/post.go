@@ -27,7 +27,9 @@ type Response struct {
 
 // Post sends a payload once, signed with each of the keys. It returns an error only if there was no response. The error
 // never contains the URL, which may include a password.
-func Post(ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, payload Payload) (Response, error) {
+func Post(
+	ctx context.Context, client *http.Client, address string, keys []Key, now time.Time, payload Payload,
+) (Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload.Body))
 	if err != nil {
 		return Response{}, errors.New("the query string is malformed")
@@ -43,7 +45,9 @@ func Post(ctx context.Context, client *http.Client, address string, keys []Key, 
 	}
 	defer response.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 64<<10)) // drain the body so that the connection can be reused
-	return Response{Status: response.StatusCode, RetryAfter: parseRetryAfter(response.Header, now), Location: redirectTarget(response)}, nil
+	return Response{
+		Status: response.StatusCode, RetryAfter: parseRetryAfter(response.Header, now), Location: redirectTarget(response),
+	}, nil
 }
 
 // parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110 §10.2.3). A date is taken

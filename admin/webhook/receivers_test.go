@@ -203,7 +203,8 @@ func TestWebhook_pausesAfterStatusGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.Gone != nil || hook.Failing != nil || hook.Paused || hook.Cursor != created.Cursor {
+	if hook, err = w.Update(t.Context(), call, resume); err != nil || hook.Gone != nil || hook.Failing != nil ||
+		hook.Paused || hook.Cursor != created.Cursor {
 		t.Errorf("after resuming: %+v, %v", hook, err)
 	}
 	w.startSenders(t)
@@ -267,12 +268,15 @@ func TestWebhook_honorsRetryAfter(t *testing.T) {
 // The result of a delivery reports the target of a redirect, without its credentials and query.
 func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 	w := newWorld(t)
-	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }} // like the egress client
+	// like the egress client
+	w.HTTP = &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	target := newReceiver(t)
-	r, _ := newFixedReceiver(t, http.StatusMovedPermanently, "Location", strings.Replace(target.URL, "//", "//us:er@", 1)+"/events?key=1")
+	r, _ := newFixedReceiver(t, http.StatusMovedPermanently, "Location",
+		strings.Replace(target.URL, "//", "//us:er@", 1)+"/events?key=1")
 	created := w.create(t, r)
 	delivery, err := w.Test(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.None{})
-	if err != nil || delivery.Status != http.StatusMovedPermanently || delivery.Problem != "the answer leads to "+target.URL+"/events" {
+	if err != nil || delivery.Status != http.StatusMovedPermanently ||
+		delivery.Problem != "the answer leads to "+target.URL+"/events" {
 		t.Errorf("%+v, %v", delivery, err)
 	}
 }
@@ -282,17 +286,23 @@ func TestWebhook_reportsRedirectTargetWithoutSecrets(t *testing.T) {
 func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r)
-	for _, address := range []string{strings.Replace(r.URL, "//", "//user:password@", 1) + "/events", strings.Replace(r.URL, "//", "//user@", 1)} {
+	for _, address := range []string{
+		strings.Replace(r.URL, "//", "//user:password@", 1) + "/events", strings.Replace(r.URL, "//", "//user@", 1),
+	} {
 		_, err := w.Create(t.Context(), w.call, api.WebhookFields{Name: "x", URL: address})
 		patch, _ := api.NewPatch[api.WebhookFields](map[string]string{"url": address})
 		_, updateErr := w.Update(t.Context(), api.Call{Organization: acme, ID: created.ID}, patch)
 		for _, err := range []error{err, updateErr} {
-			if apiErr, ok := err.(*directory.Error); !ok || apiErr.Field != "url" || !strings.Contains(apiErr.Error(), "password") {
+			if apiErr, ok := err.(*directory.Error); !ok || apiErr.Field != "url" ||
+				!strings.Contains(apiErr.Error(), "password") {
 				t.Errorf("%s: %v", address, err)
 			}
 		}
 	}
-	w.ledger.MustApply(acme, &command.PutWebhook{ID: "old", Secret: []byte("x"), WebhookFields: directory.WebhookFields{Name: "Old", URL: strings.Replace(r.URL, "//", "//user:password@", 1)}})
+	w.ledger.MustApply(acme, &command.PutWebhook{
+		ID: "old", Secret: []byte("x"),
+		WebhookFields: directory.WebhookFields{Name: "Old", URL: strings.Replace(r.URL, "//", "//user:password@", 1)},
+	})
 	patch, _ := api.NewPatch[api.WebhookFields](map[string]bool{"paused": true})
 	if paused, err := w.Update(t.Context(), api.Call{Organization: acme, ID: "old"}, patch); err != nil || !paused.Paused {
 		t.Errorf("pausing an existing webhook: %+v, %v", paused, err)
@@ -318,7 +328,9 @@ func TestWebhook_signsRawBody(t *testing.T) {
 			_, _ = io.WriteString(mac, r.Header.Get("webhook-id")+"."+r.Header.Get("webhook-timestamp")+"."+string(body))
 			return r.Header.Get("webhook-signature") == "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil))
 		}
-		valid <- [2]bool{check(body) && bytes.Contains(body, []byte(`R\u0026D \u003cx\u003e`)), check(bytes.TrimSpace(reencoded.Bytes()))}
+		valid <- [2]bool{
+			check(body) && bytes.Contains(body, []byte(`R\u0026D \u003cx\u003e`)), check(bytes.TrimSpace(reencoded.Bytes())),
+		}
 	}))
 	t.Cleanup(server.Close)
 	w.createUser("ada")

@@ -84,7 +84,8 @@ func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bo
 			return
 		}
 		if expedited == nil {
-			expedited = &expediteState{upTo: w.Cursor, outdated: make(map[string]bool), retryAt: w.Resume} // honor a Retry-After that the previous leader received
+			// honor a Retry-After that the previous leader received
+			expedited = &expediteState{upTo: w.Cursor, outdated: make(map[string]bool), retryAt: w.Resume}
 		}
 		var wait time.Duration
 		if !expedited.isThrottled(s.Now()) {
@@ -100,8 +101,12 @@ func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bo
 
 // waitForRetry waits until the next attempt is due or the webhook is changed. While it waits, it sends events that end
 // access, as long as the receiver responds and has not sent Retry-After.
-func (s *Service) waitForRetry(ctx context.Context, w *directory.Webhook, wait time.Duration, expedited *expediteState, isLeader func() bool) {
-	end, responsive, retry := time.Now().Add(wait), true, true
+func (s *Service) waitForRetry(
+	ctx context.Context, w *directory.Webhook, wait time.Duration, expedited *expediteState, isLeader func() bool,
+) {
+	end := time.Now().Add(wait)
+	responsive := true
+	retry := true
 	for ctx.Err() == nil && isLeader() {
 		left := max(time.Until(end), expedited.retryAt.UTC().Sub(s.Now()))
 		if left <= 0 {
@@ -118,7 +123,8 @@ func (s *Service) waitForRetry(ctx context.Context, w *directory.Webhook, wait t
 			return
 		}
 		if responsive && !expedited.isThrottled(s.Now()) {
-			responsive, retry = s.expedite(ctx, current, view, expedited, retry), false
+			responsive = s.expedite(ctx, current, view, expedited, retry)
+			retry = false
 		}
 		s.Events.Wait(ctx, view.Seq(), left)
 	}
@@ -135,7 +141,8 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 	began := s.Now()
 	for i := range page.Events {
 		event := &page.Events[i]
-		if w.Wants(event.Type) || event.Type == typeSnapshot || event.Kind == directory.OrganizationMoved && w.Organization != "" {
+		if w.Wants(event.Type) || event.Type == typeSnapshot ||
+			event.Kind == directory.OrganizationMoved && w.Organization != "" {
 			attempt := s.deliver(ctx, w, event, expedited)
 			if ctx.Err() != nil {
 				return s.timestamp() // this node is stopping; the next leader will retry
@@ -176,7 +183,10 @@ func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.
 		return page, err
 	}
 	lost, err := s.Events.ExpiredPosition(ctx, call)
-	needed := events.PositionedEvent{Position: lost, Event: api.Event{ID: events.Cursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization}}
+	needed := events.PositionedEvent{
+		Position: lost,
+		Event:    api.Event{ID: events.Cursor(lost), Type: typeSnapshot, Time: s.Now().UTC(), Organization: call.Organization},
+	}
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
@@ -238,7 +248,9 @@ const maxExpeditedRetries = 100
 //
 // Every expedited event is sent again later, in order. The early copy has its own ID; otherwise the receiver would drop
 // the later copy as a duplicate, and an older event would take effect last.
-func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool) (responsive bool) {
+func (s *Service) expedite(
+	ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool,
+) (responsive bool) {
 	var attempts []directory.Delivery
 	send := func(event events.PositionedEvent) bool {
 		early := event
@@ -252,7 +264,9 @@ func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *stat
 	}
 	defer func() {
 		if len(attempts) > 0 && ctx.Err() == nil {
-			s.acknowledge(ctx, w, &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Failing, Tries: attempts}, expedited)
+			s.acknowledge(ctx, w, &command.AckWebhook{
+				ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Failing, Tries: attempts,
+			}, expedited)
 		}
 	}()
 	if retry {
@@ -271,7 +285,8 @@ func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *stat
 			return false
 		}
 		for i := range page.Events {
-			if event := &page.Events[i]; expedited.visit(event) && w.Wants(event.Type) && endsAccess(page.View, event) && !send(*event) {
+			if event := &page.Events[i]; expedited.visit(event) && w.Wants(event.Type) &&
+				endsAccess(page.View, event) && !send(*event) {
 				return false
 			}
 		}
@@ -283,7 +298,8 @@ func (s *Service) expedite(ctx context.Context, w *directory.Webhook, view *stat
 // acknowledge records the delivery attempts, the webhook's position and its Retry-After deadline in the ledger. If this
 // write is lost, the same events are sent again.
 func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, expedited *expediteState) {
-	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel && expedited.isThrottled(s.Now()) {
+	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.SixthLevel &&
+		expedited.isThrottled(s.Now()) {
 		ack.Resume = expedited.retryAt
 	}
 	_, _ = s.Propose(ctx, api.Call{Caller: api.Caller{Actor: "region"}, Organization: string(w.Organization)}, ack)
@@ -294,7 +310,9 @@ func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().Uni
 func isAccepted(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
 
 // deliver makes one attempt to send an event, and stores the receiver's Retry-After deadline in expedited.
-func (s *Service) deliver(ctx context.Context, w *directory.Webhook, event *events.PositionedEvent, expedited *expediteState) directory.Delivery {
+func (s *Service) deliver(
+	ctx context.Context, w *directory.Webhook, event *events.PositionedEvent, expedited *expediteState,
+) directory.Delivery {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := s.Now()

@@ -57,7 +57,8 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		}
 		mac := hmac.New(sha256.New, key)
 		_, _ = io.WriteString(mac, req.Header.Get("webhook-id")+"."+req.Header.Get("webhook-timestamp")+"."+string(body))
-		if !slices.Contains(strings.Fields(req.Header.Get("webhook-signature")), "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil))) {
+		if !slices.Contains(strings.Fields(req.Header.Get("webhook-signature")),
+			"v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil))) {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
@@ -132,7 +133,10 @@ func (w *world) startStoppableSenders(t *testing.T) (stop func()) {
 	if err := w.Run(ctx, func() bool { return true }); err != nil {
 		t.Fatal(err)
 	}
-	stop = func() { cancel(); w.Wait() }
+	stop = func() {
+		cancel()
+		w.Wait()
+	}
 	t.Cleanup(stop)
 	return stop
 }
@@ -148,9 +152,12 @@ func (w *world) create(t *testing.T, r *receiver, types ...string) api.CreatedWe
 }
 
 func (w *world) createUser(name string) {
-	w.ledger.MustApply(acme, &command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
-	}})
+	w.ledger.MustApply(acme, &command.CreateUser{
+		ID: directory.ResourceID(name), Source: directory.SourceSCIM,
+		UserFields: command.UserFields{
+			Active: true, UserName: name, UserNameKey: name, Attributes: "{}",
+		},
+	})
 }
 
 // Subscribed events are sent in order. A rejected event is retried, and only events that end access may overtake it.
@@ -209,7 +216,8 @@ func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	w.ledger.MustApply(acme, &command.DeleteUser{ID: "p1"})
 	began := time.Now()
 	r.await(t, "user.deleted p0", "user.deleted p1")
-	if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: created.ID}, api.WebhookReplay{Skip: true}); err != nil {
+	if _, err := w.Replay(t.Context(), api.Call{Organization: acme, ID: created.ID},
+		api.WebhookReplay{Skip: true}); err != nil {
 		t.Fatal(err)
 	}
 	for got := 0; got < 3; time.Sleep(time.Millisecond) {
@@ -315,7 +323,9 @@ func TestWebhook_newLeaderKeepsBackoff(t *testing.T) {
 
 // A receiver that is down does not delay other receivers.
 func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
-	w, down, up := newWorld(t), newReceiver(t), newReceiver(t)
+	w := newWorld(t)
+	down := newReceiver(t)
+	up := newReceiver(t)
 	w.create(t, down)
 	w.create(t, up, "user.created")
 	down.Close()
@@ -358,7 +368,8 @@ func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	}
 	w.createUser("grace")
 	r.await(t, "user.created ada", "user.created alan", "user.created ada", "user.created alan", "user.created grace")
-	if delivery, err := w.Test(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK || delivery.Type != "webhook.test" {
+	if delivery, err := w.Test(t.Context(), call, api.None{}); err != nil || delivery.Status != http.StatusOK ||
+		delivery.Type != "webhook.test" {
 		t.Errorf("a test event: %+v, %v", delivery, err)
 	}
 }
@@ -369,19 +380,24 @@ func TestWebhook_rejectsInvalidFields(t *testing.T) {
 		in    api.WebhookFields
 		field string
 	}{
-		"no name":              {api.WebhookFields{URL: "https://product.example"}, "name"},
-		"no address":           {api.WebhookFields{Name: "x"}, "url"},
-		"no host":              {api.WebhookFields{Name: "x", URL: "https:///events"}, "url"},
-		"a file":               {api.WebhookFields{Name: "x", URL: "file:///etc/passwd"}, "url"},
-		"no such type":         {api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user.born"}}, "types"},
-		"prefix without a dot": {api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user"}}, "types"},
+		"no name":    {api.WebhookFields{URL: "https://product.example"}, "name"},
+		"no address": {api.WebhookFields{Name: "x"}, "url"},
+		"no host":    {api.WebhookFields{Name: "x", URL: "https:///events"}, "url"},
+		"a file":     {api.WebhookFields{Name: "x", URL: "file:///etc/passwd"}, "url"},
+		"no such type": {
+			api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user.born"}}, "types",
+		},
+		"prefix without a dot": {
+			api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user"}}, "types",
+		},
 	} {
 		_, err := w.Create(t.Context(), w.call, c.in)
 		if apiErr, ok := err.(*directory.Error); !ok || apiErr.Kind != directory.KindInvalid || apiErr.Field != c.field {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := w.Get(t.Context(), api.Call{Organization: acme, ID: "none"}, api.None{}); directory.KindOf(err) != directory.KindNotFound {
+	if _, err := w.Get(t.Context(), api.Call{Organization: acme, ID: "none"},
+		api.None{}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("unknown webhook: %v", err)
 	}
 }

@@ -47,8 +47,10 @@ func New(deps Deps) *Service { return &Service{Deps: deps, senders: newSenders()
 func (s *Service) Operations() (all []api.Handler) {
 	for _, do := range []api.WebhookOperations{api.Do.WebhookOperations, api.Do.Region.WebhookOperations} {
 		all = append(all,
-			api.Bind(do.CreateWebhook, s.Create), api.Bind(do.ListWebhooks, s.List), api.Bind(do.GetWebhook, s.Get), api.Bind(do.UpdateWebhook, s.Update),
-			api.Bind(do.DeleteWebhook, s.Delete), api.Bind(do.RotateWebhookSecret, s.RotateSecret), api.Bind(do.FinishWebhookRotation, s.FinishRotation),
+			api.Bind(do.CreateWebhook, s.Create), api.Bind(do.ListWebhooks, s.List), api.Bind(do.GetWebhook, s.Get),
+			api.Bind(do.UpdateWebhook, s.Update),
+			api.Bind(do.DeleteWebhook, s.Delete), api.Bind(do.RotateWebhookSecret, s.RotateSecret),
+			api.Bind(do.FinishWebhookRotation, s.FinishRotation),
 			api.Bind(do.ReplayWebhook, s.Replay), api.Bind(do.TestWebhook, s.Test))
 	}
 	return all
@@ -56,8 +58,15 @@ func (s *Service) Operations() (all []api.Handler) {
 
 func toAPIWebhook(w *directory.Webhook) api.Webhook {
 	out := api.Webhook{
-		ID: string(w.ID), WebhookFields: api.WebhookFields(w.WebhookFields), Rotating: len(w.Previous) > 0, Cursor: events.Cursor(w.Cursor),
-		Failing: w.Failing.UTCOrNil(), Gone: w.Gone.UTCOrNil(), Resume: w.Resume.UTCOrNil(), Created: w.Created.UTC(), Modified: w.Modified.UTC(),
+		ID:            string(w.ID),
+		WebhookFields: api.WebhookFields(w.WebhookFields),
+		Rotating:      len(w.Previous) > 0,
+		Cursor:        events.Cursor(w.Cursor),
+		Failing:       w.Failing.UTCOrNil(),
+		Gone:          w.Gone.UTCOrNil(),
+		Resume:        w.Resume.UTCOrNil(),
+		Created:       w.Created.UTC(),
+		Modified:      w.Modified.UTC(),
 	}
 	for _, d := range slices.Backward(w.Deliveries) {
 		out.Tries = append(out.Tries, toAPIDelivery(d))
@@ -143,14 +152,17 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 		return err
 	}
 	if w.WantsLogs() && !call.HasScope("logs:read") {
-		return directory.Errorf(directory.KindForbidden, "types", "subscribing to log events requires permission to read the logs")
+		return directory.Errorf(directory.KindForbidden, "types",
+			"subscribing to log events requires permission to read the logs")
 	}
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
-		return directory.Errorf(directory.KindInvalid, "url", "the URL must start with https and must not contain a fragment (#)")
+		return directory.Errorf(directory.KindInvalid, "url",
+			"the URL must start with https and must not contain a fragment (#)")
 	case u.User != nil && w.URL != oldURL: // an existing webhook with such a URL can still be paused
-		return directory.Errorf(directory.KindInvalid, "url", "the URL must not contain a user name or password; use the signature to authenticate events")
+		return directory.Errorf(directory.KindInvalid, "url",
+			"the URL must not contain a user name or password; use the signature to authenticate events")
 	}
 	return nil
 }
@@ -161,7 +173,8 @@ func (s *Service) generateSecret(w *directory.Webhook) (seal.Secret, error) {
 	if err != nil {
 		return seal.Secret{}, err
 	}
-	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key)) // some libraries accept only standard base64
+	// some libraries accept only standard base64
+	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key))
 	sealed, err := s.Keyring.Seal(s.secretLocation(w), secret)
 	w.Secret = sealed
 	return secret, err
@@ -172,8 +185,12 @@ func (s *Service) secretLocation(w *directory.Webhook) seal.Scope {
 }
 
 // put stores a webhook if its version is still current. If from is not nil, it also moves the webhook's cursor there.
-func (s *Service) put(ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition) (command.Result, error) {
-	p := &command.PutWebhook{ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
+func (s *Service) put(
+	ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition,
+) (command.Result, error) {
+	p := &command.PutWebhook{
+		ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous,
+	}
 	if from != nil {
 		p.Moves, p.From = true, *from
 	}
@@ -181,7 +198,9 @@ func (s *Service) put(ctx context.Context, call api.Call, w *directory.Webhook, 
 }
 
 // modify applies change to a copy of the current webhook and stores the result. It retries on a version conflict.
-func (s *Service) modify(ctx context.Context, call api.Call, change func(*directory.Webhook) (*directory.EventPosition, error)) (api.Webhook, error) {
+func (s *Service) modify(
+	ctx context.Context, call api.Call, change func(*directory.Webhook) (*directory.EventPosition, error),
+) (api.Webhook, error) {
 	err := ledger.RetryIfStale(func() error {
 		current, err := s.find(ctx, call)
 		if err != nil {
@@ -219,7 +238,8 @@ func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.We
 func (s *Service) RotateSecret(ctx context.Context, call api.Call, _ api.None) (rotated api.CreatedWebhook, err error) {
 	rotated.Webhook, err = s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if len(w.Previous) > 0 {
-			return nil, directory.Errorf(directory.KindConflict, "", "a secret rotation is already in progress; finish it first")
+			return nil, directory.Errorf(directory.KindConflict, "",
+				"a secret rotation is already in progress; finish it first")
 		}
 		w.Previous = w.Secret
 		secret, err := s.generateSecret(w)
@@ -244,7 +264,8 @@ func (s *Service) FinishRotation(ctx context.Context, call api.Call, _ api.None)
 func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookReplay) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		if in.Skip == (in.After != "") {
-			return nil, directory.Errorf(directory.KindInvalid, "after", "specify either an event to resume after, or that the rejected event should be skipped")
+			return nil, directory.Errorf(directory.KindInvalid, "after",
+				"specify either an event to resume after, or that the rejected event should be skipped")
 		}
 		if in.Skip && w.Failing == 0 {
 			return nil, directory.Errorf(directory.KindConflict, "skip", "there is no rejected event to skip")
@@ -278,6 +299,8 @@ func (s *Service) Test(ctx context.Context, call api.Call, _ api.None) (api.Deli
 	if err != nil {
 		return api.Delivery{}, err
 	}
-	test := events.PositionedEvent{Event: api.Event{Type: typeTest, Time: s.Now().UTC(), Organization: call.Organization, ID: "test." + s.NewID()}}
+	test := events.PositionedEvent{
+		Event: api.Event{Type: typeTest, Time: s.Now().UTC(), Organization: call.Organization, ID: "test." + s.NewID()},
+	}
 	return toAPIDelivery(s.deliver(ctx, w, &test, new(expediteState))), nil
 }

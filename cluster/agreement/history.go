@@ -86,7 +86,9 @@ func (h *History) Await(ctx context.Context, index uint64) error {
 func (h *History) At(index uint64) (sum Sum, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	i, found := slices.BinarySearchFunc(h.points, index, func(p Checkpoint, index uint64) int { return cmp.Compare(p.Index, index) })
+	i, found := slices.BinarySearchFunc(h.points, index, func(p Checkpoint, index uint64) int {
+		return cmp.Compare(p.Index, index)
+	})
 	switch {
 	case found:
 		return h.points[i].Sum, true

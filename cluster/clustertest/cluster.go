@@ -135,7 +135,8 @@ func (c *Cluster) Addresses() []string {
 func (c *Cluster) Config(i int) cluster.Config {
 	c.t.Helper()
 	s := c.nodes[i]
-	credentials, err := seal.PeerTLS(filepath.Join(s.dir, "node.crt"), filepath.Join(s.dir, "node.key"), filepath.Join(s.dir, "ca.crt"))
+	credentials, err := seal.PeerTLS(filepath.Join(s.dir, "node.crt"), filepath.Join(s.dir, "node.key"),
+		filepath.Join(s.dir, "ca.crt"))
 	if err != nil {
 		c.t.Fatalf("read credentials: %v", err)
 	}
@@ -152,9 +153,10 @@ func (c *Cluster) Config(i int) cluster.Config {
 		Credentials: credentials,
 		Keyring:     c.Keyring,
 		Timing:      cluster.Timing{Promote: 300 * time.Millisecond},
-		Logger:      slog.New(slog.NewTextHandler(testWriter{c.t}, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", s.name),
-		Exit:        func(code int) { s.exits <- code },
-		Dial:        c.Network.dialer(i),
+		Logger: slog.New(slog.NewTextHandler(testWriter{c.t},
+			&slog.HandlerOptions{Level: slog.LevelInfo})).With("node", s.name),
+		Exit: func(code int) { s.exits <- code },
+		Dial: c.Network.dialer(i),
 	}
 	if i < founders {
 		config.BootstrapExpect = founders
@@ -235,7 +237,9 @@ func (c *Cluster) Running() []int {
 func (c *Cluster) WaitReady() {
 	c.t.Helper()
 	for _, i := range c.Running() {
-		Eventually(c.t, c.nodes[i].name+" is ready", func() bool { return c.Node(i).Ready() == nil }, func() any { return c.Node(i).Ready() })
+		Eventually(c.t, c.nodes[i].name+" is ready", func() bool { return c.Node(i).Ready() == nil }, func() any {
+			return c.Node(i).Ready()
+		})
 	}
 }
 
@@ -248,7 +252,8 @@ func (c *Cluster) WaitIdle() {
 	for _, i := range c.Running() {
 		Eventually(c.t, c.nodes[i].name+" has the newest level, and knows all members", func() bool {
 			view, err := c.Node(i).View(c.t.Context(), state.Local())
-			return err == nil && view.Level() == command.MaxLevel && len(slices.Collect(view.KnownNodes())) == len(c.Node(i).Members())
+			return err == nil && view.Level() == command.MaxLevel &&
+				len(slices.Collect(view.KnownNodes())) == len(c.Node(i).Members())
 		}, nil)
 	}
 }
@@ -300,7 +305,8 @@ func (c *Cluster) WaitSameDigests() {
 		}
 		return found
 	}
-	Eventually(c.t, "all nodes have the same digest", func() bool { return len(digests()) == 1 }, func() any { return digests() })
+	Eventually(c.t, "all nodes have the same digest", func() bool { return len(digests()) == 1 },
+		func() any { return digests() })
 }
 
 func (c *Cluster) stopAll() {

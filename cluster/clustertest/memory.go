@@ -25,7 +25,10 @@ type MemoryNetwork struct {
 // another.
 func NewMemoryNetwork(delay func(from, to string) time.Duration) *MemoryNetwork {
 	return &MemoryNetwork{
-		delay: delay, listeners: map[string]*memoryListener{}, refused: map[string]time.Time{}, dialed: map[*memoryConn]struct{}{},
+		delay:     delay,
+		listeners: map[string]*memoryListener{},
+		refused:   map[string]time.Time{},
+		dialed:    map[*memoryConn]struct{}{},
 	}
 }
 
@@ -101,7 +104,10 @@ func (l *memoryListener) Accept() (net.Conn, error) {
 	}
 }
 
-func (l *memoryListener) Close() error   { l.close(); return nil }
+func (l *memoryListener) Close() error {
+	l.close()
+	return nil
+}
 func (l *memoryListener) Addr() net.Addr { return memoryAddr(l.address) }
 
 type memoryAddr string

@@ -131,7 +131,9 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
 	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")
 	calls := make(chan Conn, 8)
-	a, b, outsider := eu.listen("a", "1", calls), eu.listen("b", "2", calls), us.listen("a", "1", calls)
+	a := eu.listen("a", "1", calls)
+	b := eu.listen("b", "2", calls)
+	outsider := us.listen("a", "1", calls)
 	oldAddress := Address{ID: NewServerID("b", "1"), Host: b.config.Self.Host}
 	if conn, err := a.Dial(t.Context(), ProtocolCall, oldAddress); err == nil && !closedByPeer(t, conn) {
 		t.Error("the new incarnation accepted a call for the old one")

@@ -60,7 +60,8 @@ func (l *Link) recordFailure(to Address, err error) {
 	case isRejection(err):
 		latest, err = &s.rejected, newRejectionError(name)
 	case errors.Is(err, seal.ErrUnknownAuthority):
-		latest, err = &s.untrusted, fmt.Errorf("%w; install the current ca.pem on this node, or issue a new certificate for %s", err, name)
+		latest, err = &s.untrusted, fmt.Errorf(
+			"%w; install the current ca.pem on this node, or issue a new certificate for %s", err, name)
 	case errors.Is(err, seal.ErrRevoked), errors.Is(err, seal.ErrExpired):
 		latest, err = &s.untrusted, fmt.Errorf("%w; issue a new certificate for %s, or remove it from the region", err, name)
 	default:

@@ -51,7 +51,8 @@ func TestReportRejection_logsRepeatedAlertOnce(t *testing.T) {
 	rejected := 0
 	l := NewLink(Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), OnReject: func() { rejected++ }})
 	for port := range 5 {
-		l.reportRejection(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}, &net.OpError{Op: "remote error", Err: tls.AlertError(42)})
+		l.reportRejection(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port},
+			&net.OpError{Op: "remote error", Err: tls.AlertError(42)})
 	}
 	l.reportRejection(&net.TCPAddr{}, io.EOF)
 	if text := log.String(); rejected != 5 || strings.Count(text, "\n") != 1 || !strings.Contains(text, "pki node --replace") {

@@ -96,7 +96,9 @@ func (o *Outbox) append(kind Kind, number uint32, parts [][]byte) error {
 func (o *Outbox) flush(w io.Writer) {
 	const maxSpare = 1 << 20 // larger buffers, grown during a burst, are not reused
 	full := o.buf
-	o.buf, o.spare, o.writing = o.spare[:0], nil, true
+	o.buf = o.spare[:0]
+	o.spare = nil
+	o.writing = true
 	o.mu.Unlock()
 	_, err := w.Write(full)
 	o.mu.Lock()

@@ -207,7 +207,8 @@ func (l *Link) reportRejection(remote net.Addr, err error) {
 	switch {
 	case errors.Is(err, errOldIncarnation):
 		l.config.Logger.Debug("refused a peer connection", "remote", remote.String(), "error", err)
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, net.ErrClosed), errors.As(err, &netErr) && netErr.Timeout():
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, net.ErrClosed),
+		errors.As(err, &netErr) && netErr.Timeout():
 	default:
 		l.config.OnReject()
 		host, _, _ := net.SplitHostPort(remote.String())
@@ -366,7 +367,8 @@ func encodeHello(target, caller Address) []byte {
 	w.Text(string(target.ID))
 	w.Text(string(caller.ID))
 	w.Text(caller.Host)
-	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...) // names are short enough for a 16-bit length
+	// names are short enough for a 16-bit length
+	return append(binary.BigEndian.AppendUint16(nil, uint16(len(w.Bytes()))), w.Bytes()...)
 }
 
 func readHello(r io.Reader) (target, caller Address, err error) {
@@ -443,7 +445,8 @@ type trackedConn struct {
 	link *Link
 
 	certificate atomic.Pointer[x509.Certificate] // the peer's certificate; nil until the handshake is complete
-	checked     *seal.Authorities                // CAs that the certificate was last checked against; used only by recheckCertificates
+	// CAs that the certificate was last checked against; used only by recheckCertificates
+	checked *seal.Authorities
 }
 
 // Close implements net.Conn.

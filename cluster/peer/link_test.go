@@ -167,7 +167,8 @@ func TestLink_rejectsNameThatDiffersFromCertificate(t *testing.T) {
 
 func TestLink_rejectsOtherRegion(t *testing.T) {
 	calls := make(chan Conn, 1)
-	us, eu := newTestCA(t, "us").listen("a", "1", calls), newTestCA(t, "eu").listen("b", "1", calls)
+	us := newTestCA(t, "us").listen("a", "1", calls)
+	eu := newTestCA(t, "eu").listen("b", "1", calls)
 	_, err := us.Dial(t.Context(), ProtocolCall, Address{Host: eu.config.Self.Host})
 	if err == nil || !strings.Contains(err.Error(), `region "eu"`) {
 		t.Errorf("dial to another region: %v, want an error that names the region", err)

@@ -10,7 +10,8 @@ import (
 // leader, which has not sent it any entries yet, has committed different entries at the same indexes.
 func TestLimitCommitIndex_stopsAtLastEntryOfRequest(t *testing.T) {
 	for _, test := range []struct{ prev, last, commit, want uint64 }{
-		{prev: 3, commit: 7, want: 3}, {prev: 3, last: 5, commit: 7, want: 5}, {prev: 3, last: 9, commit: 7, want: 7}, {prev: 7, commit: 7, want: 7}, {},
+		{prev: 3, commit: 7, want: 3}, {prev: 3, last: 5, commit: 7, want: 5}, {prev: 3, last: 9, commit: 7, want: 7},
+		{prev: 7, commit: 7, want: 7}, {},
 	} {
 		args := &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: test.prev, LeaderCommitIndex: test.commit}
 		for index := test.prev + 1; index <= test.last; index++ {

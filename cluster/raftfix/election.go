@@ -35,7 +35,8 @@ func BackOffElections(ctx context.Context, r *raft.Raft) error {
 		} else {
 			recheck = time.After(base)
 			if current := r.CurrentTerm(); current > term {
-				config.ElectionTimeout, term = max(base, min(2*config.ElectionTimeout, maxElectionTimeout)), current
+				config.ElectionTimeout = max(base, min(2*config.ElectionTimeout, maxElectionTimeout))
+				term = current
 			}
 		}
 		if err := r.ReloadConfig(config); err != nil {

@@ -20,7 +20,10 @@ func TestRedial_retriesOnlyBrokenConnections(t *testing.T) {
 	for name, test := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			attempts := 0
-			_ = redial(func() error { attempts++; return test.results[attempts-1] })
+			_ = redial(func() error {
+				attempts++
+				return test.results[attempts-1]
+			})
 			if attempts != test.attempts {
 				t.Errorf("%s: %d attempts, want %d", name, attempts, test.attempts)
 			}

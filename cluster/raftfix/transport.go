@@ -33,7 +33,9 @@ type Transport struct {
 // done. onStaleLog is called if the log conflicts with an installed snapshot, and must restart the node.
 func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Transport {
 	// The channel's buffer holds one heartbeat while the main loop is busy; see handleHeartbeat.
-	t := &Transport{Network: network, logs: logs, onStaleLog: onStaleLog, requests: make(chan raft.RPC, 1), closed: make(chan struct{})}
+	t := &Transport{
+		Network: network, logs: logs, onStaleLog: onStaleLog, requests: make(chan raft.RPC, 1), closed: make(chan struct{}),
+	}
 	go t.receive()
 	return t
 }
@@ -108,7 +110,8 @@ func (t *Transport) AppendEntries(
 
 // InstallSnapshot implements raft.Transport.
 func (t *Transport) InstallSnapshot(
-	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader,
+	id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
+	data io.Reader,
 ) error {
 	if err := t.checkTerm(args.Term); err != nil {
 		return err

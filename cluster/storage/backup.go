@@ -60,8 +60,8 @@ type BackupLabel struct {
 	Founded time.Time `json:"founded"` // see state.View.Founded; zero if unknown
 }
 
-// ReadBackupLabel reads the first line of a backup. It needs no key, so the result is not authenticated. If r is not a backup, the
-// error wraps seal.ErrNotAuthentic.
+// ReadBackupLabel reads the first line of a backup. It needs no key, so the result is not authenticated. If r is not a
+// backup, the error wraps seal.ErrNotAuthentic.
 func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 	_, line, err := readLabel(r, labelBackup)
 	if err != nil {
@@ -160,7 +160,8 @@ func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (Backu
 	}
 	summary := Summarize(view)
 	if summary.Digest != [sha256.Size]byte(reader.digest.Sum(nil)) {
-		return BackupSummary{}, fmt.Errorf("verify backup: %w: the restored state differs from the saved state", errDamagedBackup)
+		return BackupSummary{}, fmt.Errorf("verify backup: %w: the restored state differs from the saved state",
+			errDamagedBackup)
 	}
 	summary.Key, summary.Size = found.Key, reader.size
 	return summary, nil

@@ -24,7 +24,10 @@ func newBackupView(t *testing.T, id seal.Identity, n int) *state.View {
 	for i := range n {
 		s.Begin(directory.Time(time.Date(2026, 3, 1, 9, 30, 0, i, time.UTC).UnixMicro()))
 		s.PutOrganization(&directory.Organization{
-			ID: directory.OrganizationID(fmt.Sprintf("org-%05d", i)), OrganizationFields: directory.OrganizationFields{Slug: fmt.Sprintf("org-%d", i), Name: "Example", RootEmail: marker}, Version: s.NextSeq(),
+			ID: directory.OrganizationID(fmt.Sprintf("org-%05d", i)),
+			OrganizationFields: directory.OrganizationFields{
+				Slug: fmt.Sprintf("org-%d", i), Name: "Example", RootEmail: marker,
+			}, Version: s.NextSeq(),
 		})
 	}
 	return s.Publish()
@@ -40,14 +43,17 @@ func mustWriteBackup(t *testing.T, view *state.View, ring *seal.Keyring) []byte 
 }
 
 func TestBackupKeys_includesKeysOfSecrets(t *testing.T) {
-	old, s := seal.GenerateKeyring(), state.New(state.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster})
-	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region, testIdentity.Cluster, ""), seal.NewSecret(marker))
+	old := seal.GenerateKeyring()
+	s := state.New(state.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster})
+	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region,
+		testIdentity.Cluster, ""), seal.NewSecret(marker))
 	if err != nil {
 		t.Fatal(err)
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Secret: secret})
 	ring := old.Rotate()
-	if keys, err := BackupKeys(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
+	if keys, err := BackupKeys(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil ||
+		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("BackupKeys() = %q, %v; want the old and the active key", keys, err)
 	}
 }
@@ -114,16 +120,27 @@ func TestVerifyBackupOf_rejectsInvalidBackups(t *testing.T) {
 		wantErr  error
 		wantText string
 	}{
-		"another region":   {backup, ring, us, errForeignFile, `region "eu"`},
-		"another cluster":  {backup, ring, other, errForeignFile, testIdentity.Cluster},
-		"another key ring": {backup, seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey, "add the key " + ring.ActiveID()},
-		"relabeled":        {bytes.Replace(backup, []byte(`"eu"`), []byte(`"us"`), 1), ring, us, seal.ErrNotAuthentic, ""},
-		"another seq":      {bytes.Replace(backup, []byte(`"seq":10`), []byte(`"seq":11`), 1), ring, testIdentity, seal.ErrNotAuthentic, ""},
-		"newer format":     {bytes.Replace(backup, []byte("backup 1 "), []byte("backup 2 "), 1), ring, testIdentity, nil, "a newer one"},
-		"a snapshot":       {bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
-		"an empty file":    {nil, ring, testIdentity, seal.ErrNotAuthentic, "cut"},
-		"not a backup":     {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
-		"label too long":   {bytes.Repeat([]byte("domicile backup "), 500), ring, testIdentity, seal.ErrNotAuthentic, "too long"},
+		"another region":  {backup, ring, us, errForeignFile, `region "eu"`},
+		"another cluster": {backup, ring, other, errForeignFile, testIdentity.Cluster},
+		"another key ring": {
+			backup, seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey, "add the key " + ring.ActiveID(),
+		},
+		"relabeled": {bytes.Replace(backup, []byte(`"eu"`), []byte(`"us"`), 1), ring, us, seal.ErrNotAuthentic, ""},
+		"another seq": {
+			bytes.Replace(backup, []byte(`"seq":10`), []byte(`"seq":11`), 1), ring, testIdentity, seal.ErrNotAuthentic, "",
+		},
+		"newer format": {
+			bytes.Replace(backup, []byte("backup 1 "), []byte("backup 2 "), 1), ring, testIdentity, nil, "a newer one",
+		},
+		"a snapshot": {
+			bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, testIdentity,
+			seal.ErrNotAuthentic, "no backup file",
+		},
+		"an empty file": {nil, ring, testIdentity, seal.ErrNotAuthentic, "cut"},
+		"not a backup":  {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
+		"label too long": {
+			bytes.Repeat([]byte("domicile backup "), 500), ring, testIdentity, seal.ErrNotAuthentic, "too long",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -262,9 +279,11 @@ func FuzzReadLabel(f *testing.F) {
 // The copy of a deleted organization is sealed like a backup. Its label identifies the ledger and the keys that its
 // secrets need.
 func TestBackup_supportsSingleOrganization(t *testing.T) {
-	old, s := seal.GenerateKeyring(), newBackupView(t, testIdentity, 3).Fork()
+	old := seal.GenerateKeyring()
+	s := newBackupView(t, testIdentity, 3).Fork()
 	const id = "org-00001"
-	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region, testIdentity.Cluster, id), seal.NewSecret(marker))
+	secret, err := old.Seal(directory.WebhookID("hook").SecretRow().SealContext(testIdentity.Region,
+		testIdentity.Cluster, id), seal.NewSecret(marker))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -273,13 +292,15 @@ func TestBackup_supportsSingleOrganization(t *testing.T) {
 	view, ring := s.Publish(), old.Rotate()
 	o, _ := view.Organization(id)
 	file := mustWriteBackup(t, view.Extract(o), ring)
-	if keys, err := BackupKeys(bytes.NewReader(file)); err != nil || !slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
+	if keys, err := BackupKeys(bytes.NewReader(file)); err != nil ||
+		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("keys %q, %v", keys, err)
 	}
 	if label, err := ReadBackupLabel(bytes.NewReader(file)); err != nil || !label.Founded.Equal(view.Founded().UTC()) {
 		t.Errorf("label %+v, %v", label, err)
 	}
-	if summary, err := VerifyBackup(bytes.NewReader(file), ring); err != nil || summary.Organizations != 1 || bytes.Contains(file, []byte(marker)) {
+	if summary, err := VerifyBackup(bytes.NewReader(file), ring); err != nil || summary.Organizations != 1 ||
+		bytes.Contains(file, []byte(marker)) {
 		t.Errorf("summary %+v, %v", summary, err)
 	}
 }

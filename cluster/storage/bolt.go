@@ -82,7 +82,8 @@ func openBoltFile(path string, lockTimeout time.Duration) (*raftboltdb.BoltStore
 
 // compact copies raft.db to a new file and atomically renames the copy over the original.
 func compact(dir string, lockTimeout time.Duration) (err error) {
-	from, to := filepath.Join(dir, boltFile), filepath.Join(dir, compactFile)
+	from := filepath.Join(dir, boltFile)
+	to := filepath.Join(dir, compactFile)
 	src, err := bbolt.Open(from, 0o600, boltOptions(lockTimeout))
 	if err != nil {
 		return fmt.Errorf("compact: %w", err)

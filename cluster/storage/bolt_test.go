@@ -87,7 +87,8 @@ func TestOpen_skipsCompactionBelowThresholds(t *testing.T) {
 			bench := newFixture(t)
 			createMostlyEmptyLog(t, bench)
 			before := boltSize(t, bench.dir)
-			bench.settings.compactFree, bench.settings.compactRatio = test.free, test.ratio
+			bench.settings.compactFree = test.free
+			bench.settings.compactRatio = test.ratio
 			closeStorage(t, bench.open(t))
 			if after := boltSize(t, bench.dir); after != before {
 				t.Errorf("file size went from %d to %d bytes", before, after)

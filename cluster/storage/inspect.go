@@ -36,7 +36,8 @@ func Inspect(dir string, keyring *seal.Keyring, id seal.Identity) error {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{inspectSnapshot, inspectLog} {
-		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) { // a running node may have deleted the file
+		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			// a running node may have deleted the file
 			return fmt.Errorf("%s: %w", dir, err)
 		}
 	}
@@ -74,7 +75,9 @@ func inspectLog(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	if _, err := os.Stat(path); err != nil {
 		return err
 	}
-	store, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: 50 * time.Millisecond}})
+	store, err := raftboltdb.New(raftboltdb.Options{
+		Path: path, BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: 50 * time.Millisecond},
+	})
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return nil
 	}

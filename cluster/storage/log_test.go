@@ -72,21 +72,54 @@ func TestSealedLog_roundTrip(t *testing.T) {
 
 func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 	tests := map[string]func(logs map[uint64]*raft.Log) *raft.Log{
-		"data":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Data[len(m[2].Data)-1] ^= 1; return m[2] },
-		"data truncated":     func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = m[2].Data[:20]; return m[2] },
-		"data removed":       func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = nil; return m[2] },
-		"salt":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Data[10] ^= 1; return m[2] },
-		"term":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Term++; return m[2] },
-		"type":               func(m map[uint64]*raft.Log) *raft.Log { m[2].Type = raft.LogNoop; return m[2] },
-		"extensions":         func(m map[uint64]*raft.Log) *raft.Log { m[3].Extensions[70] ^= 1; return m[3] },
-		"extensions removed": func(m map[uint64]*raft.Log) *raft.Log { m[3].Extensions = nil; return m[3] },
-		"extensions added":   func(m map[uint64]*raft.Log) *raft.Log { m[2].Extensions = m[3].Extensions; return m[2] },
+		"data": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Data[len(m[2].Data)-1] ^= 1
+			return m[2]
+		},
+		"data truncated": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Data = m[2].Data[:20]
+			return m[2]
+		},
+		"data removed": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Data = nil
+			return m[2]
+		},
+		"salt": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Data[10] ^= 1
+			return m[2]
+		},
+		"term": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Term++
+			return m[2]
+		},
+		"type": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Type = raft.LogNoop
+			return m[2]
+		},
+		"extensions": func(m map[uint64]*raft.Log) *raft.Log {
+			m[3].Extensions[70] ^= 1
+			return m[3]
+		},
+		"extensions removed": func(m map[uint64]*raft.Log) *raft.Log {
+			m[3].Extensions = nil
+			return m[3]
+		},
+		"extensions added": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Extensions = m[3].Extensions
+			return m[2]
+		},
 		"data and extensions swapped": func(m map[uint64]*raft.Log) *raft.Log {
 			m[3].Data, m[3].Extensions = m[3].Extensions, m[3].Data
 			return m[3]
 		},
-		"another entry": func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = m[1].Data; return m[2] },
-		"plaintext":     func(m map[uint64]*raft.Log) *raft.Log { m[2].Data = bytes.Repeat([]byte("forged"), 30); return m[2] },
+		"another entry": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Data = m[1].Data
+			return m[2]
+		},
+		"plaintext": func(m map[uint64]*raft.Log) *raft.Log {
+			m[2].Data = bytes.Repeat([]byte("forged"), 30)
+			return m[2]
+		},
 	}
 	for name, alter := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -126,12 +159,21 @@ func TestSealedLog_rejectsMovedRecords(t *testing.T) {
 // singleRecordStore is a raft.LogStore that returns the same record for every index, to simulate a tampered file.
 type singleRecordStore struct{ record *raft.Log }
 
-func (m *singleRecordStore) FirstIndex() (uint64, error)          { return 1, nil }
-func (m *singleRecordStore) LastIndex() (uint64, error)           { return 9, nil }
-func (m *singleRecordStore) GetLog(_ uint64, log *raft.Log) error { *log = *m.record; return nil }
-func (m *singleRecordStore) StoreLog(log *raft.Log) error         { m.record = log; return nil }
-func (m *singleRecordStore) StoreLogs(logs []*raft.Log) error     { m.record = logs[0]; return nil }
-func (m *singleRecordStore) DeleteRange(uint64, uint64) error     { return nil }
+func (m *singleRecordStore) FirstIndex() (uint64, error) { return 1, nil }
+func (m *singleRecordStore) LastIndex() (uint64, error)  { return 9, nil }
+func (m *singleRecordStore) GetLog(_ uint64, log *raft.Log) error {
+	*log = *m.record
+	return nil
+}
+func (m *singleRecordStore) StoreLog(log *raft.Log) error {
+	m.record = log
+	return nil
+}
+func (m *singleRecordStore) StoreLogs(logs []*raft.Log) error {
+	m.record = logs[0]
+	return nil
+}
+func (m *singleRecordStore) DeleteRange(uint64, uint64) error { return nil }
 
 func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
 	ring := seal.GenerateKeyring()
@@ -142,10 +184,14 @@ func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
 		id   seal.Identity
 		want error
 	}{
-		"another node of the same cluster": {ring, seal.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster, Node: "eu-2"}, nil},
-		"another region":                   {ring, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, seal.ErrNotAuthentic},
-		"another cluster":                  {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
-		"another key ring":                 {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
+		"another node of the same cluster": {
+			ring, seal.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster, Node: "eu-2"}, nil,
+		},
+		"another region": {
+			ring, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, seal.ErrNotAuthentic,
+		},
+		"another cluster":  {ring, seal.Identity{Region: "eu", Cluster: "another"}, seal.ErrNotAuthentic},
+		"another key ring": {seal.GenerateKeyring(), testIdentity, seal.ErrUnknownKey},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

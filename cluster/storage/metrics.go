@@ -44,8 +44,10 @@ func newMetrics() *metrics {
 		diskFreeBytes: gauge("disk_free_bytes", "Bytes available to this process on the disk that holds the data directory."),
 		diskLimit:     gauge("disk_limit_bytes", "Free space threshold in bytes below which writes are rejected."),
 		snapshotBytes: gauge("snapshot_bytes", "Size of the newest snapshot before encryption."),
-		slowCalls:     prometheus.NewCounterVec(counter("slow_calls_total", "Disk operations that took longer than two seconds."), []string{"op"}),
-		stalls:        prometheus.NewCounter(counter("stalls_total", "Disk operations that exceeded the stall timeout, which stops the node.")),
+		slowCalls: prometheus.NewCounterVec(counter("slow_calls_total",
+			"Disk operations that took longer than two seconds."), []string{"op"}),
+		stalls: prometheus.NewCounter(counter("stalls_total",
+			"Disk operations that exceeded the stall timeout, which stops the node.")),
 	}
 	for _, op := range ops {
 		m.slowCalls.WithLabelValues(op)

@@ -78,11 +78,14 @@ func (f NodeFile) check(id seal.Identity) error {
 	const advice = "configure the node with its own data directory and certificate"
 	switch {
 	case f.Region != id.Region:
-		return fmt.Errorf("this data directory belongs to region %q, but the node's certificate is for region %q: %s", f.Region, id.Region, advice)
+		return fmt.Errorf("this data directory belongs to region %q, but the node's certificate is for region %q: %s",
+			f.Region, id.Region, advice)
 	case f.Cluster != id.Cluster:
-		return fmt.Errorf("this data directory belongs to cluster %s, but the node's certificate is for cluster %s: %s", f.Cluster, id.Cluster, advice)
+		return fmt.Errorf("this data directory belongs to cluster %s, but the node's certificate is for cluster %s: %s",
+			f.Cluster, id.Cluster, advice)
 	case f.Node != id.Node:
-		return fmt.Errorf("this data directory belongs to node %q, but the node's certificate is for node %q: %s", f.Node, id.Node, advice)
+		return fmt.Errorf("this data directory belongs to node %q, but the node's certificate is for node %q: %s",
+			f.Node, id.Node, advice)
 	}
 	return nil
 }

@@ -39,20 +39,33 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 		}
 		return dir
 	}
-	region, cluster, node := testIdentity, testIdentity, testIdentity
-	region.Region, cluster.Cluster, node.Node = "us", "another", "eu-2"
+	region := testIdentity
+	cluster := testIdentity
+	node := testIdentity
+	region.Region = "us"
+	cluster.Cluster = "another"
+	node.Node = "eu-2"
 	tests := map[string]struct {
 		dir      string
 		id       seal.Identity
 		wantText []string
 	}{
-		"another region":        {ownDir, region, []string{`belongs to region "eu"`, `certificate is for region "us"`, "its own data directory"}},
-		"another cluster":       {ownDir, cluster, []string{"belongs to cluster " + testIdentity.Cluster, "cluster another", "its own data directory"}},
-		"another node":          {ownDir, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
-		"newer format":          {dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"}},
-		"damaged":               {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "join again"}},
-		"empty":                 {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},
-		"no incarnation":        {dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"}},
+		"another region": {
+			ownDir, region, []string{`belongs to region "eu"`, `certificate is for region "us"`, "its own data directory"},
+		},
+		"another cluster": {
+			ownDir, cluster,
+			[]string{"belongs to cluster " + testIdentity.Cluster, "cluster another", "its own data directory"},
+		},
+		"another node": {ownDir, node, []string{`belongs to node "eu-1"`, `node "eu-2"`, "its own data directory"}},
+		"newer format": {
+			dirWithFile(nodeFile, `{"format":2,"region":"eu"}`), testIdentity, []string{"format 2", "a newer one"},
+		},
+		"damaged": {dirWithFile(nodeFile, `{"format":1,`), testIdentity, []string{"damaged", "join again"}},
+		"empty":   {dirWithFile(nodeFile, ``), testIdentity, []string{"damaged"}},
+		"no incarnation": {
+			dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"},
+		},
 		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"does not say whose", "join again"}},
 		"not a directory":       {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
 	}

@@ -143,7 +143,8 @@ func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	if err := r.recordSoleKey(stable, next.ActiveID()); err != nil {
 		return err
 	}
-	r.config.Logger.Info("sealed the log and the snapshots with the active key", "key", next.ActiveID(), "took", time.Since(start))
+	r.config.Logger.Info("sealed the log and the snapshots with the active key", "key", next.ActiveID(), "took",
+		time.Since(start))
 	return nil
 }
 
@@ -250,6 +251,7 @@ func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	_, err = os.Stat(filepath.Join(s.dir, sink.ID())) // if the clock went backward, raft may have pruned the copy as the oldest snapshot
+	// if the clock went backward, raft may have pruned the copy as the oldest snapshot
+	_, err = os.Stat(filepath.Join(s.dir, sink.ID()))
 	return err
 }

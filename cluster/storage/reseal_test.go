@@ -18,7 +18,9 @@ import (
 
 func TestReseal_removesAllUsesOfOldKey(t *testing.T) {
 	bench := newFixture(t)
-	s, old, entries := bench.open(t), bench.ring.ActiveID(), newLogEntries(1, copyEntries+1, 1)
+	s := bench.open(t)
+	old := bench.ring.ActiveID()
+	entries := newLogEntries(1, copyEntries+1, 1)
 	storeEntries(t, s.Logs, entries)
 	takeSnapshot(t, s.Snapshots, 5, 1, []byte("older"))
 	takeSnapshot(t, s.Snapshots, 9, 1, []byte(marker))
@@ -121,7 +123,8 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 			// A new leader replaces the end of the log.
 			term++
 			entries := newLogEntries(last-1, last+2, term)
-			err := errors.Join(s.Stable.SetUint64([]byte(CurrentTerm), term), s.Logs.DeleteRange(last-1, last), s.Logs.StoreLogs(entries),
+			err := errors.Join(s.Stable.SetUint64([]byte(CurrentTerm), term), s.Logs.DeleteRange(last-1, last),
+				s.Logs.StoreLogs(entries),
 				model.StoreLogs(entries), s.Logs.GetLog(5, new(raft.Log)))
 			if last += 2; err != nil {
 				t.Error(err)
@@ -165,13 +168,15 @@ func TestLogCopy_replaysConcurrentWrites(t *testing.T) {
 		raft.StableStore
 	}
 	for name, write := range map[string]func(store) error{
-		"append":       func(s store) error { return s.StoreLogs(newLogEntries(21, 25, 1)) },
-		"after a gap":  func(s store) error { return s.StoreLogs(newLogEntries(2*copyEntries, 2*copyEntries+1, 2)) },
-		"overwrite":    func(s store) error { return s.StoreLogs(newLogEntries(18, 19, 2)) },
-		"compact":      func(s store) error { return s.DeleteRange(1, 10) },
-		"delete all":   func(s store) error { return s.DeleteRange(1, 20) },
-		"replace tail": func(s store) error { return errors.Join(s.DeleteRange(15, 20), s.StoreLogs(newLogEntries(15, 16, 2))) },
-		"vote":         func(s store) error { return s.SetUint64([]byte(CurrentTerm), 7) },
+		"append":      func(s store) error { return s.StoreLogs(newLogEntries(21, 25, 1)) },
+		"after a gap": func(s store) error { return s.StoreLogs(newLogEntries(2*copyEntries, 2*copyEntries+1, 2)) },
+		"overwrite":   func(s store) error { return s.StoreLogs(newLogEntries(18, 19, 2)) },
+		"compact":     func(s store) error { return s.DeleteRange(1, 10) },
+		"delete all":  func(s store) error { return s.DeleteRange(1, 20) },
+		"replace tail": func(s store) error {
+			return errors.Join(s.DeleteRange(15, 20), s.StoreLogs(newLogEntries(15, 16, 2)))
+		},
+		"vote": func(s store) error { return s.SetUint64([]byte(CurrentTerm), 7) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, model := newFixture(t).open(t), raft.NewInmemStore()
@@ -201,7 +206,9 @@ func TestReseal_waitsForSnapshotStartedWithOldKey(t *testing.T) {
 	sink, err := s.Snapshots.Create(raft.SnapshotVersionMax, 9, 1, raft.Configuration{}, 1, transport)
 	requireNoError(t, err)
 	bench.ring.Replace(bench.ring.Rotate())
-	waitUntil(t, "the resealer is waiting or done", func() bool { return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot") })
+	waitUntil(t, "the resealer is waiting or done", func() bool {
+		return s.IsResealed() || strings.Contains(bench.log.String(), "waiting for a snapshot")
+	})
 	_, err = sink.Write([]byte(marker))
 	requireNoError(t, err, sink.Close())
 	waitUntil(t, "the disk is resealed", s.IsResealed)
@@ -222,7 +229,9 @@ func TestReseal_requiresFreeSpaceAndResumesAfterRestart(t *testing.T) {
 	s, first := bench.open(t), bench.ring.ActiveID()
 	bench.ring.Replace(bench.ring.Rotate())
 	second := bench.ring.ActiveID()
-	waitUntil(t, "the resealer reports low disk space", func() bool { return strings.Contains(bench.log.String(), "make room") })
+	waitUntil(t, "the resealer reports low disk space", func() bool {
+		return strings.Contains(bench.log.String(), "make room")
+	})
 	storeEntries(t, s.Logs, newLogEntries(1, 3, 1))
 	closeStorage(t, s)
 

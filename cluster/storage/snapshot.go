@@ -40,7 +40,9 @@ type sealedSnapshots struct {
 
 // openSnapshots opens the snapshot store in the data directory and removes unfinished snapshots.
 func openSnapshots(config Config, tally *logTally, metrics *metrics) (*sealedSnapshots, error) {
-	dir, id, logger := filepath.Join(config.Dir, snapshotDirectory), config.Identity, config.Logger
+	dir := filepath.Join(config.Dir, snapshotDirectory)
+	id := config.Identity
+	logger := config.Logger
 	leftovers, err := filepath.Glob(filepath.Join(dir, "*"+temporarySuffix))
 	if err != nil {
 		return nil, fmt.Errorf("look for unfinished snapshots: %w", err)
@@ -80,7 +82,10 @@ func (s *sealedSnapshots) labelLine(index, term uint64) []byte {
 }
 
 // Create implements raft.SnapshotStore.
-func (s *sealedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+func (s *sealedSnapshots) Create(
+	version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64,
+	trans raft.Transport,
+) (raft.SnapshotSink, error) {
 	start, mark := time.Now(), s.tally.mark()
 	inner, err := s.inner.Create(version, index, term, configuration, configurationIndex, trans)
 	if err != nil {
@@ -218,7 +223,9 @@ func (s *sealedSnapshots) newestName() (string, error) {
 			continue
 		}
 		if term > newestTerm || term == newestTerm && (index > newestIndex || index == newestIndex && name > newest) {
-			newest, newestTerm, newestIndex = name, term, index
+			newest = name
+			newestTerm = term
+			newestIndex = index
 		}
 	}
 	return newest, nil
@@ -281,7 +288,8 @@ func (k *sealedSink) finish() error {
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
 	if size, ok := plainSize(k.sealed); !ok || size != k.plain {
-		err := fmt.Errorf("%d plaintext bytes produced %d encrypted bytes, which corresponds to %d plaintext bytes", k.plain, k.sealed, size)
+		err := fmt.Errorf("%d plaintext bytes produced %d encrypted bytes, which corresponds to %d plaintext bytes",
+			k.plain, k.sealed, size)
 		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
 	}
 	// raft syncs the snapshot's two files and the parent directory, but not the snapshot's own directory (raft issue

@@ -56,7 +56,9 @@ func TestSnapshot_roundTrip(t *testing.T) {
 func TestPlainSize(t *testing.T) {
 	box := seal.GenerateKeyring().Box("test")
 	known := map[int64]int64{}
-	for _, size := range []int64{0, 1, 2, sealedChunk - 1, sealedChunk, sealedChunk + 1, 2 * sealedChunk, 2*sealedChunk + 1, 500_000} {
+	for _, size := range []int64{
+		0, 1, 2, sealedChunk - 1, sealedChunk, sealedChunk + 1, 2 * sealedChunk, 2*sealedChunk + 1, 500_000,
+	} {
 		var out bytes.Buffer
 		w, err := box.NewWriter(&out, nil)
 		if err != nil {
@@ -155,7 +157,8 @@ func TestOpen_removesUnfinishedSnapshots(t *testing.T) {
 // the disk could.
 func tamperWithSnapshot(t *testing.T, dir, id string, change func(state []byte) []byte) {
 	t.Helper()
-	statePath, metaPath := filepath.Join(dir, snapshotDirectory, id, "state.bin"), filepath.Join(dir, snapshotDirectory, id, "meta.json")
+	statePath := filepath.Join(dir, snapshotDirectory, id, "state.bin")
+	metaPath := filepath.Join(dir, snapshotDirectory, id, "meta.json")
 	state, err := os.ReadFile(statePath)
 	if err != nil {
 		t.Fatal(err)
@@ -196,21 +199,43 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 		wantErr  error
 		wantText []string
 	}{
-		"another region":            {nil, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, errForeignFile, []string{`region "eu"`, `region "us"`}},
-		"another cluster":           {nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{testIdentity.Cluster}},
-		"another key ring":          {nil, testIdentity, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()}},
-		"altered label":             {flip(60), testIdentity, ring, nil, nil},
-		"altered at the end":        {flip(-1), testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"altered in the middle":     {flip(-100_000), testIdentity, ring, seal.ErrNotAuthentic, []string{"chunk"}},
-		"truncated by a byte":       {truncate(1), testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"truncated by a chunk":      {truncate(sealedChunk + sealedTag), testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"truncated after the label": {func(state []byte) []byte { return state[:bytes.IndexByte(state, '\n')+1] }, testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"empty":                     {func([]byte) []byte { return nil }, testIdentity, ring, seal.ErrNotAuthentic, nil},
-		"not a snapshot":            {func([]byte) []byte { return []byte("state\n") }, testIdentity, ring, seal.ErrNotAuthentic, []string{"no snapshot file"}},
-		"newer format":              {func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) }, testIdentity, ring, nil, []string{"a newer one"}},
-		"relabeled":                 {func(s []byte) []byte { return bytes.Replace(s, []byte(`"eu"`), []byte(`"us"`), 1) }, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, seal.ErrNotAuthentic, nil},
-		"another index":             {func(s []byte) []byte { return bytes.Replace(s, []byte(`"index":20`), []byte(`"index":21`), 1) }, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 21", "entry 20"}},
-		"the older one's file":      {nil, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 10", "entry 20"}},
+		"another region": {
+			nil, seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, errForeignFile,
+			[]string{`region "eu"`, `region "us"`},
+		},
+		"another cluster": {
+			nil, seal.Identity{Region: "eu", Cluster: "another"}, ring, errForeignFile, []string{testIdentity.Cluster},
+		},
+		"another key ring": {
+			nil, testIdentity, seal.GenerateKeyring(), seal.ErrUnknownKey, []string{"unknown key: " + ring.ActiveID()},
+		},
+		"altered label":         {flip(60), testIdentity, ring, nil, nil},
+		"altered at the end":    {flip(-1), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"altered in the middle": {flip(-100_000), testIdentity, ring, seal.ErrNotAuthentic, []string{"chunk"}},
+		"truncated by a byte":   {truncate(1), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"truncated by a chunk":  {truncate(sealedChunk + sealedTag), testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"truncated after the label": {
+			func(state []byte) []byte { return state[:bytes.IndexByte(state, '\n')+1] }, testIdentity, ring,
+			seal.ErrNotAuthentic, nil,
+		},
+		"empty": {func([]byte) []byte { return nil }, testIdentity, ring, seal.ErrNotAuthentic, nil},
+		"not a snapshot": {
+			func([]byte) []byte { return []byte("state\n") }, testIdentity, ring, seal.ErrNotAuthentic,
+			[]string{"no snapshot file"},
+		},
+		"newer format": {
+			func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) },
+			testIdentity, ring, nil, []string{"a newer one"},
+		},
+		"relabeled": {
+			func(s []byte) []byte { return bytes.Replace(s, []byte(`"eu"`), []byte(`"us"`), 1) },
+			seal.Identity{Region: "us", Cluster: testIdentity.Cluster}, ring, seal.ErrNotAuthentic, nil,
+		},
+		"another index": {
+			func(s []byte) []byte { return bytes.Replace(s, []byte(`"index":20`), []byte(`"index":21`), 1) },
+			testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 21", "entry 20"},
+		},
+		"the older one's file": {nil, testIdentity, ring, seal.ErrNotAuthentic, []string{"entry 10", "entry 20"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

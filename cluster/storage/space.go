@@ -36,10 +36,13 @@ type lowSpace struct{ free, limit uint64 }
 // startSpaceMonitor measures the disk once, and then periodically in the background until Close is called.
 func startSpaceMonitor(config Config, bolt *logFile, metrics *metrics) *spaceMonitor {
 	ctx, stop := context.WithCancel(context.Background())
-	s := &spaceMonitor{settings: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop}
+	s := &spaceMonitor{
+		settings: config.Settings, dir: config.Dir, bolt: bolt, metrics: metrics, logger: config.Logger, stop: stop,
+	}
 	s.measure()
 	s.done.Go(func() { s.run(ctx) })
-	s.done.Go(func() { bolt.RunMetrics(ctx, s.settings.SpaceCheckInterval) }) // exports the freelist gauges; see telemetry.RaftSink
+	// exports the freelist gauges; see telemetry.RaftSink
+	s.done.Go(func() { bolt.RunMetrics(ctx, s.settings.SpaceCheckInterval) })
 	return s
 }
 
@@ -109,7 +112,8 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
-		return fmt.Errorf("resealing needs %d MiB free on the disk that holds %s; make room or enlarge the disk", need>>20+1, dir)
+		return fmt.Errorf("resealing needs %d MiB free on the disk that holds %s; make room or enlarge the disk",
+			need>>20+1, dir)
 	}
 	return nil // spaceMonitor logs measurement errors
 }

@@ -172,7 +172,8 @@ func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := syncDirectory(config.Dir); err != nil { // a stored vote would be lost if raft.db's directory entry were not durable
+	if err := syncDirectory(config.Dir); err != nil {
+		// a stored vote would be lost if raft.db's directory entry were not durable
 		return nil, err
 	}
 	return snapshots, repairLog(s.bolt, newest, config.Logger)

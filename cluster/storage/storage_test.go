@@ -45,7 +45,8 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	settings := DefaultSettings()
-	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil } // independent of the real disk
+	// independent of the real disk
+	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil }
 	return &fixture{
 		dir:      t.TempDir(),
 		ring:     seal.GenerateKeyring(),
@@ -291,7 +292,9 @@ func TestStorage_createsPrivateFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	closeStorage(t, bench.open(t))
-	for name, want := range map[string]fs.FileMode{".": 0o700, nodeFile: 0o600, boltFile: 0o600, lockFile: 0o600, snapshotDirectory: 0o700} {
+	for name, want := range map[string]fs.FileMode{
+		".": 0o700, nodeFile: 0o600, boltFile: 0o600, lockFile: 0o600, snapshotDirectory: 0o700,
+	} {
 		info, err := os.Stat(filepath.Join(bench.dir, name))
 		if err != nil {
 			t.Fatal(err)

@@ -54,9 +54,15 @@ func TestWatchdog_detectsHangingCalls(t *testing.T) {
 		OpStoreLogs:   func(s *Storage) error { return s.Logs.StoreLog(newLogEntries(1, 1, 1)[0]) },
 		OpGetLog:      func(s *Storage) error { return s.Logs.GetLog(99, new(raft.Log)) },
 		OpDeleteRange: func(s *Storage) error { return s.Logs.DeleteRange(1, 1) },
-		OpBounds:      func(s *Storage) error { _, err := s.Logs.LastIndex(); return err },
-		OpSet:         func(s *Storage) error { return s.Stable.SetUint64([]byte("k"), 1) },
-		OpGet:         func(s *Storage) error { _, err := s.Stable.Get([]byte("k")); return err },
+		OpBounds: func(s *Storage) error {
+			_, err := s.Logs.LastIndex()
+			return err
+		},
+		OpSet: func(s *Storage) error { return s.Stable.SetUint64([]byte("k"), 1) },
+		OpGet: func(s *Storage) error {
+			_, err := s.Stable.Get([]byte("k"))
+			return err
+		},
 	}
 	if len(calls) != len(ops) {
 		t.Errorf("%d of %d calls are tested", len(calls), len(ops))
@@ -145,7 +151,8 @@ func TestWatchdog_doesNotReportSlowCallAsStall(t *testing.T) {
 // A process that was paused for longer than the stall timeout keeps running, because its disk did not hang.
 func TestWatchdog_ignoresProcessPause(t *testing.T) {
 	w := &watchdog{
-		slow: time.Second, stall: 10 * time.Second, calls: map[uint64]*diskCall{}, metrics: newMetrics(), logger: slog.New(slog.DiscardHandler),
+		slow: time.Second, stall: 10 * time.Second, calls: map[uint64]*diskCall{}, metrics: newMetrics(),
+		logger: slog.New(slog.DiscardHandler),
 	}
 	id := w.begin(OpStoreLogs)
 	resumed := time.Now().Add(12 * time.Second)

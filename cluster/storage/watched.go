@@ -73,13 +73,19 @@ func isDiskFull(err error) bool {
 
 // FirstIndex implements raft.LogStore.
 func (s *watchedStore) FirstIndex() (index uint64, err error) {
-	err = s.runTimed(OpBounds, func() error { index, err = s.logs.FirstIndex(); return err })
+	err = s.runTimed(OpBounds, func() error {
+		index, err = s.logs.FirstIndex()
+		return err
+	})
 	return index, err
 }
 
 // LastIndex implements raft.LogStore.
 func (s *watchedStore) LastIndex() (index uint64, err error) {
-	err = s.runTimed(OpBounds, func() error { index, err = s.logs.LastIndex(); return err })
+	err = s.runTimed(OpBounds, func() error {
+		index, err = s.logs.LastIndex()
+		return err
+	})
 	return index, err
 }
 
@@ -108,7 +114,10 @@ func (s *watchedStore) Set(key, value []byte) error {
 
 // Get implements raft.StableStore.
 func (s *watchedStore) Get(key []byte) (value []byte, err error) {
-	err = s.runTimed(OpGet, func() error { value, err = s.stable.Get(key); return err })
+	err = s.runTimed(OpGet, func() error {
+		value, err = s.stable.Get(key)
+		return err
+	})
 	return value, err
 }
 
@@ -119,6 +128,9 @@ func (s *watchedStore) SetUint64(key []byte, value uint64) error {
 
 // GetUint64 implements raft.StableStore.
 func (s *watchedStore) GetUint64(key []byte) (value uint64, err error) {
-	err = s.runTimed(OpGet, func() error { value, err = s.stable.GetUint64(key); return err })
+	err = s.runTimed(OpGet, func() error {
+		value, err = s.stable.GetUint64(key)
+		return err
+	})
 	return value, err
 }

@@ -34,18 +34,25 @@ func TestWriteFailure_stopsNode(t *testing.T) {
 		calls    []func(s *Storage) error
 		wantStop bool
 	}{
-		"entries":                              {OpStoreLogs, syscall.EIO, []func(*Storage) error{store}, true},
-		"deletion":                             {OpDeleteRange, syscall.EIO, []func(*Storage) error{remove}, true},
-		"vote":                                 {OpSet, syscall.EIO, []func(*Storage) error{set}, true},
-		"term":                                 {OpSet, syscall.EIO, []func(*Storage) error{setNumber}, true},
-		"read-only disk":                       {OpStoreLogs, &fs.PathError{Op: "write", Err: syscall.EROFS}, []func(*Storage) error{store}, true},
+		"entries":  {OpStoreLogs, syscall.EIO, []func(*Storage) error{store}, true},
+		"deletion": {OpDeleteRange, syscall.EIO, []func(*Storage) error{remove}, true},
+		"vote":     {OpSet, syscall.EIO, []func(*Storage) error{set}, true},
+		"term":     {OpSet, syscall.EIO, []func(*Storage) error{setNumber}, true},
+		"read-only disk": {
+			OpStoreLogs, &fs.PathError{Op: "write", Err: syscall.EROFS}, []func(*Storage) error{store}, true,
+		},
 		"full disk, sync":                      {OpStoreLogs, syscall.ENOSPC, []func(*Storage) error{store}, true},
 		"full disk, entries":                   {OpStoreLogs, diskFull, []func(*Storage) error{store}, false},
 		"full disk, deletion":                  {OpDeleteRange, diskFull, []func(*Storage) error{remove}, false},
 		"full disk, term":                      {OpSet, diskFull, []func(*Storage) error{setNumber}, true},
 		"full disk, replacing deleted entries": {OpStoreLogs, diskFull, []func(*Storage) error{remove, store}, true},
-		"full disk, over quota":                {OpStoreLogs, &fs.PathError{Op: "write", Err: syscall.EDQUOT}, []func(*Storage) error{store}, false},
-		"failed read":                          {OpGetLog, syscall.EIO, []func(*Storage) error{func(s *Storage) error { return s.Logs.GetLog(2, new(raft.Log)) }}, false},
+		"full disk, over quota": {
+			OpStoreLogs, &fs.PathError{Op: "write", Err: syscall.EDQUOT}, []func(*Storage) error{store}, false,
+		},
+		"failed read": {
+			OpGetLog, syscall.EIO,
+			[]func(*Storage) error{func(s *Storage) error { return s.Logs.GetLog(2, new(raft.Log)) }}, false,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,9 @@ func TestChart_hasNoSymlinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for file, original := range map[string]string{"rules.yaml": "prometheus/rules.yaml", "dashboard.json": "grafana/domicile.json"} {
+	for file, original := range map[string]string{
+		"rules.yaml": "prometheus/rules.yaml", "dashboard.json": "grafana/domicile.json",
+	} {
 		if readDeployFile(t, "chart/files/"+file) != readDeployFile(t, original) {
 			t.Errorf("the chart's %s differs from deploy/%s: run make chart-files", file, original)
 		}
@@ -62,7 +64,8 @@ func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 		if section.Kind() == reflect.Slice {
 			section = section.Elem()
 		}
-		if section.PkgPath() != reflect.TypeFor[config.Config]().PkgPath() || path == "config.peer" { // The chart generates the peer section itself.
+		if section.PkgPath() != reflect.TypeFor[config.Config]().PkgPath() || path == "config.peer" {
+			// The chart generates the peer section itself.
 			return
 		}
 		var keys []string
@@ -72,7 +75,8 @@ func TestChart_schemaMatchesConfigKeys(t *testing.T) {
 			compare(path+"."+key, schema.Properties[key], field.Type)
 		}
 		slices.Sort(keys)
-		if got := slices.Sorted(maps.Keys(schema.Properties)); !slices.Equal(got, keys) || schema.AdditionalProperties != false {
+		if got := slices.Sorted(maps.Keys(schema.Properties)); !slices.Equal(got, keys) ||
+			schema.AdditionalProperties != false {
 			t.Errorf("%s: schema has keys %v, want exactly %v and no additional properties", path, got, keys)
 		}
 	}

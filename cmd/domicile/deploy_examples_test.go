@@ -38,7 +38,8 @@ func TestDeployExamples_nginx(t *testing.T) {
 	}
 	for _, name := range apps.Headers() {
 		variable := variables[strings.ToLower(name)]
-		if set := regexp.MustCompile(`proxy_set_header ` + name + `\s+\` + variable + `;`); variable == "" || !set.MatchString(text) {
+		if set := regexp.MustCompile(`proxy_set_header ` + name + `\s+\` + variable + `;`); variable == "" ||
+			!set.MatchString(text) {
 			t.Errorf("header %s from the client is not overwritten", name)
 		}
 	}
@@ -107,7 +108,8 @@ func TestDeployExamples_traefik(t *testing.T) {
 	if !slices.Equal(verify.Response, apps.Headers()) || !strings.HasSuffix(verify.Address, apps.PathVerify) || verify.Trust {
 		t.Errorf("unexpected forwardAuth settings: %+v", verify)
 	}
-	if signIn := file.HTTP.Middlewares["sign-in"].Errors; signIn.Query != apps.PathStart+"?rd={url}" || signIn.Rewrites["401"] != 303 {
+	if signIn := file.HTTP.Middlewares["sign-in"].Errors; signIn.Query != apps.PathStart+"?rd={url}" ||
+		signIn.Rewrites["401"] != 303 {
 		t.Errorf("unexpected sign-in middleware: %+v", signIn)
 	}
 }
@@ -157,7 +159,8 @@ func TestDeployExamples_envoy(t *testing.T) {
 		t.Error("headers with underscores are not rejected")
 	}
 	filters := manager.Filters
-	if len(filters) != 3 || !strings.HasSuffix(filters[0].Name, ".header_mutation") || !strings.HasSuffix(filters[1].Name, ".ext_authz") {
+	if len(filters) != 3 || !strings.HasSuffix(filters[0].Name, ".header_mutation") ||
+		!strings.HasSuffix(filters[1].Name, ".ext_authz") {
 		t.Fatalf("unexpected filter order: %+v", filters)
 	}
 	var removed, copied []string

@@ -128,7 +128,9 @@ func TestDeploy_containerfile(t *testing.T) {
 
 // Keys stored in the directories that the manual suggests must not end up in a commit or a container image.
 func TestDeploy_keysAreIgnored(t *testing.T) {
-	for file, wanted := range map[string][]string{"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"}} {
+	for file, wanted := range map[string][]string{
+		"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"},
+	} {
 		lines := strings.Split(readDeployFile(t, file), "\n")
 		for _, line := range wanted {
 			if !slices.Contains(lines, line) {

@@ -58,7 +58,9 @@ func newDevCommand() *cobra.Command {
 		})
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "dns NAME TEXT", Short: "Set a TXT record in the demo DNS server, or remove it if TEXT is empty", Args: cli.ValidateArgs(cobra.ExactArgs(2)),
+		Use:     "dns NAME TEXT",
+		Short:   "Set a TXT record in the demo DNS server, or remove it if TEXT is empty",
+		Args:    cli.ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile dev dns _domicile-challenge.hopper.example domicile-verification=…",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := dev.Publish(cmd.Context(), o.Dir, args[0], args[1]); err != nil {

@@ -71,7 +71,8 @@ func headingAnchors(page string) []string {
 	var all []string
 	for line := range strings.Lines(page) {
 		if title, isHeading := strings.CutPrefix(strings.TrimLeft(line, "#"), " "); isHeading && strings.HasPrefix(line, "#") {
-			all = append(all, strings.ReplaceAll(dropped.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), ""), " ", "-"))
+			all = append(all,
+				strings.ReplaceAll(dropped.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), ""), " ", "-"))
 		}
 	}
 	return all
@@ -100,7 +101,8 @@ func TestDocs_commands(t *testing.T) {
 // The simulator must support every dialect that the manual mentions, and the index must list at least one dialect for
 // each identity provider.
 func TestDocs_dialects(t *testing.T) {
-	inText, inIndex := regexp.MustCompile("domicile simulate ([a-z0-9][a-z0-9-]*)"), regexp.MustCompile("`([a-z0-9-]+)`")
+	inText := regexp.MustCompile("domicile simulate ([a-z0-9][a-z0-9-]*)")
+	inIndex := regexp.MustCompile("`([a-z0-9-]+)`")
 	for path, text := range readManual(t) {
 		named := inText.FindAllStringSubmatch(text, -1)
 		for line := range strings.Lines(text) {

@@ -30,7 +30,8 @@ func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 			root := newRootCommand()
 			root.SetOut(io.Discard)
 			err := cli.Execute(t.Context(), root, test.args)
-			if code := cli.ExitCode(err); code != test.code || !strings.Contains(err.Error(), test.part) || strings.Contains(err.Error(), "strconv") {
+			if code := cli.ExitCode(err); code != test.code || !strings.Contains(err.Error(), test.part) ||
+				strings.Contains(err.Error(), "strconv") {
 				t.Fatalf("exit %d %q, want %d %q", code, err, test.code, test.part)
 			}
 		})

@@ -19,7 +19,8 @@ const nodeValidity = 2 * 365 * 24 * time.Hour
 func newPKICommand() *cobra.Command {
 	out := new(cli.Output)
 	cmd := cli.NewParentCommand("pki", "Manage a region's CA, node certificates and keyring",
-		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(), newPKIRevokeCommand(out), cli.NewKeyringCommand())
+		newPKIInitCommand(out), newPKINodeCommand(out), newPKIAuthorityCommand(), newPKIRevokeCommand(out),
+		cli.NewKeyringCommand())
 	out.AddFlag(cmd)
 	return cmd
 }
@@ -65,8 +66,10 @@ func newPKINodeCommand(out *cli.Output) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "directory that contains ca.pem and ca.key; the new files are written to it")
 	cmd.Flags().StringVar(&node, "node", "", "node name, unique in the region, for example us-1")
-	cli.StringsVar(cmd.Flags(), &hosts, "host", "word", "host name or IP address that other nodes use to reach this node (repeatable)")
-	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite the node's existing files; revoke the old certificate first if it may be compromised")
+	cli.StringsVar(cmd.Flags(), &hosts, "host", "word",
+		"host name or IP address that other nodes use to reach this node (repeatable)")
+	cmd.Flags().BoolVar(&replace, "replace", false,
+		"overwrite the node's existing files; revoke the old certificate first if it may be compromised")
 	must(cmd.MarkFlagRequired("node"))
 	must(cmd.MarkFlagRequired("host"))
 	return cmd

@@ -62,7 +62,8 @@ func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authoriti
 	if err := nodes.Run(cmd, authorities.NewestID()); err != nil {
 		return "", err
 	}
-	return fmt.Sprint("older CAs removed: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"), authorities.Encode())
+	return fmt.Sprint("older CAs removed: ", dropped), cli.WriteBytes(cmd.Context(), filepath.Join(dir, "ca.pem"),
+		authorities.Encode())
 }
 
 // listValidCertificates returns the names of the files in dir that contain a valid node certificate.
@@ -71,7 +72,8 @@ func listValidCertificates(dir string, authorities *seal.Authorities) (names []s
 	for _, name := range files {
 		data, _ := textfile.Read(filepath.Join(dir, name))
 		if block, _ := pem.Decode(data); block != nil {
-			if certificate, err := x509.ParseCertificate(block.Bytes); err == nil && authorities.CheckTrusted(certificate) == nil {
+			if certificate, err := x509.ParseCertificate(block.Bytes); err == nil &&
+				authorities.CheckTrusted(certificate) == nil {
 				names = append(names, name)
 			}
 		}
@@ -93,12 +95,15 @@ func addAuthority(ctx context.Context, dir string, current []byte) (string, erro
 	if err != nil {
 		return "", err
 	}
-	return "added a CA with ID " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"), append(certificate, current...))
+	return "added a CA with ID " + added.NewestID(), cli.WriteBytes(ctx, filepath.Join(dir, "ca.pem"),
+		append(certificate, current...))
 }
 
 func newPKIRevokeCommand(out *cli.Output) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "revoke CERTIFICATE-FILE", Short: "Revoke a node's certificate in ca.pem", Args: cli.ValidateArgs(cobra.ExactArgs(1)),
+		Use:     "revoke CERTIFICATE-FILE",
+		Short:   "Revoke a node's certificate in ca.pem",
+		Args:    cli.ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile pki revoke pki/us-3.pem --dir pki",
 	}
 	dir := cmd.Flags().String("dir", ".", "directory that contains ca.pem and ca.key")

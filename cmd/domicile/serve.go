@@ -42,7 +42,8 @@ func newServeCommand() *cobra.Command {
 	cmd.Flags().StringVar(&file, "config", "/etc/domicile/domicile.yaml", "configuration file")
 	out.AddFlag(cmd)
 	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and the files it refers to, then exit")
-	cmd.Flags().BoolVar(&configOnly, "check-config", false, "validate the configuration but not the files it refers to, then exit")
+	cmd.Flags().BoolVar(&configOnly, "check-config", false,
+		"validate the configuration but not the files it refers to, then exit")
 	cmd.Flags().BoolVar(&withParent, "with-parent", false, "stop when standard input is closed")
 	must(cmd.Flags().MarkHidden("with-parent"))
 	return cmd

@@ -100,7 +100,8 @@ func startNginx(t *testing.T, binary string, region, app *backend) (string, *htt
 	}
 	address := listener.Addr().String()
 	_ = listener.Close()
-	text := strings.NewReplacer("127.0.0.1:8080", region.address(), "127.0.0.1:9000", app.address(), "listen 443", "listen "+address,
+	text := strings.NewReplacer("127.0.0.1:8080", region.address(), "127.0.0.1:9000", app.address(), "listen 443",
+		"listen "+address,
 		"/etc/nginx/us.example.com.pem", file("cert"), "/etc/nginx/us.example.com.key", file("key")).Replace(readNginxConfig(t))
 	temporary := ""
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
@@ -175,7 +176,8 @@ func checkEventStream(t *testing.T, client *http.Client, url string) {
 	}
 	defer resp.Body.Close()
 	event := make([]byte, 7)
-	if _, err := io.ReadFull(resp.Body, event); err != nil || string(event) != "id: 1\n\n" || resp.Header.Get("X-Accel-Buffering") != "no" {
+	if _, err := io.ReadFull(resp.Body, event); err != nil || string(event) != "id: 1\n\n" ||
+		resp.Header.Get("X-Accel-Buffering") != "no" {
 		t.Errorf("read %q from the event stream, %v, with headers %v", event, err, resp.Header)
 	}
 }
@@ -229,7 +231,8 @@ func TestNginx_proxiesRequests(t *testing.T) {
 		if status := send(http.MethodGet, "/login", "", ""); status != http.StatusOK {
 			t.Fatalf("the sign-in page returned %d", status)
 		}
-		if status := send(http.MethodGet, "/app/", "session=1", ""); status != http.StatusOK || app.lastIdentity.Load() != "rosa" {
+		if status := send(http.MethodGet, "/app/", "session=1", ""); status != http.StatusOK ||
+			app.lastIdentity.Load() != "rosa" {
 			t.Fatalf("the application returned %d and saw the user %v", status, app.lastIdentity.Load())
 		}
 	}

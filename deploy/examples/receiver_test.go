@@ -31,7 +31,8 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 	_ = listener.Close()
 	key := []byte("01234567890123456789012345678901")
 	process := exec.Command(python, "webhook.py", address[strings.LastIndex(address, ":")+1:])
-	process.Env, process.Stderr = append(os.Environ(), "WEBHOOK_SECRET=whsec_"+base64.StdEncoding.EncodeToString(key)), os.Stderr
+	process.Env = append(os.Environ(), "WEBHOOK_SECRET=whsec_"+base64.StdEncoding.EncodeToString(key))
+	process.Stderr = os.Stderr
 	output, err := process.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +57,8 @@ func TestWebhookReceiver_handlesDuplicateAndReorderedEvents(t *testing.T) {
 		{"9.0.0", "deactivated", "false", "09.5"},
 		{"10.0.0", "activated", "true", "09.654321"},
 	} {
-		body := fmt.Sprintf(`{"id":%q,"type":"user.%s","time":"2026-12-22T17:01:%sZ","user":{"id":"ada","active":%s}}`, event.id, event.kind, event.second, event.active)
+		body := fmt.Sprintf(`{"id":%q,"type":"user.%s","time":"2026-12-22T17:01:%sZ","user":{"id":"ada","active":%s}}`,
+			event.id, event.kind, event.second, event.active)
 		timestamp := fmt.Sprint(time.Now().Unix())
 		mac := hmac.New(sha256.New, key)
 		fmt.Fprintf(mac, "%s.%s.%s", event.id, timestamp, body)

@@ -20,10 +20,12 @@ var preamble = regexp.MustCompile(`\A(?:package \w+\n|import \([^)]*\)\n|(?:impo
 // Each recipe in the manual must show the complete code of its example, and must be short.
 func TestRecipes_matchExamples(t *testing.T) {
 	for page, file := range map[string]string{
-		"nextjs.md": "nextjs/auth.ts", "python.md": "flask/signin.py", "go.md": "app/signin.go", "express.md": "express/signin.js",
+		"nextjs.md": "nextjs/auth.ts", "python.md": "flask/signin.py", "go.md": "app/signin.go",
+		"express.md":    "express/signin.js",
 		"typescript.md": "typescript/signout.ts", "users.md": "link.sql",
 	} {
-		text, code := readFile(t, "../../docs/recipes/"+page), preamble.ReplaceAllString(readFile(t, file), "")
+		text := readFile(t, "../../docs/recipes/"+page)
+		code := preamble.ReplaceAllString(readFile(t, file), "")
 		if !regexp.MustCompile("(?m)^```\\w+\n" + regexp.QuoteMeta(code) + "```$").MatchString(text) {
 			t.Errorf("%s does not contain the exact code of %s", page, file)
 		}

@@ -53,22 +53,31 @@ var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string
 }{
-	map[uint64]command.Kind{1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm, 4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal, 8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization},
+	map[uint64]command.Kind{
+		1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm,
+		4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal,
+		8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization,
+	},
 	[]string{
 		"command.AckWebhook SixthLevel", "command.CreateUser FourthLevel", "command.CreateUser TenthLevel",
-		"command.DeleteOrganization TenthLevel", "command.DeleteUser TenthLevel", "command.JoinSession EighthLevel", "command.OpenSession SecondLevel",
+		"command.DeleteOrganization TenthLevel", "command.DeleteUser TenthLevel", "command.JoinSession EighthLevel",
+		"command.OpenSession SecondLevel",
 		"command.OpenSession ThirdLevel", "command.OrganizationFields FifthLevel", "command.OrganizationFields SecondLevel",
 		"command.PutApplication EighthLevel", "command.PutApplication ThirdLevel", "command.PutConnection SecondLevel",
 		"command.PutConnection SixthLevel", "command.PutConnection ThirdLevel", "command.PutConnectionRequest FourthLevel",
 		"command.PutConnectionRequest SixthLevel", "command.PutConnectionRequest ThirdLevel", "command.PutLink TenthLevel",
-		"command.PutSettings FifthLevel", "command.PutSettings ThirdLevel", "command.PutTeam TenthLevel", "command.RecordRefusals ThirdLevel",
-		"command.ReplaceUser EighthLevel", "command.ReplaceUser TenthLevel", "command.RestoreLoss SixthLevel", "command.noteFields ThirdLevel",
-		"record.Application EighthLevel", "record.Application ThirdLevel", "record.AuditRow SeventhLevel", "record.AuditRow SixthLevel",
+		"command.PutSettings FifthLevel", "command.PutSettings ThirdLevel", "command.PutTeam TenthLevel",
+		"command.RecordRefusals ThirdLevel",
+		"command.ReplaceUser EighthLevel", "command.ReplaceUser TenthLevel", "command.RestoreLoss SixthLevel",
+		"command.noteFields ThirdLevel",
+		"record.Application EighthLevel", "record.Application ThirdLevel", "record.AuditRow SeventhLevel",
+		"record.AuditRow SixthLevel",
 		"record.Connection SecondLevel", "record.Connection SixthLevel", "record.Connection ThirdLevel",
 		"record.ConnectionRequest FourthLevel", "record.ConnectionRequest SixthLevel", "record.ConnectionRequest ThirdLevel",
 		"record.Erased TenthLevel", "record.EventRow EighthLevel", "record.EventRow TenthLevel", "record.Grant SixthLevel",
 		"record.Imported TenthLevel", "record.KeyFields EighthLevel", "record.KeyFields TenthLevel",
-		"record.LaterOrganizationFields EighthLevel", "record.Link TenthLevel", "record.Move EighthLevel", "record.Session EighthLevel",
+		"record.LaterOrganizationFields EighthLevel", "record.Link TenthLevel", "record.Move EighthLevel",
+		"record.Session EighthLevel",
 		"record.Session SecondLevel", "record.Settings FifthLevel", "record.Settings ThirdLevel", "record.SignIn ThirdLevel",
 		"record.SyncRow ThirdLevel", "record.Tombstone TenthLevel", "record.User TenthLevel", "record.Webhook SixthLevel",
 		"record.WebhookFields EighthLevel", "state.groupFields FourthLevel", "state.lossFields SixthLevel",
@@ -90,7 +99,8 @@ func TestLevels_areClosed(t *testing.T) {
 		}
 	}
 	if got := findLaterCalls(t); !slices.Equal(got, releasedLevels.appends) {
-		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got, releasedLevels.appends)
+		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got,
+			releasedLevels.appends)
 	}
 }
 

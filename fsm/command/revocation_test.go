@@ -11,11 +11,16 @@ import (
 // nonRevokingKinds lists the kinds that never revoke access. A new kind must either be listed here or be marked as
 // revoking in table.go.
 var nonRevokingKinds = []command.Kind{
-	command.KindRaiseLevel, command.KindCreateOrganization, command.KindCreateUser, command.KindCreateGroup, command.KindOpenSession,
-	command.KindCreateSCIMClient, command.KindTouchTokens, command.KindPutSchema, command.KindDeleteSchema, command.KindStageMembers,
-	command.KindAppendSyncLog, command.KindMarkNotified, command.KindRestoreUser, command.KindRenameUsers, command.KindPutConnectionRequest,
-	command.KindDeleteConnectionRequest, command.KindPutDomain, command.KindCheckDomain, command.KindTouchSessions, command.KindCountAttempt,
-	command.KindPutPasskey, command.KindOpenLocalSession, command.KindPutProvider, command.KindPutSigningKey, command.KindJoinSession, command.KindRotateRefresh,
+	command.KindRaiseLevel, command.KindCreateOrganization, command.KindCreateUser, command.KindCreateGroup,
+	command.KindOpenSession,
+	command.KindCreateSCIMClient, command.KindTouchTokens, command.KindPutSchema, command.KindDeleteSchema,
+	command.KindStageMembers,
+	command.KindAppendSyncLog, command.KindMarkNotified, command.KindRestoreUser, command.KindRenameUsers,
+	command.KindPutConnectionRequest,
+	command.KindDeleteConnectionRequest, command.KindPutDomain, command.KindCheckDomain, command.KindTouchSessions,
+	command.KindCountAttempt,
+	command.KindPutPasskey, command.KindOpenLocalSession, command.KindPutProvider, command.KindPutSigningKey,
+	command.KindJoinSession, command.KindRotateRefresh,
 	command.KindAckMessages, command.KindRemindSecret, command.KindPutSetupLink, command.KindRecordRefusals,
 	command.KindOfferAlgorithm, command.KindPinAlgorithm, command.KindPutRole, command.KindDeleteRole, command.KindPutTeam,
 	command.KindConfirmPhone, command.KindPutBrand, command.KindFreezeOrganization,

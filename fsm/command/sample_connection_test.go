@@ -11,27 +11,42 @@ import (
 var connectionSamples = []command.Payload{
 	&command.CreateOrganization{OrganizationFields: secondAcme},
 	&command.PutApplication{
-		ID:                "application-2",
-		SecretHash:        hash(20),
-		PreviousHash:      hash(21),
-		ApplicationFields: directory.ApplicationFields{Name: "Portal", RedirectURIs: []string{"https://portal.example/callback"}, LogoutURIs: []string{"https://portal.example/bye"}, BackChannelURI: "https://portal.example/logout"},
+		ID:           "application-2",
+		SecretHash:   hash(20),
+		PreviousHash: hash(21),
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Portal", RedirectURIs: []string{"https://portal.example/callback"},
+			LogoutURIs: []string{"https://portal.example/bye"}, BackChannelURI: "https://portal.example/logout",
+		},
 	},
-	&command.PutSigningKey{ID: "key-1", Use: directory.KeyIDToken, Private: seal.Sealed("sealed\x00key"), Public: `{"kty":"EC"}`},
-	&command.PutSigningKey{ID: "key-2", Use: directory.KeyIDToken, Private: seal.Sealed("k2"), Public: `{"kty":"EC"}`, Expect: "key-1"},
+	&command.PutSigningKey{
+		ID: "key-1", Use: directory.KeyIDToken, Private: seal.Sealed("sealed\x00key"), Public: `{"kty":"EC"}`,
+	},
+	&command.PutSigningKey{
+		ID: "key-2", Use: directory.KeyIDToken, Private: seal.Sealed("k2"), Public: `{"kty":"EC"}`, Expect: "key-1",
+	},
 	&command.PutProvider{
-		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Text: sampleMetadata, Fetched: start - 1, Life: 3600_000_000,
+		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Text: sampleMetadata, Fetched: start - 1,
+		Life: 3600_000_000,
 	},
 	&command.PutConnection{
 		ID: "connection-2", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"),
-		ConnectionSettings: secondConnectionSettings, Enabled: true, SecretExpires: start + 86_400_000_000, PreviousSecret: seal.Sealed("before"),
-		Domains: []string{"acme.example", "more.example"},
+		ConnectionSettings: secondConnectionSettings, Enabled: true, SecretExpires: start + 86_400_000_000,
+		PreviousSecret: seal.Sealed("before"),
+		Domains:        []string{"acme.example", "more.example"},
 	},
 	&command.PutDomain{Name: "new.example", Challenge: "challenge-1"},
 	&command.CheckDomain{Name: "new.example", Challenge: "challenge-1", Found: true},
-	&command.PutConnectionRequest{ID: "request-1", Connection: "connection-2", ConnectionRequestChoices: secondConnectionRequest},
-	&command.PutConnectionRequest{ID: "request-1", ExpectVersion: 10, Connection: "connection-2", ConnectionRequestChoices: secondConnectionRequest},
+	&command.PutConnectionRequest{
+		ID: "request-1", Connection: "connection-2", ConnectionRequestChoices: secondConnectionRequest,
+	},
+	&command.PutConnectionRequest{
+		ID: "request-1", ExpectVersion: 10, Connection: "connection-2", ConnectionRequestChoices: secondConnectionRequest,
+	},
 	&command.StepConnectionRequest{ID: "request-1", To: directory.ConnectionRequestSubmitted},
-	&command.StepConnectionRequest{ID: "request-1", ExpectVersion: 12, To: directory.ConnectionRequestApproved, Note: "Looks good."},
+	&command.StepConnectionRequest{
+		ID: "request-1", ExpectVersion: 12, To: directory.ConnectionRequestApproved, Note: "Looks good.",
+	},
 	&command.StepConnectionRequest{ID: "request-1", To: directory.ConnectionRequestActive},
 	&command.UpdateOrganization{ExpectVersion: 14, OrganizationFields: secondAcme},
 	&command.CreateUser{ID: "user-3", Source: directory.SourceJIT, UserFields: command.UserFields{
@@ -42,12 +57,16 @@ var connectionSamples = []command.Payload{
 	&command.DeleteDomain{Name: "new.example"},
 	&command.DeleteApplication{ID: "application-2"},
 	&command.PutProvider{
-		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: hashOf(sampleMetadata), Text: sampleMetadata + " ", Fetched: start,
+		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: hashOf(sampleMetadata),
+		Text: sampleMetadata + " ", Fetched: start,
 		Moves: []directory.ProviderMove{
-			{Endpoint: "token_endpoint", From: "idp.example", To: "new.example"}, {Endpoint: "userinfo_endpoint", From: "idp.example"},
+			{Endpoint: "token_endpoint", From: "idp.example", To: "new.example"},
+			{Endpoint: "userinfo_endpoint", From: "idp.example"},
 		},
 	},
-	&command.PutProvider{Issuer: "https://idp.example", Document: directory.ProviderKeys, Text: `{"keys":[]}`, Fetched: start + 1},
+	&command.PutProvider{
+		Issuer: "https://idp.example", Document: directory.ProviderKeys, Text: `{"keys":[]}`, Fetched: start + 1,
+	},
 }
 
 const sampleMetadata = `{"issuer":"https://idp.example"}`
@@ -67,7 +86,8 @@ var secondConnectionSettings = directory.ConnectionSettings{
 }
 
 var secondConnectionRequest = directory.ConnectionRequestChoices{
-	Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed anew"), SecretExpires: start + 90_000_000_000,
+	Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed anew"),
+	SecretExpires:      start + 90_000_000_000,
 	ConnectionSettings: secondConnectionSettings, Domains: []string{"acme.example", "more.example"},
 	BreakGlass: []string{"glass@acme.example", "two@mail.more.example"}, Phone: directory.PhonePolicy{MustConfirm: true},
 }

@@ -12,8 +12,9 @@ var fifthLevelSamples = []command.Payload{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,
 	}},
 	&command.CreateKey{ID: "key-2", Hash: hash(51), For: directory.KeySetupLink, KeyFields: directory.KeyFields{
-		Name: "it@acme.example", Hint: "p3Aa", Rights: []string{"sign-in:set-up"}, ReturnURL: "https://product.example/settings",
-		Expires: start + 3_600_000_000,
+		Name: "it@acme.example", Hint: "p3Aa", Rights: []string{"sign-in:set-up"},
+		ReturnURL: "https://product.example/settings",
+		Expires:   start + 3_600_000_000,
 	}},
 	&command.OpenKey{ID: "key-2", Expires: start + 7_200_000_000},
 	&command.DeleteKey{ID: "key-1"},
@@ -22,15 +23,19 @@ var fifthLevelSamples = []command.Payload{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop, Suspended: true,
 	}},
 	&command.MoveUser{ID: "user-1", ExpectVersion: 7, UserFields: command.UserFields{
-		Active: true, UserName: "Ann@acme.example", UserNameKey: "ann@acme.example", DisplayName: "Ann", Emails: []string{"ann@acme.example"},
+		Active: true, UserName: "Ann@acme.example", UserNameKey: "ann@acme.example", DisplayName: "Ann",
+		Emails:     []string{"ann@acme.example"},
 		Attributes: `{"userName":"Ann@acme.example","displayName":"Ann","emails":[{"value":"Ann@acme.example"}]}`,
 	}},
 	&command.PutWebhook{ID: "hook-1", WebhookFields: directory.WebhookFields{
 		Name: "Product", URL: "https://product.example/events", Types: []string{"user.", "role.changed"},
 	}, Secret: []byte("sealed"), Previous: []byte("before"), Moves: true, From: directory.EventPosition{Seq: 3, Ordinal: 1}},
 	&command.AckWebhook{
-		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4}, Failing: start,
-		Tries: []directory.Delivery{{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 500, Took: 12}},
+		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4},
+		Failing: start,
+		Tries: []directory.Delivery{
+			{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 500, Took: 12},
+		},
 	},
 	&command.DeleteWebhook{ID: "hook-1"},
 }

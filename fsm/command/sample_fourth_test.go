@@ -27,7 +27,8 @@ var fourthLevelSamples = []command.Payload{
 		},
 	}},
 	&command.DeleteTeam{ID: "team-2"},
-	&command.RestoreLoss{Loss: 15, Users: []directory.ResourceID{"user-1"}}, // the loss caused by deleting the group in package fsm's replays
+	// the loss caused by deleting the group in package fsm's replays
+	&command.RestoreLoss{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.EndRestored{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.PutRole{ID: "unused", RoleFields: directory.RoleFields{Name: "Unused"}},
 	&command.DeleteRole{ID: "unused"},
@@ -38,18 +39,30 @@ var fourthLevelSamples = []command.Payload{
 		},
 		Invitation: command.Invitation{
 			Expires: start + 3_600_000_000, Confirmed: true,
-			Grants: []command.Grant{{Team: "team-1", Role: directory.RoleAdministrator}, {Role: "billing", Expires: start + 7_200_000_000}},
+			Grants: []command.Grant{
+				{Team: "team-1", Role: directory.RoleAdministrator}, {Role: "billing", Expires: start + 7_200_000_000},
+			},
 		},
 	},
 	&command.SendInvitation{ID: "user-invited", Expires: start + 7_200_000_000},
 	&command.PutPhone{User: "user-1", Number: "+15550100199"},
-	&command.ConfirmPhone{User: "user-1", Number: "+15550100199", Challenge: directory.Hash{1, 2, 3}, ChallengeExpiry: start + 900_000_000},
-	&command.MoveRoot{From: "root@acme.example", To: "it@acme.example", Challenge: hash(25), ChallengeExpiry: start + 300_000_000},
+	&command.ConfirmPhone{
+		User: "user-1", Number: "+15550100199", Challenge: directory.Hash{1, 2, 3}, ChallengeExpiry: start + 900_000_000,
+	},
+	&command.MoveRoot{
+		From: "root@acme.example", To: "it@acme.example", Challenge: hash(25), ChallengeExpiry: start + 300_000_000,
+	},
 	&command.MoveRoot{Back: 8},
 	&command.StepProvisioning{From: directory.SCIMOff, To: directory.SCIMRequested},
-	&command.StepProvisioning{From: directory.SCIMRequested, To: directory.SCIMOff, Note: "Connect your identity provider first."},
-	&command.PutConnectionRequest{ID: "request-4", Connection: "connection-4", ConnectionRequestChoices: directory.ConnectionRequestChoices{
-		Issuer: "https://sync.example", ClientID: "client", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
-		DirectorySync: true,
-	}},
+	&command.StepProvisioning{
+		From: directory.SCIMRequested, To: directory.SCIMOff, Note: "Connect your identity provider first.",
+	},
+	&command.PutConnectionRequest{
+		ID: "request-4", Connection: "connection-4",
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://sync.example", ClientID: "client",
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
+			DirectorySync:      true,
+		},
+	},
 }

@@ -13,15 +13,19 @@ var sessionSamples = []command.Payload{
 	&command.PutConnection{
 		ID: "connection-1", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed\x00again"),
 		ConnectionSettings: directory.ConnectionSettings{
-			AuthMethod: directory.AuthPrivateKey, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost, Prompt: "login",
+			AuthMethod: directory.AuthPrivateKey, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost,
+			Prompt: "login",
 			MaxAge: 3600, ACRValues: []string{"urn:mfa"}, SharedRedirect: true, NamesIssuer: true, JustInTime: true,
 		},
 		Enabled: true, SecretExpires: start + 10*86_400_000_000, PreviousSecret: seal.Sealed("sealed\x00bytes"),
 	},
 	&command.PutApplication{
-		ID:                "application-1",
-		SecretHash:        hash(20),
-		ApplicationFields: directory.ApplicationFields{Name: "Product", RedirectURIs: []string{"https://app.example/callback"}, LogoutURIs: []string{"https://app.example/"}, BackChannelURI: "https://app.example/logout"},
+		ID:         "application-1",
+		SecretHash: hash(20),
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Product", RedirectURIs: []string{"https://app.example/callback"},
+			LogoutURIs: []string{"https://app.example/"}, BackChannelURI: "https://app.example/logout",
+		},
 	},
 	&command.OpenSession{
 		ID: "session-2", Hash: hash(12), User: "user-1", Connection: "connection-1", ConnectionVersion: 5,
@@ -35,11 +39,15 @@ var sessionSamples = []command.Payload{
 	&command.TouchSessions{Uses: []command.SessionUse{{Hash: hash(12), At: start + 1_000_000}, {Hash: hash(99), At: start}}},
 	&command.PutSetupLink{Email: "root@acme.example", Handle: "handle-1", Hash: hash(23), Expires: start + 86_400_000_000},
 	&command.PutPasskey{
-		Setup: command.Setup{Link: hash(23), Next: hash(24)}, Email: "root@acme.example", Handle: "handle-1", Passkey: directory.Passkey{
+		Setup: command.Setup{Link: hash(23), Next: hash(24)}, Email: "root@acme.example", Handle: "handle-1",
+		Passkey: directory.Passkey{
 			ID: "raw\x00id", PublicKey: "cose", SignCount: 7, Flags: 0x45, AAGUID: "0123456789abcdef", Name: "Ann's laptop",
 		},
 	},
-	&command.PutRecovery{Setup: command.Setup{Link: hash(24)}, Email: "root@acme.example", Handle: "handle-1", Hashes: []directory.Hash{hash(15), hash(16)}},
+	&command.PutRecovery{
+		Setup: command.Setup{Link: hash(24)}, Email: "root@acme.example", Handle: "handle-1",
+		Hashes: []directory.Hash{hash(15), hash(16)},
+	},
 	&command.OpenLocalSession{
 		ID: "session-3", Hash: hash(17), Email: "root@acme.example", User: "root-1", Challenge: hash(18),
 		ChallengeExpiry: start + 300_000_000, Recovery: hash(15), Passkey: "raw\x00id", SignCount: 8, Lifetime: 3600_000_000,
@@ -54,7 +62,8 @@ var sessionSamples = []command.Payload{
 	&command.RemindSecret{Connection: "connection-1", Stage: 2},
 	&command.RecordRefusals{Rows: []directory.SignIn{
 		{
-			At: start - 1_000_000, Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", More: 300,
+			At: start - 1_000_000, Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01",
+			More:       300,
 			Connection: "connection-1", User: "user-1", Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
 		{At: start, Method: directory.SignInLocal, Reason: "code_wrong", Email: "root@acme.example"},

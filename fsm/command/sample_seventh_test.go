@@ -7,12 +7,15 @@ import (
 )
 
 var otherCluster = directory.Cluster{
-	Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login"},
-	ID:     "cluster-2", Key: "public",
+	Region: directory.Region{
+		ID: "us", Name: "United States", URL: "https://us.example.com", LoginURL: "https://us.example.com/login",
+	},
+	ID: "cluster-2", Key: "public",
 }
 
 // smallestArchive has three frames: the header, an organization with only its ID, slug and name, and the end marker.
-const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" + "\x02\x1a\x0eorganization-1\x01\x04acme\x04Acme" + "\x0b\x01\x02"
+const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" +
+	"\x02\x1a\x0eorganization-1\x01\x04acme\x04Acme" + "\x0b\x01\x02"
 
 // seventhLevelSamples need level 7, except for the command that raises it.
 var seventhLevelSamples = []command.Payload{

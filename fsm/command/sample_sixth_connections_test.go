@@ -9,10 +9,13 @@ import (
 // sixthLevelConnections contains a named connection, and a request that changes only the connection's name.
 var sixthLevelConnections = []command.Payload{
 	&command.PutConnection{
-		ID: "connection-6", Issuer: "https://six.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"), Enabled: true,
+		ID: "connection-6", Issuer: "https://six.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"),
+		Enabled:            true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Headquarters"},
 	},
-	&command.PutConnectionRequest{ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: sixthConnectionRequest()},
+	&command.PutConnectionRequest{
+		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: sixthConnectionRequest(),
+	},
 }
 
 func sixthConnectionRequest() directory.ConnectionRequestChoices {

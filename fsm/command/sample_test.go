@@ -24,7 +24,8 @@ var firstLevelSamples = []command.Payload{
 		SingleToken: true, Plan: "enterprise",
 	}},
 	&command.CreateSCIMClient{
-		ID: "client-1", Name: "Okta", SecretHash: hash(7), RedirectURIs: []string{"https://okta.example/callback", "http://[::1]/"},
+		ID: "client-1", Name: "Okta", SecretHash: hash(7),
+		RedirectURIs: []string{"https://okta.example/callback", "http://[::1]/"},
 	},
 	&command.CreateToken{
 		Tokens: []command.NewToken{
@@ -38,16 +39,19 @@ var firstLevelSamples = []command.Payload{
 	},
 	&command.PutConnection{
 		ID: "connection-1", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed\x00bytes"),
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPost, Scopes: []string{"groups", "offline_access"}},
-		Enabled:            true,
+		ConnectionSettings: directory.ConnectionSettings{
+			AuthMethod: directory.AuthPost, Scopes: []string{"groups", "offline_access"},
+		},
+		Enabled: true,
 	},
 	&command.CreateUser{ID: "user-1", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "Ann@acme.example", UserNameKey: "ann@acme.example", ExternalID: "ext-1", DisplayName: "Ann",
 		Emails: []string{"ann@acme.example", "a@acme.test"}, Attributes: `{"userName":"Ann@acme.example"}`,
 	}},
 	&command.ReplaceUser{ID: "user-1", ExpectVersion: 7, UserFields: command.UserFields{
-		Active: true, UserName: "Ann.B@acme.example", UserNameKey: "ann.b@acme.example", ExternalID: "ext-2", DisplayName: "Ann B",
-		Emails: []string{"ann.b@acme.example"}, Attributes: `{"userName":"Ann.B@acme.example"}`,
+		Active: true, UserName: "Ann.B@acme.example", UserNameKey: "ann.b@acme.example", ExternalID: "ext-2",
+		DisplayName: "Ann B",
+		Emails:      []string{"ann.b@acme.example"}, Attributes: `{"userName":"Ann.B@acme.example"}`,
 	}},
 	&command.CreateGroup{ID: "group-1", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 		DisplayName: "Staff", DisplayNameKey: "staff", ExternalID: "ext-3", Attributes: `{"displayName":"Staff"}`,
@@ -55,7 +59,8 @@ var firstLevelSamples = []command.Payload{
 	&command.UpdateGroup{
 		ID: "group-1", ExpectVersion: 9, Mode: command.MembersDelta,
 		Fields: &command.GroupFields{
-			DisplayName: "All staff", DisplayNameKey: "all staff", ExternalID: "ext-4", Attributes: `{"displayName":"All staff"}`,
+			DisplayName: "All staff", DisplayNameKey: "all staff", ExternalID: "ext-4",
+			Attributes: `{"displayName":"All staff"}`,
 		},
 		Add: []directory.ResourceID{"user-1"}, Remove: []directory.ResourceID{"user-2", "user-3"},
 	},
@@ -78,7 +83,8 @@ var firstLevelSamples = []command.Payload{
 	&command.UpdateGroup{ID: "group-2", Mode: command.MembersDelta, Staged: directory.ChangeID{3}},
 	&command.AppendSyncLog{Rows: []directory.SyncRow{{
 		At: start, Actor: "token:token-1", Resource: "User", ID: "user-9", Name: "ann@acme.example", Status: 409, Changed: true,
-		Detail: "userName is already taken", ScimType: "uniqueness", SyncNote: *sampleNote(), Document: `{"userName":"ann@acme.example"}`,
+		Detail: "userName is already taken", ScimType: "uniqueness", SyncNote: *sampleNote(),
+		Document: `{"userName":"ann@acme.example"}`,
 	}, {}}},
 	&command.MarkNotified{Failures: 1},
 	&command.ConvertUsers{IDs: []directory.ResourceID{"user-1"}, To: directory.SourceInvited},
@@ -89,8 +95,9 @@ var firstLevelSamples = []command.Payload{
 	&command.DeleteUser{ID: "user-2", Erase: true},
 	&command.DeleteConnection{ID: "connection-1"},
 	&command.PutSettings{SettingsFields: command.SettingsFields{
-		Plans: []directory.Plan{{Name: "basic", SignIn: true}, {Name: "enterprise", SignIn: true, SCIM: true}}, DefaultPlan: "basic",
-		NewSCIM: directory.SCIMApproved, SCIMWithoutSignIn: true, RequestRate: -1,
+		Plans:       []directory.Plan{{Name: "basic", SignIn: true}, {Name: "enterprise", SignIn: true, SCIM: true}},
+		DefaultPlan: "basic",
+		NewSCIM:     directory.SCIMApproved, SCIMWithoutSignIn: true, RequestRate: -1,
 	}},
 	&command.TouchTokens{Uses: []command.TokenUse{
 		{Organization: "organization-1", ID: "token-1", At: start, IP: "192.0.2.7"},
@@ -112,14 +119,16 @@ func hash(seed byte) directory.Hash { return directory.Hash(bytes.Repeat([]byte{
 
 func sampleNote() *directory.SyncNote {
 	return &directory.SyncNote{
-		Method: directory.SyncPatch, Request: "request-1", Client: "Okta SCIM Client 1.0", Operations: `replace displayName "Ann B"`,
-		Changes: []string{"displayName", "emails"}, Quirks: []string{"path-case"},
+		Method: directory.SyncPatch, Request: "request-1", Client: "Okta SCIM Client 1.0",
+		Operations: `replace displayName "Ann B"`,
+		Changes:    []string{"displayName", "emails"}, Quirks: []string{"path-case"},
 	}
 }
 
 // samples returns the samples of all levels.
 func samples() []command.Payload {
-	return slices.Concat(firstLevelSamples, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples, fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
+	return slices.Concat(firstLevelSamples, sessionSamples, connectionSamples, thirdLevelSamples, fourthLevelSamples,
+		fifthLevelSamples, sixthLevelSamples, seventhLevelSamples, eighthLevelSamples, ninthLevelSamples, tenthLevelSamples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.
@@ -147,7 +156,8 @@ func sampleName(p command.Payload) string {
 func sampleCommand(p command.Payload) command.Command {
 	kind := p.Kind()
 	c := command.Command{
-		RequestID: command.RequestID{0: byte(kind >> 8), 1: byte(kind), 14: byte(sampleNumber(p) - 1), 15: 0xff}, Deadline: start + 30_000_000,
+		RequestID:    command.RequestID{0: byte(kind >> 8), 1: byte(kind), 14: byte(sampleNumber(p) - 1), 15: 0xff},
+		Deadline:     start + 30_000_000,
 		Organization: "organization-1", Actor: "token:token-1", Payload: p,
 	}
 	switch kind {

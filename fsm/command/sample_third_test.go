@@ -19,10 +19,13 @@ var thirdLevelSamples = []command.Payload{
 		ID: "connection-1", Issuer: "https://idp.example", ClientID: "client", Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Authoritative: true},
 	},
-	&command.PutConnectionRequest{ID: "request-1", Connection: "connection-1", ConnectionRequestChoices: directory.ConnectionRequestChoices{
-		Issuer: "https://idp.example", ClientID: "client",
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Authoritative: true},
-	}},
+	&command.PutConnectionRequest{
+		ID: "request-1", Connection: "connection-1",
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://idp.example", ClientID: "client",
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Authoritative: true},
+		},
+	},
 	&command.PutSettings{SettingsFields: command.SettingsFields{ProviderPorts: []uint16{8443, 9443}}},
 	&command.OpenSession{
 		ID: "session-1", Hash: hash(30), User: "user-3", Connection: "connection-1", ConnectionVersion: 5,
@@ -34,6 +37,7 @@ var thirdLevelSamples = []command.Payload{
 		SyncNote: directory.SyncNote{LeftOut: []string{"emails[1]"}},
 	}}},
 	&command.RecordRefusals{Rows: []directory.SignIn{{
-		At: start, Method: directory.SignInProvider, Reason: "provider_down", Reference: "4F2A9C01", Measures: "status=429 bytes=0",
+		At: start, Method: directory.SignInProvider, Reason: "provider_down", Reference: "4F2A9C01",
+		Measures: "status=429 bytes=0",
 	}}},
 }

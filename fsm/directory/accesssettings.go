@@ -104,7 +104,8 @@ func (s *AccessSettings) ReferencesGroup(group ResourceID) bool {
 // Equivalent reports whether s and other configure the same behavior. It ignores Actor, Modified and Version.
 func (s *AccessSettings) Equivalent(other *AccessSettings) bool {
 	return s.Mode == other.Mode && s.Waiting == other.Waiting && s.OwnerByGroup == other.OwnerByGroup &&
-		s.Guard.WithDefaults() == other.Guard.WithDefaults() && s.Auto.equivalent(&other.Auto) && s.Manual.equivalent(&other.Manual)
+		s.Guard.WithDefaults() == other.Guard.WithDefaults() && s.Auto.equivalent(&other.Auto) &&
+		s.Manual.equivalent(&other.Manual)
 }
 
 func (r *AccessRules) equivalent(other *AccessRules) bool {
@@ -138,11 +139,13 @@ func (r *AccessRules) validate(mode string, ownerByGroup bool) error {
 		return Errorf(KindInvalid, field("default_role"), "the default role must be member, administrator or owner")
 	}
 	if max(len(r.Roles), len(r.Teams)) > MaxGroupMappings {
-		return Errorf(KindTooLarge, field("roles"), "at most %d role mappings and the same number of team mappings are allowed", MaxGroupMappings)
+		return Errorf(KindTooLarge, field("roles"),
+			"at most %d role mappings and the same number of team mappings are allowed", MaxGroupMappings)
 	}
 	for _, mapping := range r.Roles {
 		if mapping.Role == RoleOwner && !ownerByGroup {
-			return Errorf(KindForbidden, field("roles"), "to map a group to the owner role, first turn on “Groups can make people owners” (owner_by_group)")
+			return Errorf(KindForbidden, field("roles"),
+				"to map a group to the owner role, first turn on “Groups can make people owners” (owner_by_group)")
 		}
 	}
 	if r.TeamRole != "" && !r.TeamRole.IsTeamRole() {
@@ -167,7 +170,8 @@ func (r *AccessRules) validateFilter(field string) error {
 		}
 	}
 	if len(r.Filter) > MaxFilterNames || patterns > MaxFilterPatterns {
-		return Errorf(KindTooLarge, field, "the filter can have at most %d names, of which at most %d can contain *", MaxFilterNames, MaxFilterPatterns)
+		return Errorf(KindTooLarge, field, "the filter can have at most %d names, of which at most %d can contain *",
+			MaxFilterNames, MaxFilterPatterns)
 	}
 	return nil
 }

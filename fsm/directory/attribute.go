@@ -57,8 +57,10 @@ func ValidateAttributes(field string, names []string) error {
 	}
 	for _, name := range names {
 		urn := name[:max(0, strings.LastIndexByte(name, ':'))]
-		if name != CustomAttributes && !ListsAttribute(StandardAttributes(), name) && (!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
-			return Errorf(KindInvalid, field, "unknown attribute %q; use one of %s, or use %s or URN:name for attributes from an organization's extension schemas",
+		if name != CustomAttributes && !ListsAttribute(StandardAttributes(), name) &&
+			(!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
+			return Errorf(KindInvalid, field,
+				"unknown attribute %q; use one of %s, or use %s or URN:name for attributes from an organization's extension schemas",
 				Truncate(name, maxURNLength), strings.Join(StandardAttributes(), ", "), CustomAttributes)
 		}
 	}
@@ -68,13 +70,15 @@ func ValidateAttributes(field string, names []string) error {
 // ListsAttribute reports whether list includes the named attribute. Names are case-insensitive, as in SCIM.
 func ListsAttribute(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(listed string) bool {
-		return len(listed) == len(name) && strings.EqualFold(listed, name) || listed == CustomAttributes && strings.Contains(name, ":")
+		return len(listed) == len(name) && strings.EqualFold(listed, name) ||
+			listed == CustomAttributes && strings.Contains(name, ":")
 	})
 }
 
 // AttributesOverlap reports whether list and item, an entry of another list, match a common attribute.
 func AttributesOverlap(list []string, item string) bool {
-	return ListsAttribute(list, item) || slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
+	return ListsAttribute(list, item) ||
+		slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
 }
 
 // Attributes maps the names of a user's attributes to their JSON values.

@@ -12,7 +12,8 @@ const (
 	enterprise = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 	ada        = `{"schemas":["urn:acme:hr"],"userName":"ada","name":{"formatted":"Ada, \"the\" }{","familyName":"Lovelace","givenName":"Ada"},` +
 		`"title":"Analyst","preferredLanguage":"de","locale":"en_GB","timezone":"Europe/London","active":true,"emails":[{"value":"a@b.example","title":"no"}],` +
-		`"` + enterprise + `":{"employeeNumber":"7","costCenter":"C1","organization":"Acme","division":"North","department":"R\u0026D","manager":{"value":"m1"}},` +
+		`"` + enterprise +
+		`":{"employeeNumber":"7","costCenter":"C1","organization":"Acme","division":"North","department":"R\u0026D","manager":{"value":"m1"}},` +
 		`"urn:acme:hr":{"level":3,"skills":["go","a,b"],"desk":{"floor":2}}}`
 )
 
@@ -23,8 +24,10 @@ func newUserWithDocument(document string) *directory.User {
 func TestAllAttributes(t *testing.T) {
 	for document, want := range map[string]map[string]string{
 		ada: {
-			"given_name": `"Ada"`, "family_name": `"Lovelace"`, "title": `"Analyst"`, "locale": `"en-GB"`, "zoneinfo": `"Europe/London"`,
-			"employee_number": `"7"`, "cost_center": `"C1"`, "division": `"North"`, "department": `"R\u0026D"`, "manager": `"m1"`,
+			"given_name": `"Ada"`, "family_name": `"Lovelace"`, "title": `"Analyst"`, "locale": `"en-GB"`,
+			"zoneinfo":        `"Europe/London"`,
+			"employee_number": `"7"`, "cost_center": `"C1"`, "division": `"North"`, "department": `"R\u0026D"`,
+			"manager":           `"m1"`,
 			"urn:acme:hr:level": "3", "urn:acme:hr:skills": `["go","a,b"]`, "urn:acme:hr:desk": `{"floor":2}`,
 		},
 		`{"userName":"title","preferredLanguage":"da, en;q=0.8"}`: {"locale": `"da"`},
@@ -58,7 +61,8 @@ func TestDisclose(t *testing.T) {
 func TestValidateAttributes(t *testing.T) {
 	for name, valid := range map[string]bool{
 		"department": true, "custom": true, "urn:acme:hr:level": true,
-		"": false, "password": false, "costCenter": false, "urn:acme:hr:": false, "urn:x": false, enterprise + ":department": false,
+		"": false, "password": false, "costCenter": false, "urn:acme:hr:": false, "urn:x": false,
+		enterprise + ":department": false,
 	} {
 		if err := directory.ValidateAttributes("attributes", []string{name}); (err == nil) != valid {
 			t.Errorf("%q: %v", name, err)

@@ -77,7 +77,8 @@ func (r *AuditRow) IsLinked() bool { return r.Number != 0 && len(r.Values) == le
 // for the format.
 func (r *AuditRow) Hash() Hash {
 	parts := []string{
-		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), FormatPair(r.Seq, r.Ordinal), strconv.FormatInt(int64(r.At), 10),
+		fmt.Sprintf("%x", r.Previous[:]), strconv.FormatUint(r.Number, 10), FormatPair(r.Seq, r.Ordinal),
+		strconv.FormatInt(int64(r.At), 10),
 		r.Actor, r.Event, string(r.Organization),
 	}
 	for _, change := range r.Changes {
@@ -114,6 +115,7 @@ func (r *AuditRow) EqualExceptErased(before *AuditRow) bool {
 		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&
 		slices.EqualFunc(r.erasableFields(), before.erasableFields(), func(current, old *string) bool {
 			return *current == "" && current != &r.Subject && current != &r.Detail && strings.HasPrefix(r.Event, "user.") ||
-				slices.EqualFunc(strings.FieldsFunc(*current, isWordSeparator), strings.FieldsFunc(*old, isWordSeparator), func(a, b string) bool { return a == b || a == Erased })
+				slices.EqualFunc(strings.FieldsFunc(*current, isWordSeparator),
+					strings.FieldsFunc(*old, isWordSeparator), func(a, b string) bool { return a == b || a == Erased })
 		})
 }

@@ -46,10 +46,11 @@ type ConnectionSettings struct {
 	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
 	ACRValues      []string // the IdP must return one of these values; empty if not requested
 	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
-	NamesIssuer    bool     // with SharedRedirect: the IdP announced RFC 9207 when it was connected, so its responses must always include iss
-	JustInTime     bool     // create a user on first sign-in if the email address is in one of the organization's domains
-	Authoritative  bool     // treat an email address as verified if the IdP does not state whether it is
-	Name           string   // display name of the connection; defaults to the name of the IdP
+	// with SharedRedirect: the IdP announced RFC 9207 when it was connected, so its responses must always include iss
+	NamesIssuer   bool
+	JustInTime    bool   // create a user on first sign-in if the email address is in one of the organization's domains
+	Authoritative bool   // treat an email address as verified if the IdP does not state whether it is
+	Name          string // display name of the connection; defaults to the name of the IdP
 }
 
 // SharesRedirectWithoutIssuer reports whether the identity provider uses the shared redirect URI and is not required to
@@ -208,7 +209,8 @@ func (s *ConnectionSettings) Validate() error {
 	switch s.AuthMethod {
 	case AuthBasic, AuthPost, AuthPrivateKey:
 	default:
-		return Errorf(KindInvalid, "auth_method", "auth_method must be client_secret_basic, client_secret_post or private_key_jwt")
+		return Errorf(KindInvalid, "auth_method",
+			"auth_method must be client_secret_basic, client_secret_post or private_key_jwt")
 	}
 	for _, scope := range s.Scopes {
 		if scope == "" || len(scope) > maxScope || strings.ContainsAny(scope, " \t\r\n\"\\") {
@@ -231,7 +233,8 @@ func (s *ConnectionSettings) Validate() error {
 	}
 	for _, acr := range s.ACRValues {
 		if acr == "" || len(acr) > maxACR || strings.ContainsFunc(acr, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return Errorf(KindInvalid, "acr_values", "%q is not a valid authentication context class reference", Truncate(acr, maxACR))
+			return Errorf(KindInvalid, "acr_values", "%q is not a valid authentication context class reference",
+				Truncate(acr, maxACR))
 		}
 	}
 	if len(s.Name) > maxName {

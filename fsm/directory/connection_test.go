@@ -13,8 +13,10 @@ const oneDay = directory.Time(24 * 3600 * 1_000_000)
 
 func TestConnectionSettings_Validate(t *testing.T) {
 	good := directory.ConnectionSettings{
-		AuthMethod: directory.AuthPrivateKey, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost, Prompt: "select_account",
-		MaxAge: 365 * 24 * 3600, ACRValues: []string{"urn:acr:2", "https://refeds.org/profile/mfa"}, SharedRedirect: true, JustInTime: true,
+		AuthMethod: directory.AuthPrivateKey, Scopes: []string{"groups"}, ResponseMode: directory.ResponseFormPost,
+		Prompt: "select_account",
+		MaxAge: 365 * 24 * 3600, ACRValues: []string{"urn:acr:2", "https://refeds.org/profile/mfa"},
+		SharedRedirect: true, JustInTime: true,
 	}
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
@@ -24,22 +26,40 @@ func TestConnectionSettings_Validate(t *testing.T) {
 		kind   directory.Kind
 		field  string
 	}{
-		"no method":       {func(s *directory.ConnectionSettings) { s.AuthMethod = "" }, directory.KindInvalid, "auth_method"},
-		"long scope":      {func(s *directory.ConnectionSettings) { s.Scopes = []string{strings.Repeat("s", 201)} }, directory.KindInvalid, "scopes"},
-		"response mode":   {func(s *directory.ConnectionSettings) { s.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode"},
-		"prompt":          {func(s *directory.ConnectionSettings) { s.Prompt = "none" }, directory.KindInvalid, "prompt"},
-		"negative age":    {func(s *directory.ConnectionSettings) { s.MaxAge = -1 }, directory.KindInvalid, "max_age"},
-		"age too large":   {func(s *directory.ConnectionSettings) { s.MaxAge = 365*24*3600 + 1 }, directory.KindInvalid, "max_age"},
-		"empty acr":       {func(s *directory.ConnectionSettings) { s.ACRValues = []string{""} }, directory.KindInvalid, "acr_values"},
-		"two acrs in one": {func(s *directory.ConnectionSettings) { s.ACRValues = []string{"a b"} }, directory.KindInvalid, "acr_values"},
-		"long acr":        {func(s *directory.ConnectionSettings) { s.ACRValues = []string{strings.Repeat("a", 201)} }, directory.KindInvalid, "acr_values"},
-		"too many acrs":   {func(s *directory.ConnectionSettings) { s.ACRValues = make([]string, 11) }, directory.KindTooLarge, "acr_values"},
+		"no method": {func(s *directory.ConnectionSettings) { s.AuthMethod = "" }, directory.KindInvalid, "auth_method"},
+		"long scope": {
+			func(s *directory.ConnectionSettings) { s.Scopes = []string{strings.Repeat("s", 201)} },
+			directory.KindInvalid, "scopes",
+		},
+		"response mode": {
+			func(s *directory.ConnectionSettings) { s.ResponseMode = "fragment" }, directory.KindInvalid, "response_mode",
+		},
+		"prompt":       {func(s *directory.ConnectionSettings) { s.Prompt = "none" }, directory.KindInvalid, "prompt"},
+		"negative age": {func(s *directory.ConnectionSettings) { s.MaxAge = -1 }, directory.KindInvalid, "max_age"},
+		"age too large": {
+			func(s *directory.ConnectionSettings) { s.MaxAge = 365*24*3600 + 1 }, directory.KindInvalid, "max_age",
+		},
+		"empty acr": {
+			func(s *directory.ConnectionSettings) { s.ACRValues = []string{""} }, directory.KindInvalid, "acr_values",
+		},
+		"two acrs in one": {
+			func(s *directory.ConnectionSettings) { s.ACRValues = []string{"a b"} }, directory.KindInvalid, "acr_values",
+		},
+		"long acr": {
+			func(s *directory.ConnectionSettings) { s.ACRValues = []string{strings.Repeat("a", 201)} },
+			directory.KindInvalid, "acr_values",
+		},
+		"too many acrs": {
+			func(s *directory.ConnectionSettings) { s.ACRValues = make([]string, 11) }, directory.KindTooLarge, "acr_values",
+		},
 	} {
 		s := good
 		c.change(&s)
 		wantError(t, name, s.Validate(), c.kind, c.field)
 	}
-	for method, needs := range map[directory.AuthMethod]bool{directory.AuthBasic: true, directory.AuthPost: true, directory.AuthPrivateKey: false} {
+	for method, needs := range map[directory.AuthMethod]bool{
+		directory.AuthBasic: true, directory.AuthPost: true, directory.AuthPrivateKey: false,
+	} {
 		if method.NeedsSecret() != needs {
 			t.Errorf("%s needs a secret: %v", method, !needs)
 		}
@@ -53,9 +73,11 @@ var inFingerprint = map[string]bool{
 	"NamesIssuer": true, "SharedRedirect": true, // where responses arrive, and how they identify their sender
 	"MaxAge": true, "ACRValues": true, // requested at the start and verified at the end
 
-	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false, // client authentication
+	// client authentication
+	"ClientSecret": false, "PreviousSecret": false, "SecretExpires": false, "Reminded": false, "AuthMethod": false,
 	"Scopes": false, "Prompt": false, "ResponseMode": false, // requested but not verified
-	"Enabled": false, "JustInTime": false, "Domains": false, "Authoritative": false, "Name": false, // the current value is used when the sign-in completes
+	// the current value is used when the sign-in completes
+	"Enabled": false, "JustInTime": false, "Domains": false, "Authoritative": false, "Name": false,
 	"Algorithm": false, "AlgorithmOffered": false, // the current value is used when the token arrives
 	"Modified": false, "Version": false,
 }
@@ -116,7 +138,9 @@ func TestConnection_UsesCertificate(t *testing.T) {
 		{"https://acme.okta.com", directory.AuthPrivateKey, false},
 		{"https://login.microsoftonline.com.evil.example/", directory.AuthPrivateKey, false},
 	} {
-		c := directory.Connection{Issuer: test.issuer, ConnectionSettings: directory.ConnectionSettings{AuthMethod: test.method}}
+		c := directory.Connection{
+			Issuer: test.issuer, ConnectionSettings: directory.ConnectionSettings{AuthMethod: test.method},
+		}
 		if got := c.UsesCertificate(); got != test.want {
 			t.Errorf("%s with %s: %v", test.issuer, test.method, got)
 		}
@@ -127,7 +151,8 @@ func TestConnection_RemindersDue(t *testing.T) {
 	const end = 100 * oneDay
 	c := directory.Connection{SecretExpires: end}
 	for now, want := range map[directory.Time]uint8{
-		0: 0, end - 30*oneDay - 1: 0, end - 30*oneDay: 1, end - 14*oneDay - 1: 1, end - 14*oneDay: 2, end - 7*oneDay: 3, end - oneDay - 1: 3, end - oneDay: 4, 2 * end: 4,
+		0: 0, end - 30*oneDay - 1: 0, end - 30*oneDay: 1, end - 14*oneDay - 1: 1, end - 14*oneDay: 2, end - 7*oneDay: 3,
+		end - oneDay - 1: 3, end - oneDay: 4, 2 * end: 4,
 	} {
 		if got := c.RemindersDue(now); got != want {
 			t.Errorf("%d days before expiry: %d reminders are due, want %d", (end-now)/oneDay, got, want)

@@ -85,19 +85,26 @@ func sameClient(a, b *ConnectionRequestChoices) bool {
 }
 
 func copyClient(c, current *ConnectionRequestChoices) {
-	c.Issuer, c.ClientID, c.AuthMethod = current.Issuer, current.ClientID, current.AuthMethod
-	c.SharedRedirect, c.NamesIssuer = current.SharedRedirect, current.NamesIssuer
+	c.Issuer = current.Issuer
+	c.ClientID = current.ClientID
+	c.AuthMethod = current.AuthMethod
+	c.SharedRedirect = current.SharedRedirect
+	c.NamesIssuer = current.NamesIssuer
 }
 
 // CurrentChoices returns the current settings in the form of a request that changes nothing. connection is nil if the
 // connection does not exist yet.
 func CurrentChoices(connection *Connection, organization *Organization) *ConnectionRequestChoices {
 	current := &ConnectionRequestChoices{
-		ConnectionSettings: ConnectionSettings{AuthMethod: AuthBasic}, BreakGlass: organization.BreakGlass, Phone: organization.Phone,
+		ConnectionSettings: ConnectionSettings{AuthMethod: AuthBasic},
+		BreakGlass:         organization.BreakGlass,
+		Phone:              organization.Phone,
 	}
 	if connection != nil {
-		current.Issuer, current.ClientID = connection.Issuer, connection.ClientID
-		current.ConnectionSettings, current.Domains = connection.ConnectionSettings, connection.Domains
+		current.Issuer = connection.Issuer
+		current.ClientID = connection.ClientID
+		current.ConnectionSettings = connection.ConnectionSettings
+		current.Domains = connection.Domains
 	}
 	return current
 }

@@ -10,8 +10,11 @@ import (
 // On activation, settings that the request does not change keep their current values, and all other settings get the
 // requested values.
 func TestConnectionRequestChoices_mergeKeepsUnchangedSettings(t *testing.T) {
-	current := directory.ConnectionRequestChoices{ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic}}
-	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true} // these have no counterpart in the current settings
+	current := directory.ConnectionRequestChoices{
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	}
+	// these have no counterpart in the current settings
+	skipped := map[string]bool{"ClientSecret": true, "SecretExpires": true, "DirectorySync": true, "Kept": true}
 	seen := 0
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[directory.ConnectionRequestChoices]()) {
 		fields := []reflect.StructField{field}
@@ -66,8 +69,9 @@ func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []in
 // settings, which may have been unintended.
 func TestConnectionRequestChoices_mergeLegacyRequest(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
-		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true}, BreakGlass: []string{"it@acme.example"},
-		Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
+		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true},
+		BreakGlass:         []string{"it@acme.example"},
+		Phone:              directory.PhonePolicy{MayChange: true, MustConfirm: true},
 	}
 	legacy := directory.ConnectionRequestChoices{Issuer: "https://idp.example"}
 	want := legacy

@@ -9,7 +9,8 @@ import (
 // ConnectionNames returns the display names of an organization's connections, which must be given in order of creation.
 // An unnamed connection gets the name of its identity provider, followed by a number if that name is taken.
 func ConnectionNames(all []*Connection) map[ConnectionID]string {
-	names, taken := make(map[ConnectionID]string, len(all)), make(map[string]bool, len(all))
+	names := make(map[ConnectionID]string, len(all))
+	taken := make(map[string]bool, len(all))
 	for _, c := range all {
 		if c.Name != "" {
 			names[c.ID], taken[Fold(c.Name)] = c.Name, true

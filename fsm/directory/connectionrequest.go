@@ -60,8 +60,11 @@ var connectionRequestSteps = map[ConnectionRequestStep]struct {
 	from []ConnectionRequestState
 	to   ConnectionRequestState
 }{
-	StepSubmit:   {[]ConnectionRequestState{ConnectionRequestDraft, ConnectionRequestReturned}, ConnectionRequestSubmitted},
-	StepWithdraw: {[]ConnectionRequestState{ConnectionRequestSubmitted, ConnectionRequestReturned, ConnectionRequestApproved}, ConnectionRequestDraft},
+	StepSubmit: {[]ConnectionRequestState{ConnectionRequestDraft, ConnectionRequestReturned}, ConnectionRequestSubmitted},
+	StepWithdraw: {
+		[]ConnectionRequestState{ConnectionRequestSubmitted, ConnectionRequestReturned, ConnectionRequestApproved},
+		ConnectionRequestDraft,
+	},
 	StepReturn:   {[]ConnectionRequestState{ConnectionRequestSubmitted}, ConnectionRequestReturned},
 	StepApprove:  {[]ConnectionRequestState{ConnectionRequestSubmitted}, ConnectionRequestApproved},
 	StepActivate: {[]ConnectionRequestState{ConnectionRequestApproved}, ConnectionRequestActive},
@@ -144,7 +147,8 @@ func ValidateBreakGlass(addresses, domains []string) error {
 		}
 		seen[address] = true
 		if !isWithinDomains(domain, domains) {
-			return Errorf(KindInvalid, "break_glass", "%q must be in one of the organization's domains or their subdomains", address)
+			return Errorf(KindInvalid, "break_glass",
+				"%q must be in one of the organization's domains or their subdomains", address)
 		}
 	}
 	return nil

@@ -36,8 +36,9 @@ func TestConnectionRequestState_CanTransitionTo(t *testing.T) {
 
 func TestConnectionRequestChoices_Validate(t *testing.T) {
 	good := directory.ConnectionRequestChoices{
-		Issuer: "https://idp.example", ClientID: "client", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-		Domains: []string{"acme.example", "acme.test"}, BreakGlass: []string{"a@acme.test", "b@mail.acme.example"},
+		Issuer: "https://idp.example", ClientID: "client",
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		Domains:            []string{"acme.example", "acme.test"}, BreakGlass: []string{"a@acme.test", "b@mail.acme.example"},
 	}
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
@@ -47,13 +48,25 @@ func TestConnectionRequestChoices_Validate(t *testing.T) {
 		kind   directory.Kind
 		field  string
 	}{
-		"no issuer":        {func(q *directory.ConnectionRequestChoices) { q.Issuer = "" }, directory.KindInvalid, "issuer"},
-		"long issuer":      {func(q *directory.ConnectionRequestChoices) { q.Issuer += strings.Repeat("/", 2000) }, directory.KindInvalid, "issuer"},
-		"no client":        {func(q *directory.ConnectionRequestChoices) { q.ClientID = "" }, directory.KindInvalid, "client_id"},
-		"unknown prompt":   {func(q *directory.ConnectionRequestChoices) { q.Prompt = "x" }, directory.KindInvalid, "prompt"},
-		"no domain":        {func(q *directory.ConnectionRequestChoices) { q.Domains = []string{"acme"} }, directory.KindInvalid, "domains"},
-		"domain twice":     {func(q *directory.ConnectionRequestChoices) { q.Domains = []string{"a.example", "a.example"} }, directory.KindInvalid, "domains"},
-		"too many domains": {func(q *directory.ConnectionRequestChoices) { q.Domains = make([]string, 101) }, directory.KindTooLarge, "domains"},
+		"no issuer": {func(q *directory.ConnectionRequestChoices) { q.Issuer = "" }, directory.KindInvalid, "issuer"},
+		"long issuer": {
+			func(q *directory.ConnectionRequestChoices) { q.Issuer += strings.Repeat("/", 2000) },
+			directory.KindInvalid, "issuer",
+		},
+		"no client": {
+			func(q *directory.ConnectionRequestChoices) { q.ClientID = "" }, directory.KindInvalid, "client_id",
+		},
+		"unknown prompt": {func(q *directory.ConnectionRequestChoices) { q.Prompt = "x" }, directory.KindInvalid, "prompt"},
+		"no domain": {
+			func(q *directory.ConnectionRequestChoices) { q.Domains = []string{"acme"} }, directory.KindInvalid, "domains",
+		},
+		"domain twice": {
+			func(q *directory.ConnectionRequestChoices) { q.Domains = []string{"a.example", "a.example"} },
+			directory.KindInvalid, "domains",
+		},
+		"too many domains": {
+			func(q *directory.ConnectionRequestChoices) { q.Domains = make([]string, 101) }, directory.KindTooLarge, "domains",
+		},
 	} {
 		q := good
 		c.change(&q)
@@ -111,7 +124,11 @@ func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
 		{directory.SignInPolicy{SessionIdle: -1}, "session_idle"},
 		{directory.SignInPolicy{SessionIdle: 30*oneDay + 1}, "session_idle"},
 	} {
-		o := directory.Organization{OrganizationFields: directory.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop, SignIn: c.policy}}
+		o := directory.Organization{
+			OrganizationFields: directory.OrganizationFields{
+				Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop, SignIn: c.policy,
+			},
+		}
 		if err := o.Validate(); c.field == "" && err != nil {
 			t.Errorf("%+v: %v", c.policy, err)
 		} else if c.field != "" {
@@ -124,9 +141,14 @@ func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
 	if got := (directory.SignInPolicy{SessionLifetime: minute}).Lifetime(); got != minute {
 		t.Errorf("session lifetime = %d", got)
 	}
-	o := directory.Organization{OrganizationFields: directory.OrganizationFields{RootEmail: "root@acme.example", BreakGlass: []string{"glass@acme.example", "root@acme.example"}}}
+	o := directory.Organization{
+		OrganizationFields: directory.OrganizationFields{
+			RootEmail: "root@acme.example", BreakGlass: []string{"glass@acme.example", "root@acme.example"},
+		},
+	}
 	for address, want := range map[string]directory.AccountKind{
-		"": directory.AccountNone, "root@acme.example": directory.AccountRoot, "glass@acme.example": directory.AccountBreakGlass,
+		"": directory.AccountNone, "root@acme.example": directory.AccountRoot,
+		"glass@acme.example": directory.AccountBreakGlass,
 		"other@acme.example": directory.AccountNone,
 	} {
 		if got := o.AccountKind(address); got != want {

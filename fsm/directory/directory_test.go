@@ -31,7 +31,8 @@ func TestKindOf(t *testing.T) {
 // Kinds are stored in command results and sent between nodes, so their numbers must never change.
 func TestKind_numbersAreStable(t *testing.T) {
 	want := map[directory.Kind]string{
-		0: "unknown", 1: "internal", 2: "invalid", 3: "not found", 4: "conflict", 5: "stale", 6: "unauthenticated", 7: "forbidden",
+		0: "unknown", 1: "internal", 2: "invalid", 3: "not found", 4: "conflict", 5: "stale", 6: "unauthenticated",
+		7: "forbidden",
 		8: "too large", 9: "unavailable", 10: "expired", 11: "replayed", 12: "gone", 13: "moved", 14: "unknown", 255: "unknown",
 	}
 	for kind, name := range want {
@@ -113,7 +114,10 @@ func TestEmailDomain(t *testing.T) {
 
 func TestOrganization_Validate(t *testing.T) {
 	good := directory.Organization{
-		OrganizationFields: directory.OrganizationFields{Slug: "acme-2", Name: "Acme", Domains: []string{"acme.example", "sub.acme.example"}, RootEmail: "root@acme.example", Profile: directory.ProfileInterop},
+		OrganizationFields: directory.OrganizationFields{
+			Slug: "acme-2", Name: "Acme", Domains: []string{"acme.example", "sub.acme.example"},
+			RootEmail: "root@acme.example", Profile: directory.ProfileInterop,
+		},
 	}
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
@@ -122,17 +126,19 @@ func TestOrganization_Validate(t *testing.T) {
 		change func(*directory.Organization)
 		field  string
 	}{
-		"no slug":            {func(o *directory.Organization) { o.Slug = "" }, "slug"},
-		"upper-case slug":    {func(o *directory.Organization) { o.Slug = "Acme" }, "slug"},
-		"slug ends in -":     {func(o *directory.Organization) { o.Slug = "acme-" }, "slug"},
-		"long slug":          {func(o *directory.Organization) { o.Slug = strings.Repeat("a", 64) }, "slug"},
-		"reserved slug":      {func(o *directory.Organization) { o.Slug = "emergency" }, "slug"},
-		"blank name":         {func(o *directory.Organization) { o.Name = "  " }, "name"},
-		"long name":          {func(o *directory.Organization) { o.Name = strings.Repeat("a", 201) }, "name"},
-		"one label":          {func(o *directory.Organization) { o.Domains = []string{"acme"} }, "domains"},
-		"upper-case domain":  {func(o *directory.Organization) { o.Domains = []string{"Acme.example"} }, "domains"},
-		"empty label":        {func(o *directory.Organization) { o.Domains = []string{"acme..example"} }, "domains"},
-		"long domain":        {func(o *directory.Organization) { o.Domains = []string{strings.Repeat("a.", 127) + "ab"} }, "domains"},
+		"no slug":           {func(o *directory.Organization) { o.Slug = "" }, "slug"},
+		"upper-case slug":   {func(o *directory.Organization) { o.Slug = "Acme" }, "slug"},
+		"slug ends in -":    {func(o *directory.Organization) { o.Slug = "acme-" }, "slug"},
+		"long slug":         {func(o *directory.Organization) { o.Slug = strings.Repeat("a", 64) }, "slug"},
+		"reserved slug":     {func(o *directory.Organization) { o.Slug = "emergency" }, "slug"},
+		"blank name":        {func(o *directory.Organization) { o.Name = "  " }, "name"},
+		"long name":         {func(o *directory.Organization) { o.Name = strings.Repeat("a", 201) }, "name"},
+		"one label":         {func(o *directory.Organization) { o.Domains = []string{"acme"} }, "domains"},
+		"upper-case domain": {func(o *directory.Organization) { o.Domains = []string{"Acme.example"} }, "domains"},
+		"empty label":       {func(o *directory.Organization) { o.Domains = []string{"acme..example"} }, "domains"},
+		"long domain": {
+			func(o *directory.Organization) { o.Domains = []string{strings.Repeat("a.", 127) + "ab"} }, "domains",
+		},
 		"domain twice":       {func(o *directory.Organization) { o.Domains = []string{"a.example", "a.example"} }, "domains"},
 		"too many domains":   {func(o *directory.Organization) { o.Domains = make([]string, 101) }, "domains"},
 		"invalid root email": {func(o *directory.Organization) { o.RootEmail = "root" }, "root.email"},
@@ -192,7 +198,8 @@ func TestExpired_sessionsAndTokens(t *testing.T) {
 	forever, token := directory.Token{}, directory.Token{Expires: 100}
 	for now, want := range map[directory.Time]bool{99: false, 100: true, 101: true} {
 		if session.Expired(now) != want || token.Expired(now) != want || forever.Expired(now) {
-			t.Errorf("at %d: session %v, token %v, token without expiry %v", now, session.Expired(now), token.Expired(now), forever.Expired(now))
+			t.Errorf("at %d: session %v, token %v, token without expiry %v", now, session.Expired(now),
+				token.Expired(now), forever.Expired(now))
 		}
 	}
 	if err := directory.ValidateTokenName("Entra"); err != nil {

@@ -11,7 +11,8 @@ import (
 // Document is the compressed in-memory form of a user's SCIM JSON. Common fragments, such as attribute names, are
 // replaced by codes of one or two bytes. This form never appears in the log, in snapshots or in responses, so any
 // release can change the fragments.
-type Document struct{ packed string } // uvarint length of the JSON, then the packed bytes; a length of 0 means that unpacked JSON follows
+// uvarint length of the JSON, then the packed bytes; a length of 0 means that unpacked JSON follows
+type Document struct{ packed string }
 
 // Codes use bytes that never occur in packable JSON: control characters, and bytes that are invalid in UTF-8. The first
 // fragments have one-byte codes. The rest have two-byte codes.
@@ -32,12 +33,15 @@ var fragments = func() (list []string) {
 	}
 	const schemas = "urn:ietf:params:scim:schemas:"
 	list = []string{
-		`"schemas":["` + schemas + `core:2.0:User"`, `"` + schemas + `extension:enterprise:2.0:User"`, `"name":{"formatted":"`, `"name":{"familyName":"`,
-		`"emails":[{"value":"`, `"phoneNumbers":[{"value":"`, `"type":"work","primary":true}`, `"active":true`, `","type":"work"`,
+		`"schemas":["` + schemas + `core:2.0:User"`, `"` + schemas + `extension:enterprise:2.0:User"`,
+		`"name":{"formatted":"`, `"name":{"familyName":"`,
+		`"emails":[{"value":"`, `"phoneNumbers":[{"value":"`, `"type":"work","primary":true}`, `"active":true`,
+		`","type":"work"`,
 	}
 	addStrings("userName displayName familyName givenName title nickName userType locale timezone preferredLanguage externalId department division " +
 		"organization costCenter employeeNumber")
-	list = append(list, `"addresses":[{`, `"manager":{"value":"`, `"primary":true`, `"active":false`, `","type":"home"`, `","type":"mobile"`, `","type":"other"`)
+	list = append(list, `"addresses":[{`, `"manager":{"value":"`, `"primary":true`, `"active":false`, `","type":"home"`,
+		`","type":"mobile"`, `","type":"other"`)
 	addStrings("streetAddress locality region postalCode country formatted middleName honorificPrefix honorificSuffix profileUrl type value")
 	return list
 }()
@@ -86,7 +90,8 @@ func isCode(c byte) bool { return c <= lastControl || c >= firstHigh }
 // code.
 func bytesBeforeCode(word uint64) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	control, high := (word-ones*(lastControl+1))&^word, (^word-ones*(0x100-firstHigh))&word
+	control := (word - ones*(lastControl+1)) &^ word
+	high := (^word - ones*(0x100-firstHigh)) & word
 	return bits.TrailingZeros64((control|high)&highs) / 8
 }
 

@@ -14,7 +14,8 @@ const sampleDocument = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"
 
 func FuzzDocument(f *testing.F) {
 	for _, text := range []string{
-		"", "{}", sampleDocument, `"`, `""""""""`, `{"userName":"","title":"\",\"title\":\"`, "\x01\x02", "\xff\xfe", "Grüße, 世界", "{\n}", strings.Repeat("x", 300), "\x00",
+		"", "{}", sampleDocument, `"`, `""""""""`, `{"userName":"","title":"\",\"title\":\"`, "\x01\x02", "\xff\xfe",
+		"Grüße, 世界", "{\n}", strings.Repeat("x", 300), "\x00",
 	} {
 		f.Add(text)
 	}
@@ -42,10 +43,14 @@ func TestDocument_fragmentsHaveUniqueCodes(t *testing.T) {
 
 // A user's strings must share memory with the packed document, which must be much smaller than the JSON.
 func TestUser_SetDocumentSharesMemory(t *testing.T) {
-	u := &User{ID: "2819c223", UserName: "BJensen@acme.example", UserNameKey: "bjensen@acme.example", DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"}}
+	u := &User{
+		ID: "2819c223", UserName: "BJensen@acme.example", UserNameKey: "bjensen@acme.example",
+		DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"},
+	}
 	before := *u
 	u.SetDocument(sampleDocument)
-	if u.ID != before.ID || u.UserName != before.UserName || u.UserNameKey != before.UserNameKey || u.DisplayName != before.DisplayName || u.Email() != before.Email() ||
+	if u.ID != before.ID || u.UserName != before.UserName || u.UserNameKey != before.UserNameKey ||
+		u.DisplayName != before.DisplayName || u.Email() != before.Email() ||
 		u.ExternalID != "" || u.Attributes.Text() != sampleDocument {
 		t.Errorf("the user's fields changed: %+v", u)
 	}
@@ -84,7 +89,10 @@ func TestDocument_LookupString(t *testing.T) {
 
 func BenchmarkDocument(b *testing.B) {
 	b.Run("pack", func(b *testing.B) {
-		u := &User{ID: "2819c223", UserName: "bjensen@acme.example", UserNameKey: "bjensen@acme.example", DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"}}
+		u := &User{
+			ID: "2819c223", UserName: "bjensen@acme.example", UserNameKey: "bjensen@acme.example",
+			DisplayName: "Babs Jensen", Emails: []string{"bjensen@acme.example"},
+		}
 		b.ReportAllocs()
 		for b.Loop() {
 			u.SetDocument(sampleDocument)

@@ -16,15 +16,27 @@ func TestDomain_AfterCheck(t *testing.T) {
 		state  directory.DomainState
 		misses int
 	}{
-		"never checked":                       {nil, directory.DomainPending, 0},
-		"record never found":                  {[]check{{1, false}, {9, false}, {20, false}, {30, false}}, directory.DomainPending, 0},
-		"found":                               {[]check{{1, false}, {2, true}}, directory.DomainVerified, 0},
-		"missed twice":                        {[]check{{1, true}, {8, false}, {30, false}}, directory.DomainVerified, 2},
-		"missed repeatedly within a week":     {[]check{{1, true}, {8, false}, {9, false}, {10, false}, {14, false}}, directory.DomainVerified, 4},
-		"missed for a week":                   {[]check{{1, true}, {8, false}, {9, false}, {15, false}}, directory.DomainLost, 3},
-		"found again within the grace period": {[]check{{1, true}, {8, false}, {9, false}, {10, true}, {20, false}, {21, false}}, directory.DomainVerified, 2},
-		"lost and checked again":              {[]check{{1, true}, {8, false}, {9, false}, {15, false}, {16, false}}, directory.DomainLost, 3},
-		"lost and found":                      {[]check{{1, true}, {8, false}, {9, false}, {15, false}, {40, true}}, directory.DomainVerified, 0},
+		"never checked": {nil, directory.DomainPending, 0},
+		"record never found": {
+			[]check{{1, false}, {9, false}, {20, false}, {30, false}}, directory.DomainPending, 0,
+		},
+		"found":        {[]check{{1, false}, {2, true}}, directory.DomainVerified, 0},
+		"missed twice": {[]check{{1, true}, {8, false}, {30, false}}, directory.DomainVerified, 2},
+		"missed repeatedly within a week": {
+			[]check{{1, true}, {8, false}, {9, false}, {10, false}, {14, false}}, directory.DomainVerified, 4,
+		},
+		"missed for a week": {
+			[]check{{1, true}, {8, false}, {9, false}, {15, false}}, directory.DomainLost, 3,
+		},
+		"found again within the grace period": {
+			[]check{{1, true}, {8, false}, {9, false}, {10, true}, {20, false}, {21, false}}, directory.DomainVerified, 2,
+		},
+		"lost and checked again": {
+			[]check{{1, true}, {8, false}, {9, false}, {15, false}, {16, false}}, directory.DomainLost, 3,
+		},
+		"lost and found": {
+			[]check{{1, true}, {8, false}, {9, false}, {15, false}, {40, true}}, directory.DomainVerified, 0,
+		},
 	} {
 		var d directory.Domain
 		for _, check := range c.checks {

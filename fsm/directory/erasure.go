@@ -102,7 +102,9 @@ func isEmailDelimiter(c rune) bool { return c <= ' ' || strings.ContainsRune(",;
 
 // DropRequest removes the row's copy of the request and of the resource.
 func (r *SyncRow) DropRequest() {
-	r.Document, r.Operations, r.LeftOut = "", "", nil
+	r.Document = ""
+	r.Operations = ""
+	r.LeftOut = nil
 }
 
 // DropMention removes an erased person's value from a row that is about another resource. Owners still need to know why
@@ -133,7 +135,9 @@ func (r *SyncRow) Anonymize() {
 // addresses removed.
 func (e *Error) WithoutValues() *Error {
 	next, stored := *e, e.StoredDetail()
-	next.Detail, next.Format, next.Args = stored, "", nil
+	next.Detail = stored
+	next.Format = ""
+	next.Args = nil
 	if first, last := strings.IndexByte(stored, '"'), strings.LastIndexByte(stored, '"'); first < last {
 		next.Detail = stored[:first] + `"…"` + stored[last+1:]
 	}

@@ -69,7 +69,9 @@ type Error struct {
 
 // Errorf returns an *Error with the given kind and field, and a formatted Detail.
 func Errorf(kind Kind, field, format string, args ...any) *Error {
-	return &Error{Kind: kind, Field: field, Detail: fmt.Sprintf(format, args...), Format: format, Args: message.New(format, args...).Args}
+	return &Error{
+		Kind: kind, Field: field, Detail: fmt.Sprintf(format, args...), Format: format, Args: message.New(format, args...).Args,
+	}
 }
 
 // Unavailable returns a KindUnavailable error that tells the caller to retry after the given delay.

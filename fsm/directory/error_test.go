@@ -6,7 +6,8 @@ import (
 )
 
 func TestJoinErrors(t *testing.T) {
-	name, slug := Errorf(KindInvalid, "name", "name is required"), Errorf(KindConflict, "slug", "acme is taken")
+	name := Errorf(KindInvalid, "name", "name is required")
+	slug := Errorf(KindConflict, "slug", "acme is taken")
 	internalErr := errors.New("the connection is lost")
 	if err := JoinErrors(nil, nil); err != nil {
 		t.Errorf("JoinErrors(nil, nil) = %v", err)
@@ -16,7 +17,8 @@ func TestJoinErrors(t *testing.T) {
 	}
 	err := JoinErrors(JoinErrors(name, slug), Errorf(KindInvalid, "root", "root is no address"))
 	e, ok := errors.AsType[*Error](err)
-	if !ok || e.Field != "name" || len(e.Also) != 2 || e.Also[0].Field != "slug" || e.Also[1].Field != "root" || len(name.Also) != 0 {
+	if !ok || e.Field != "name" || len(e.Also) != 2 || e.Also[0].Field != "slug" || e.Also[1].Field != "root" ||
+		len(name.Also) != 0 {
 		t.Errorf("three joined errors = %+v", e)
 	}
 }

@@ -41,16 +41,33 @@ const (
 )
 
 var eventNames = [...]string{
-	UserCreated: "user.created", UserUpdated: "user.updated", UserActivated: "user.activated", UserDeactivated: "user.deactivated",
-	UserDeleted: "user.deleted", UserRestored: "user.restored", UserErased: "user.erased", RoleChanged: "role.changed",
-	GroupCreated: "group.created", GroupUpdated: "group.updated", GroupDeleted: "group.deleted",
-	GroupMemberAdded: "group.member.added", GroupMemberRemoved: "group.member.removed",
-	TeamCreated: "team.created", TeamUpdated: "team.updated", TeamDeleted: "team.deleted",
-	TeamMemberAdded: "team.member.added", TeamMemberChanged: "team.member.changed", TeamMemberRemoved: "team.member.removed",
+	UserCreated:         "user.created",
+	UserUpdated:         "user.updated",
+	UserActivated:       "user.activated",
+	UserDeactivated:     "user.deactivated",
+	UserDeleted:         "user.deleted",
+	UserRestored:        "user.restored",
+	UserErased:          "user.erased",
+	RoleChanged:         "role.changed",
+	GroupCreated:        "group.created",
+	GroupUpdated:        "group.updated",
+	GroupDeleted:        "group.deleted",
+	GroupMemberAdded:    "group.member.added",
+	GroupMemberRemoved:  "group.member.removed",
+	TeamCreated:         "team.created",
+	TeamUpdated:         "team.updated",
+	TeamDeleted:         "team.deleted",
+	TeamMemberAdded:     "team.member.added",
+	TeamMemberChanged:   "team.member.changed",
+	TeamMemberRemoved:   "team.member.removed",
 	SessionEnded:        "session.ended",
-	OrganizationCreated: "organization.created", OrganizationUpdated: "organization.updated", OrganizationDeleted: "organization.deleted",
-	ConnectionCreated: "connection.created", ConnectionUpdated: "connection.updated", ConnectionDeleted: "connection.deleted",
-	OrganizationMoved: "organization.moved",
+	OrganizationCreated: "organization.created",
+	OrganizationUpdated: "organization.updated",
+	OrganizationDeleted: "organization.deleted",
+	ConnectionCreated:   "connection.created",
+	ConnectionUpdated:   "connection.updated",
+	ConnectionDeleted:   "connection.deleted",
+	OrganizationMoved:   "organization.moved",
 }
 
 // String returns the event type as applications see it.
@@ -90,14 +107,15 @@ type EventRow struct {
 	Request       string     // ID of the request that caused the event, if known
 	Number        Number     // number of the affected user or group; 0 for other resources
 	ID            ResourceID // ID of the affected organization, user, group, team, session or connection
-	Name          string     // name of the organization, group or team; user ID for SessionEnded; issuer of a connection; new URL after a move
-	User          *User      // the user at the time of the event; nil if the row is not about a user or the user was erased
-	Phone         *Phone     // the user's own phone record, if any
-	Role          RoleID     // role of the users in the organization or team
-	Roles         []RoleID   // custom roles of the users
-	People        []Number   // users in ascending order, with one event for each
-	Suspended     bool       // the organization is suspended or the connection is disabled
-	Reference     string     // reference ID of the user, team or organization at the time of the event
+	// name of the organization, group or team; user ID for SessionEnded; issuer of a connection; new URL after a move
+	Name      string
+	User      *User    // the user at the time of the event; nil if the row is not about a user or the user was erased
+	Phone     *Phone   // the user's own phone record, if any
+	Role      RoleID   // role of the users in the organization or team
+	Roles     []RoleID // custom roles of the users
+	People    []Number // users in ascending order, with one event for each
+	Suspended bool     // the organization is suspended or the connection is disabled
+	Reference string   // reference ID of the user, team or organization at the time of the event
 }
 
 // EventCount returns the number of events that the row represents.

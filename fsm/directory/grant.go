@@ -8,9 +8,10 @@ type Grant struct {
 	Organization OrganizationID // set by the ledger
 	User         Number
 	Team         TeamID // empty for a role in the organization
-	Override     bool   // raises or lowers the role from the user's other sources of team membership, and ends with the last of them
-	Role         RoleID
-	Expires      Time // 0 means never
+	// raises or lowers the role from the user's other sources of team membership, and ends with the last of them
+	Override bool
+	Role     RoleID
+	Expires  Time // 0 means never
 
 	Converted bool // substitutes for access from groups, after the user was detached from the IdP or lost that access
 	Created   Time

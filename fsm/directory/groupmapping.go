@@ -64,7 +64,8 @@ func (r *Rules) Settings() *AccessSettings { return r.settings }
 // HasAutoTeam reports whether the group has an automatic team. That requires Auto mode and a group name that matches
 // the filter.
 func (r *Rules) HasAutoTeam(group *Group) bool {
-	return !r.settings.Waiting && r.settings.Mode == AccessAuto && group.Source == SourceSCIM && r.MatchesFilter(group.DisplayNameKey)
+	return !r.settings.Waiting && r.settings.Mode == AccessAuto && group.Source == SourceSCIM &&
+		r.MatchesFilter(group.DisplayNameKey)
 }
 
 // TeamOf returns the group's automatic team, if it has one.

@@ -17,7 +17,8 @@ type Imported struct {
 	// AwaitsProvisioning means that the identity provider takes over this user when it creates a user with the same
 	// email address.
 	AwaitsProvisioning bool
-	// UnverifiedEmail is the address that the source had not verified. It is empty if there is none, or if it was verified since.
+	// UnverifiedEmail is the address that the source had not verified. It is empty if there is none, or if it was
+	// verified since.
 	UnverifiedEmail string
 }
 
@@ -32,15 +33,18 @@ const (
 // ValidateSCIMID checks that id needs no escaping in JSON and can be used as a single URL path segment.
 func ValidateSCIMID(id string) error {
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\/%?#`, r) }
-	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") || strings.ContainsFunc(id, isInvalid) {
-		return Errorf(KindInvalid, "scim_id", `a SCIM ID must be 1 to %d ASCII characters, must not start with a dot, and must not contain spaces or any of "\/%%?#`, maxSCIMID)
+	if id == "" || len(id) > maxSCIMID || id[0] == '.' || strings.HasPrefix(id, "bulkId:") ||
+		strings.ContainsFunc(id, isInvalid) {
+		return Errorf(KindInvalid, "scim_id",
+			`a SCIM ID must be 1 to %d ASCII characters, must not start with a dot, and must not contain spaces or any of "\/%%?#`, maxSCIMID)
 	}
 	return nil
 }
 
 // reservedPathRoots lists the first segments of the service's own URL paths.
 var reservedPathRoots = []string{
-	".well-known", "account", "api", "auth", "backchannel-logout", "console", "enter", "frontchannel-logout", "language", "login", "logout",
+	".well-known", "account", "api", "auth", "backchannel-logout", "console", "enter", "frontchannel-logout",
+	"language", "login", "logout",
 	"oauth", "oidc", "organizations", "region", "revoke", "signin-oidc", "static",
 }
 
@@ -53,11 +57,15 @@ func ValidateSCIMPath(path string) error {
 	segments := strings.Split(strings.ToLower(path), "/")
 	isInvalid := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"\%?#`, r) }
 	isEmptyOrDots := func(segment string) bool { return strings.Trim(segment, ".") == "" }
-	if len(segments) < 2 || segments[0] != "" || len(path) > maxSCIMPath || strings.ContainsFunc(path, isInvalid) || slices.ContainsFunc(segments[1:], isEmptyOrDots) {
-		return Errorf(KindInvalid, "scim_path", "scim_path must be a path of at most %d characters, such as /scim/v2", maxSCIMPath)
+	if len(segments) < 2 || segments[0] != "" || len(path) > maxSCIMPath || strings.ContainsFunc(path, isInvalid) ||
+		slices.ContainsFunc(segments[1:], isEmptyOrDots) {
+		return Errorf(KindInvalid, "scim_path", "scim_path must be a path of at most %d characters, such as /scim/v2",
+			maxSCIMPath)
 	}
-	if slices.Contains(reservedPathRoots, segments[1]) && !slices.Contains(segments, "scim") && !slices.Contains(segments, "scim2") {
-		return Errorf(KindInvalid, "scim_path", "paths under /%s are reserved; configure your proxy to rewrite the path to /scim/v2", segments[1])
+	if slices.Contains(reservedPathRoots, segments[1]) && !slices.Contains(segments, "scim") &&
+		!slices.Contains(segments, "scim2") {
+		return Errorf(KindInvalid, "scim_path",
+			"paths under /%s are reserved; configure your proxy to rewrite the path to /scim/v2", segments[1])
 	}
 	return nil
 }

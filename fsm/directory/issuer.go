@@ -54,7 +54,8 @@ func ResolveIssuer(authority, issuer string) (string, error) {
 		return issuer, nil
 	}
 	return "", Errorf(KindInvalid, "issuer",
-		"the discovery document specifies a different issuer, %q; if it is yours, enter it as the issuer", Truncate(issuer, maxIssuerInError))
+		"the discovery document specifies a different issuer, %q; if it is yours, enter it as the issuer",
+		Truncate(issuer, maxIssuerInError))
 }
 
 const maxIssuerInError = 200

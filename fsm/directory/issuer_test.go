@@ -14,7 +14,8 @@ func TestCheckAuthority(t *testing.T) {
 	for authority, ok := range map[string]bool{
 		entra + tenant + "/v2.0": true, entra + tenant: true, entra + "acme.example/v2.0": true,
 		"https://sts.windows.net/" + tenant + "/": true, "https://idp.example/common": true, "https://idp.example": true,
-		entra + "common/v2.0": false, entra + "Common/v2.0": false, entra + "organizations/v2.0": false, entra + "consumers": false,
+		entra + "common/v2.0": false, entra + "Common/v2.0": false, entra + "organizations/v2.0": false,
+		entra + "consumers":     false,
 		entra + "//common/v2.0": false, entra: false, "https://login.microsoftonline.com": false,
 		entra + "9188040d-6c67-4c5b-b112-36a304b66dad/v2.0": false, "https://LOGIN.microsoftonline.com/common": false,
 		entra + "{tenantid}/v2.0": false, "https://sts.windows.net/{tenantid}/": false, "https://idp.example/{tenant}": false,
@@ -63,10 +64,12 @@ func TestResolveIssuer(t *testing.T) {
 
 func TestDiscoveryURL(t *testing.T) {
 	for issuer, want := range map[string]string{
-		"https://idp.example":                        "https://idp.example/.well-known/openid-configuration",
-		"https://idp.example/t/":                     "https://idp.example/t/.well-known/openid-configuration",
-		"https://sts.windows.net/" + tenant + "/":    "https://login.microsoftonline.com/" + tenant + "/.well-known/openid-configuration",
-		"https://sts.windows.net/../" + tenant + "/": "https://sts.windows.net/../" + tenant + "/.well-known/openid-configuration",
+		"https://idp.example":    "https://idp.example/.well-known/openid-configuration",
+		"https://idp.example/t/": "https://idp.example/t/.well-known/openid-configuration",
+		"https://sts.windows.net/" + tenant + "/": "https://login.microsoftonline.com/" + tenant +
+			"/.well-known/openid-configuration",
+		"https://sts.windows.net/../" + tenant + "/": "https://sts.windows.net/../" + tenant +
+			"/.well-known/openid-configuration",
 	} {
 		if got := directory.DiscoveryURL(issuer); got != want {
 			t.Errorf("%s: %s", issuer, got)
@@ -86,7 +89,8 @@ func FuzzAdoptIssuer(f *testing.F) {
 			return
 		}
 		matches := strings.TrimSuffix(authority, "/") == strings.TrimSuffix(adopted, "/")
-		microsoft := strings.HasPrefix(adopted, "https://login.microsoftonline.com/") || strings.HasPrefix(adopted, "https://sts.windows.net/")
+		microsoft := strings.HasPrefix(adopted, "https://login.microsoftonline.com/") ||
+			strings.HasPrefix(adopted, "https://sts.windows.net/")
 		if adopted != issuer || !matches && !microsoft || strings.Contains(strings.ToLower(adopted), "{tenantid}") {
 			t.Errorf("authority %q and issuer %q resolve to %q", authority, issuer, adopted)
 		}

@@ -24,7 +24,10 @@ func TestReplaceUserName(t *testing.T) {
 			t.Errorf("%s becomes %s (%v), want %s", in, got, ok, want)
 		}
 	}
-	for _, in := range []string{``, `{}`, `{"name":{"userName":"inner"}}`, `{"userName":1}`, `{"userName"`, `{"displayName":"userName"}`, `"userName":"a"`} {
+	for _, in := range []string{
+		``, `{}`, `{"name":{"userName":"inner"}}`, `{"userName":1}`, `{"userName"`, `{"displayName":"userName"}`,
+		`"userName":"a"`,
+	} {
 		if got, ok := directory.ReplaceUserName(in, "new@x"); ok || got != in {
 			t.Errorf("%s becomes %s", in, got)
 		}
@@ -81,12 +84,16 @@ func TestRenameTarget(t *testing.T) {
 		user    directory.User
 		renamed bool
 	}{
-		"other name":        {directory.User{Source: directory.SourceSCIM, UserNameKey: "a", Emails: []string{"a@x", "b@x"}}, true},
-		"invited":           {directory.User{Source: directory.SourceInvited, UserNameKey: "a", Emails: []string{"a@x"}}, true},
-		"root":              {directory.User{Source: directory.SourceRoot, UserNameKey: "a", Emails: []string{"a@x"}}, false},
-		"already renamed":   {directory.User{Source: directory.SourceSCIM, UserNameKey: "a@x", Emails: []string{"a@x"}}, false},
-		"secondary address": {directory.User{Source: directory.SourceSCIM, UserNameKey: "b@x", Emails: []string{"a@x", "b@x"}}, true},
-		"no address":        {directory.User{Source: directory.SourceSCIM, UserNameKey: "a"}, false},
+		"other name": {
+			directory.User{Source: directory.SourceSCIM, UserNameKey: "a", Emails: []string{"a@x", "b@x"}}, true,
+		},
+		"invited":         {directory.User{Source: directory.SourceInvited, UserNameKey: "a", Emails: []string{"a@x"}}, true},
+		"root":            {directory.User{Source: directory.SourceRoot, UserNameKey: "a", Emails: []string{"a@x"}}, false},
+		"already renamed": {directory.User{Source: directory.SourceSCIM, UserNameKey: "a@x", Emails: []string{"a@x"}}, false},
+		"secondary address": {
+			directory.User{Source: directory.SourceSCIM, UserNameKey: "b@x", Emails: []string{"a@x", "b@x"}}, true,
+		},
+		"no address": {directory.User{Source: directory.SourceSCIM, UserNameKey: "a"}, false},
 	} {
 		if to, renamed := c.user.RenameTarget(); renamed != c.renamed || renamed && to != "a@x" {
 			t.Errorf("%s: %q %v", name, to, renamed)
@@ -122,16 +129,20 @@ func TestSyncRow_Truncate(t *testing.T) {
 		text string
 		max  int
 	}{
-		"actor": {truncated.Actor, 200}, "resource": {truncated.Resource, 64}, "id": {string(truncated.ID), 128}, "name": {truncated.Name, 200},
-		"detail": {truncated.Detail, 500}, "type": {truncated.ScimType, 64}, "request": {truncated.Request, 64}, "client": {truncated.Client, 80},
-		"operations": {truncated.Operations, 2048}, "change": {truncated.Changes[29], 200}, "quirk": {truncated.Quirks[19], 200},
+		"actor": {truncated.Actor, 200}, "resource": {truncated.Resource, 64}, "id": {string(truncated.ID), 128},
+		"name":   {truncated.Name, 200},
+		"detail": {truncated.Detail, 500}, "type": {truncated.ScimType, 64}, "request": {truncated.Request, 64},
+		"client":     {truncated.Client, 80},
+		"operations": {truncated.Operations, 2048}, "change": {truncated.Changes[29], 200},
+		"quirk": {truncated.Quirks[19], 200},
 	} {
 		if len(c.text) > c.max || len(c.text) < c.max-5 || !utf8.ValidString(c.text) || !strings.HasSuffix(c.text, "…") {
 			t.Errorf("%s has %d bytes: %q", name, len(c.text), c.text)
 		}
 	}
 	if len(truncated.Changes) != 30 || len(truncated.Quirks) != 20 || truncated.Document != "" || list[0] != long {
-		t.Errorf("%d changes, %d quirks, %d bytes of document", len(truncated.Changes), len(truncated.Quirks), len(truncated.Document))
+		t.Errorf("%d changes, %d quirks, %d bytes of document", len(truncated.Changes), len(truncated.Quirks),
+			len(truncated.Document))
 	}
 	twice := truncated.Truncate()
 	if twice.Detail != truncated.Detail || len(twice.Changes) != 30 {

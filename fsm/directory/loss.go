@@ -75,7 +75,9 @@ func (t *LossStep) IsCoveredBy(a Access) bool {
 	if t.Team == "" {
 		return slices.Contains(a.Roles, t.Role) || t.Role.Rank() > 0 && a.Role.Rank() >= t.Role.Rank()
 	}
-	return slices.ContainsFunc(a.Teams, func(team TeamAccess) bool { return team.ID == t.Team && team.Role.Rank() >= t.Role.Rank() })
+	return slices.ContainsFunc(a.Teams, func(team TeamAccess) bool {
+		return team.ID == t.Team && team.Role.Rank() >= t.Role.Rank()
+	})
 }
 
 // LossSelector selects facts of a loss. The zero value selects all facts.
@@ -162,7 +164,8 @@ const (
 // IsContinuedBy reports whether a revocation by actor at now belongs to this loss. All tokens and clients of the
 // identity provider count as one actor. Other actors get separate losses.
 func (l *Loss) IsContinuedBy(now Time, actor string) bool {
-	return now < l.Last+lossIdleTimeout && now < l.Begun+maxLossDuration && (l.Actor == actor || IsProviderActor(l.Actor) && IsProviderActor(actor))
+	return now < l.Last+lossIdleTimeout && now < l.Begun+maxLossDuration &&
+		(l.Actor == actor || IsProviderActor(l.Actor) && IsProviderActor(actor))
 }
 
 // IsClosed reports whether the loss is too old at now for any actor to continue it.
@@ -187,7 +190,9 @@ var DefaultGuard = Guard{People: 10, Percent: 10, Window: 60 * minute}
 // WithDefaults returns g with its zero fields set to their defaults.
 func (g Guard) WithDefaults() Guard {
 	return Guard{
-		People: cmp.Or(g.People, DefaultGuard.People), Percent: cmp.Or(g.Percent, DefaultGuard.Percent), Window: cmp.Or(g.Window, DefaultGuard.Window),
+		People:  cmp.Or(g.People, DefaultGuard.People),
+		Percent: cmp.Or(g.Percent, DefaultGuard.Percent),
+		Window:  cmp.Or(g.Window, DefaultGuard.Window),
 	}
 }
 

@@ -9,9 +9,10 @@ type Member struct {
 	Address string `json:"address"` // host:port
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
-	Self    bool   `json:"self"`             // this is the node that handled the request
-	State   string `json:"state,omitempty"`  // MemberUp or MemberDown, as seen by the node that handled the request; empty if not checked
-	Issuer  string `json:"issuer,omitempty"` // ID of the CA that signed the node's certificate; empty if unknown
+	Self    bool   `json:"self"` // this is the node that handled the request
+	// MemberUp or MemberDown, as seen by the node that handled the request; empty if not checked
+	State  string `json:"state,omitempty"`
+	Issuer string `json:"issuer,omitempty"` // ID of the CA that signed the node's certificate; empty if unknown
 	Health
 }
 
@@ -33,8 +34,9 @@ type Divergence string
 
 // Values of Divergence.
 const (
-	DivergenceNone       Divergence = ""
-	DivergenceExcluded   Divergence = "excluded"   // a majority of the voters has different data, and the node serves no requests
+	DivergenceNone Divergence = ""
+	// a majority of the voters has different data, and the node serves no requests
+	DivergenceExcluded   Divergence = "excluded"
 	DivergenceDisputed   Divergence = "disputed"   // running checksums differ without a majority, and writes are stopped
 	DivergenceMismatched Divergence = "mismatched" // full states differ without a majority, and the region keeps serving
 )

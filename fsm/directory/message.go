@@ -57,8 +57,9 @@ const (
 
 // Values of Detail for a MessageConnection about the identity provider's signing algorithm.
 const (
-	DetailAlgorithmMoved   = "algorithm_moved"   // the IdP no longer advertises the previous algorithm; sign-ins continue
-	DetailAlgorithmOffered = "algorithm_offered" // the IdP advertises both algorithms; tokens signed with the new one are rejected
+	DetailAlgorithmMoved = "algorithm_moved" // the IdP no longer advertises the previous algorithm; sign-ins continue
+	// the IdP advertises both algorithms; tokens signed with the new one are rejected
+	DetailAlgorithmOffered = "algorithm_offered"
 )
 
 // DetailReturned is the Detail of a MessageDirectorySync about a request that the operator did not approve.

@@ -12,7 +12,8 @@ import (
 
 // browserSchemes lists URI schemes that browsers or operating systems handle themselves. Applications cannot use them.
 var browserSchemes = []string{
-	"about", "blob", "chrome", "content", "data", "file", "filesystem", "ftp", "ftps", "intent", "jar", "javascript", "localhost", "mailto", "sftp",
+	"about", "blob", "chrome", "content", "data", "file", "filesystem", "ftp", "ftps", "intent", "jar", "javascript",
+	"localhost", "mailto", "sftp",
 	"smb", "sms", "ssh", "tel", "urn", "vbscript", "view-source", "ws", "wss",
 }
 
@@ -24,10 +25,13 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 	switch {
 	case err != nil || slices.Contains([]string{"", "http", "https"}, parsed.Scheme):
 		return validateRedirect(field, uri)
-	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil || strings.Contains(uri, "#"):
-		return Errorf(KindInvalid, field, "redirect URI %q must use https, http on a loopback address, or a custom scheme such as com.example.app:/callback", uri)
+	case slices.Contains(browserSchemes, parsed.Scheme) || parsed.Opaque != "" || parsed.User != nil ||
+		strings.Contains(uri, "#"):
+		return Errorf(KindInvalid, field,
+			"redirect URI %q must use https, http on a loopback address, or a custom scheme such as com.example.app:/callback", uri)
 	case !a.IsPublic():
-		return Errorf(KindInvalid, field, "redirect URI %q must use https, or http on a loopback address; only public applications can use a custom scheme", uri)
+		return Errorf(KindInvalid, field,
+			"redirect URI %q must use https, or http on a loopback address; only public applications can use a custom scheme", uri)
 	}
 	return nil
 }

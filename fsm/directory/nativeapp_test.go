@@ -9,12 +9,18 @@ import (
 
 func TestApplication_validatesPrivateUseSchemes(t *testing.T) {
 	for uri, good := range map[string]bool{
-		"com.example.app:/callback": true, "com.example.app://oauth/callback?x=1": true, "msauth.com.example.app://auth": true, "myapp://": true,
-		"javascript://x/%0Aalert(1)": false, "JavaScript:/x": false, "data:/text": false, "file:///callback": false, "intent://x": false,
-		"urn:ietf:wg:oauth:2.0:oob": false, "app.example:443/callback": false, "localhost:3000/callback": false, "/callback": false,
-		"com.example.app:/callback#": false, "com.example.app://me@x": false, "http://app.example/": false, "https:/callback": false,
+		"com.example.app:/callback": true, "com.example.app://oauth/callback?x=1": true,
+		"msauth.com.example.app://auth": true, "myapp://": true,
+		"javascript://x/%0Aalert(1)": false, "JavaScript:/x": false, "data:/text": false, "file:///callback": false,
+		"intent://x":                false,
+		"urn:ietf:wg:oauth:2.0:oob": false, "app.example:443/callback": false, "localhost:3000/callback": false,
+		"/callback":                  false,
+		"com.example.app:/callback#": false, "com.example.app://me@x": false, "http://app.example/": false,
+		"https:/callback": false,
 	} {
-		a := directory.Application{ApplicationFields: directory.ApplicationFields{Name: "App", RedirectURIs: []string{uri}, LogoutURIs: []string{uri}}}
+		a := directory.Application{
+			ApplicationFields: directory.ApplicationFields{Name: "App", RedirectURIs: []string{uri}, LogoutURIs: []string{uri}},
+		}
 		if err := a.Validate(); (err == nil) != good {
 			t.Errorf("%s: %v", uri, err)
 		}
@@ -23,22 +29,31 @@ func TestApplication_validatesPrivateUseSchemes(t *testing.T) {
 	}
 }
 
-var nativeURIs = []string{"http://127.0.0.1/cb", "http://[::1]:8080/cb?x=1", "http://localhost:3000/cb", "https://app.example/cb", "com.example.app:/cb"}
+var nativeURIs = []string{
+	"http://127.0.0.1/cb", "http://[::1]:8080/cb?x=1", "http://localhost:3000/cb", "https://app.example/cb",
+	"com.example.app:/cb",
+}
 
 func TestApplication_IsRegisteredURI(t *testing.T) {
-	public, confidential := directory.Application{}, directory.Application{SecretHash: directory.Hash{1}}
+	public := directory.Application{}
+	confidential := directory.Application{SecretHash: directory.Hash{1}}
 	for uri, good := range map[string]bool{
-		"http://127.0.0.1/cb": true, "http://127.0.0.1:51004/cb": true, "http://[::1]:65535/cb?x=1": true, "http://[::1]/cb?x=1": true, "com.example.app:/cb": true,
-		"http://127.0.0.1:51004/cb/": false, "http://127.0.0.1:51004/cb?x=1": false, "http://[::1]:1/cb": false, "https://127.0.0.1:1/cb": false,
-		"http://127.0.0.1:65536/cb": false, "http://127.0.0.1:0/cb": false, "http://127.0.0.1:/cb": false, "http://127.0.0.1:1@app.example/cb": false,
-		"http://127.0.0.1:1.app.example/cb": false, "http://127.0.0.1:1/cb\n": false, "http://localhost:3001/cb": false, "https://app.example:8443/cb": false,
-		"com.example.app://cb": false, "": false,
+		"http://127.0.0.1/cb": true, "http://127.0.0.1:51004/cb": true, "http://[::1]:65535/cb?x=1": true,
+		"http://[::1]/cb?x=1": true, "com.example.app:/cb": true,
+		"http://127.0.0.1:51004/cb/": false, "http://127.0.0.1:51004/cb?x=1": false, "http://[::1]:1/cb": false,
+		"https://127.0.0.1:1/cb":    false,
+		"http://127.0.0.1:65536/cb": false, "http://127.0.0.1:0/cb": false, "http://127.0.0.1:/cb": false,
+		"http://127.0.0.1:1@app.example/cb": false,
+		"http://127.0.0.1:1.app.example/cb": false, "http://127.0.0.1:1/cb\n": false, "http://localhost:3001/cb": false,
+		"https://app.example:8443/cb": false,
+		"com.example.app://cb":        false, "": false,
 	} {
 		if public.IsRegisteredURI(nativeURIs, uri) != good {
 			t.Errorf("%q: want %t", uri, good)
 		}
 	}
-	if confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1:51004/cb") || !confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1/cb") {
+	if confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1:51004/cb") ||
+		!confidential.IsRegisteredURI(nativeURIs, "http://127.0.0.1/cb") {
 		t.Error("a confidential application must match its registered URI exactly, including the port")
 	}
 }

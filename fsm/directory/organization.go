@@ -46,12 +46,13 @@ type OrganizationFields struct {
 	RootEmail string   `audit:"root.email"` // folded email address of the root user; may be empty
 	Profile   Profile  `audit:"scim_profile"`
 
-	SCIM         ProvisioningState `audit:"scim"`
-	SCIMPaused   bool              `audit:"scim_paused"`    // the IdP is told to retry later; provisioned data is not affected
-	Principal    string            `audit:"scim_principal"` // name of the SCIM connection in the audit and sync logs; empty for the default
-	DeletePolicy DeletePolicy      `audit:"delete_policy"`  // what a SCIM DELETE means
-	SingleToken  bool              `audit:"single_token"`   // creating a bearer token immediately revokes all others
-	Plan         string            `audit:"plan"`           // see Settings.Allows; empty for the region's default plan
+	SCIM       ProvisioningState `audit:"scim"`
+	SCIMPaused bool              `audit:"scim_paused"` // the IdP is told to retry later; provisioned data is not affected
+	// name of the SCIM connection in the audit and sync logs; empty for the default
+	Principal    string       `audit:"scim_principal"`
+	DeletePolicy DeletePolicy `audit:"delete_policy"` // what a SCIM DELETE means
+	SingleToken  bool         `audit:"single_token"`  // creating a bearer token immediately revokes all others
+	Plan         string       `audit:"plan"`          // see Settings.Allows; empty for the region's default plan
 
 	// Suspended means that only owners can sign in, and only to the console. SCIM keeps running, so that users who
 	// leave during the suspension have no access when it ends.
@@ -83,14 +84,17 @@ const (
 // RevertibleRootEmailChanges returns the changes of the root user's address that can still be reverted at now, oldest
 // first.
 func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
-	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootEmailChange) bool { return now >= m.At+RootEmailRevertPeriod })
+	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootEmailChange) bool {
+		return now >= m.At+RootEmailRevertPeriod
+	})
 }
 
 // SignInPolicy holds an organization's settings for sessions and sign-in.
 type SignInPolicy struct {
 	SessionLifetime Time `audit:"session_lifetime"` // absolute lifetime; 0 means DefaultSessionLifetime
 	SessionIdle     Time `audit:"session_idle"`     // idle timeout; 0 means none
-	RequireSSO      bool `audit:"require_sso"`      // invited users with an address in the organization's domains must use the IdP
+	// invited users with an address in the organization's domains must use the IdP
+	RequireSSO bool `audit:"require_sso"`
 }
 
 // Lifetime returns the absolute lifetime of a session.
@@ -149,7 +153,8 @@ func (o *Organization) Validate() error {
 	if !o.Profile.Valid() {
 		return Errorf(KindInvalid, "scim_profile", "scim_profile must be interop, strict or entra")
 	}
-	if err := cmp.Or(o.SignIn.Validate(), ValidateReferenceID(o.ReferenceID), ValidateAttributes("withheld_attributes", o.Withheld)); err != nil {
+	if err := cmp.Or(o.SignIn.Validate(), ValidateReferenceID(o.ReferenceID),
+		ValidateAttributes("withheld_attributes", o.Withheld)); err != nil {
 		return err
 	}
 	return o.validateProvisioning()
@@ -208,7 +213,8 @@ func ValidateSlug(slug string) error {
 		return Errorf(KindInvalid, "slug", "the short name %q is reserved", slug)
 	}
 	if !isDNSLabel(slug) {
-		return Errorf(KindInvalid, "slug", "the short name must be 1 to %d lowercase letters, digits or hyphens, and must not start or end with a hyphen", maxSlugLength)
+		return Errorf(KindInvalid, "slug",
+			"the short name must be 1 to %d lowercase letters, digits or hyphens, and must not start or end with a hyphen", maxSlugLength)
 	}
 	return nil
 }

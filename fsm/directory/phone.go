@@ -90,7 +90,8 @@ func ParsePhone(input string) (string, error) {
 	if scheme, rest, found := strings.Cut(text, ":"); found && strings.EqualFold(scheme, "tel") {
 		text = rest // an RFC 3966 URI, as SCIM recommends
 	}
-	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" { // the zero in "+44 (0)20" is only for domestic calls
+	if text = phoneSeparators.Replace(strings.Replace(text, "(0)", "", 1)); text == "" {
+		// the zero in "+44 (0)20" is only for domestic calls
 		return "", Errorf(KindInvalid, "number", "a phone number is required; include the country code, as in +1 555 010 0199")
 	}
 	digits, international := strings.CutPrefix(text, "+")
@@ -99,11 +100,14 @@ func ParsePhone(input string) (string, error) {
 	}
 	switch {
 	case strings.Trim(digits, "0123456789") != "":
-		return "", Errorf(KindInvalid, "number", "a phone number must contain digits only, with a + before the country code; remove letters and extensions")
+		return "", Errorf(KindInvalid, "number",
+			"a phone number must contain digits only, with a + before the country code; remove letters and extensions")
 	case !international:
-		return "", Errorf(KindInvalid, "number", "the country code is missing; start with + and the country code, as in +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number",
+			"the country code is missing; start with + and the country code, as in +1 555 010 0199")
 	case strings.HasPrefix(digits, "0"):
-		return "", Errorf(KindInvalid, "number", "the country code is invalid because it begins with 0; start with + and the country code, as in +1 555 010 0199")
+		return "", Errorf(KindInvalid, "number",
+			"the country code is invalid because it begins with 0; start with + and the country code, as in +1 555 010 0199")
 	case len(digits) < minPhoneDigits:
 		return "", Errorf(KindInvalid, "number", "the phone number is too short; include the country code and area code")
 	case len(digits) > maxPhoneDigits:

@@ -90,7 +90,8 @@ func TestPhoneFromDocument(t *testing.T) {
 func TestPhoneNumberOf(t *testing.T) {
 	const own, provided = "+15550101", "+15550102"
 	both, onlyOwn := []string{own, provided}, []string{own}
-	mayChange, mustConfirm := PhonePolicy{MayChange: true}, PhonePolicy{MayChange: true, MustConfirm: true}
+	mayChange := PhonePolicy{MayChange: true}
+	mustConfirm := PhonePolicy{MayChange: true, MustConfirm: true}
 	for name, test := range map[string]struct {
 		source      Source
 		policy      PhonePolicy
@@ -120,7 +121,8 @@ func TestPhoneNumberOf(t *testing.T) {
 			t.Errorf("%s: %+v, to confirm %q", name, n, n.NumberToConfirm())
 		}
 	}
-	if n := PhoneNumberOf(&User{Source: SourceSCIM}, new(Phone), mustConfirm); n.Number != "" || n.Confirmed || n.NumberToConfirm() != "" {
+	if n := PhoneNumberOf(&User{Source: SourceSCIM}, new(Phone), mustConfirm); n.Number != "" || n.Confirmed ||
+		n.NumberToConfirm() != "" {
 		t.Errorf("without a phone number: %+v", n)
 	}
 }
@@ -137,9 +139,12 @@ func TestPhone_WithConfirmed(t *testing.T) {
 
 // BenchmarkPhoneNumberOf measures the cost that the phone number adds to each check by a reverse proxy.
 func BenchmarkPhoneNumberOf(b *testing.B) {
-	user := &User{Source: SourceSCIM, Attributes: Pack(`{"userName":"ada@acme.example","name":{"familyName":"Byron","givenName":"Ada"},"displayName":"Ada Byron",` +
-		`"emails":[{"value":"ada@acme.example","type":"work","primary":true}],"phoneNumbers":[{"value":"+1 555 010 0199","type":"work"}],` +
-		`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"701984","department":"Tour Operations"}}`)}
+	user := &User{
+		Source: SourceSCIM,
+		Attributes: Pack(`{"userName":"ada@acme.example","name":{"familyName":"Byron","givenName":"Ada"},"displayName":"Ada Byron",` +
+			`"emails":[{"value":"ada@acme.example","type":"work","primary":true}],"phoneNumbers":[{"value":"+1 555 010 0199","type":"work"}],` +
+			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"701984","department":"Tour Operations"}}`),
+	}
 	phone := new(Phone)
 	for b.Loop() {
 		PhoneNumberOf(user, phone, PhonePolicy{})

@@ -21,7 +21,8 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 		{directory.ProviderMetadata, 60 * minute, 30 * minute},
 	} {
 		cached := directory.ProviderCopy{Text: "{}", Fetched: 1000, TTL: c.ttl}
-		if c.document.ShouldTouch(&cached, cached.Fetched+c.interval-1) || !c.document.ShouldTouch(&cached, cached.Fetched+c.interval) {
+		if c.document.ShouldTouch(&cached, cached.Fetched+c.interval-1) ||
+			!c.document.ShouldTouch(&cached, cached.Fetched+c.interval) {
 			t.Errorf("document %d with TTL %d: want the first touch after %d", c.document, c.ttl, c.interval)
 		}
 	}
@@ -32,10 +33,12 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 
 func TestProvider_copiesHashesAndMoves(t *testing.T) {
 	p := &directory.Provider{Metadata: directory.ProviderCopy{Text: "m"}, Keys: directory.ProviderCopy{Text: "k"}}
-	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" || p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {
+	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" ||
+		p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {
 		t.Error("CachedCopy returned the wrong document")
 	}
-	if p.Metadata.Hash() == p.Keys.Hash() || p.Metadata.Hash() == (directory.Hash{}) || new(directory.ProviderCopy).Hash() != (directory.Hash{}) {
+	if p.Metadata.Hash() == p.Keys.Hash() || p.Metadata.Hash() == (directory.Hash{}) ||
+		new(directory.ProviderCopy).Hash() != (directory.Hash{}) {
 		t.Error("Hash must differ between documents, and be zero only for an empty copy")
 	}
 	for name, m := range map[string]directory.ProviderMove{

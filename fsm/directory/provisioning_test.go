@@ -54,7 +54,10 @@ func TestProvisioning_namesAndNumbersAreStable(t *testing.T) {
 
 func TestOrganization_Validate_provisioning(t *testing.T) {
 	good := directory.Organization{
-		OrganizationFields: directory.OrganizationFields{Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop, SCIM: directory.SCIMActive, Principal: strings.Repeat("p", 100), DeletePolicy: directory.PolicyDeactivate, Plan: strings.Repeat("p", 64)},
+		OrganizationFields: directory.OrganizationFields{
+			Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop, SCIM: directory.SCIMActive,
+			Principal: strings.Repeat("p", 100), DeletePolicy: directory.PolicyDeactivate, Plan: strings.Repeat("p", 64),
+		},
 	}
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)

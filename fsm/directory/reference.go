@@ -38,7 +38,8 @@ const (
 // ValidateReferenceID validates a reference ID. An empty ID is valid and means that none is set.
 func ValidateReferenceID(id string) error {
 	if len(id) > MaxReferenceID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
-		return Errorf(KindInvalid, "reference_id", "a reference ID must be at most %d characters and must not contain spaces", MaxReferenceID)
+		return Errorf(KindInvalid, "reference_id",
+			"a reference ID must be at most %d characters and must not contain spaces", MaxReferenceID)
 	}
 	return nil
 }

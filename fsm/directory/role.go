@@ -62,7 +62,9 @@ func (r *Role) Validate() error {
 	case r.ID.Rank() > 0:
 		return Errorf(KindInvalid, "id", "role %q is built in; choose a different ID", r.ID)
 	case !isDNSLabel(string(r.ID)):
-		return Errorf(KindInvalid, "id", "a role ID must be 1 to %d lowercase letters, digits or hyphens, and must not start or end with a hyphen", maxSlugLength)
+		return Errorf(KindInvalid, "id",
+			"a role ID must be 1 to %d lowercase letters, digits or hyphens, and must not start or end with a hyphen",
+			maxSlugLength)
 	case r.Name == "" || len(r.Name) > maxNameLength:
 		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	case len(r.Description) > MaxDescription:

@@ -9,7 +9,8 @@ const RootAddressReserved = "this is the root user's address; to give it to a pe
 // IsRootAddressConflict reports whether the row's request failed with RootAddressReserved, in the current or the stored
 // wording.
 func (r *SyncRow) IsRootAddressConflict() bool {
-	return strings.Contains(r.Detail, RootAddressReserved) || strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])
+	return strings.Contains(r.Detail, RootAddressReserved) ||
+		strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])
 }
 
 // HasAddress reports whether a folded email address equals the user name or the primary email address of u.

@@ -67,7 +67,8 @@ func (c *SCIMClient) HasRedirectURI(uri string) bool {
 func validateRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	if err != nil || len(uri) > maxRedirectLength || parsed.Hostname() == "" {
-		return Errorf(KindInvalid, field, "a redirect URI must be an absolute https URL of at most %d characters", maxRedirectLength)
+		return Errorf(KindInvalid, field, "a redirect URI must be an absolute https URL of at most %d characters",
+			maxRedirectLength)
 	}
 	if parsed.User != nil || parsed.Fragment != "" || uri[len(uri)-1] == '#' {
 		return Errorf(KindInvalid, field, "redirect URI %q must not contain a user name or fragment", uri)

@@ -65,7 +65,8 @@ func TestToken_CanAuthenticate(t *testing.T) {
 	} {
 		token := directory.Token{Kind: kind, Expires: 100}
 		if token.CanAuthenticate(99) != want || token.CanAuthenticate(100) || !kind.Valid() {
-			t.Errorf("token of kind %d: CanAuthenticate = %v before expiry, %v after", kind, token.CanAuthenticate(99), token.CanAuthenticate(100))
+			t.Errorf("token of kind %d: CanAuthenticate = %v before expiry, %v after", kind, token.CanAuthenticate(99),
+				token.CanAuthenticate(100))
 		}
 	}
 	if directory.TokenKind(3).Valid() {

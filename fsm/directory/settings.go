@@ -20,10 +20,11 @@ type SettingsFields struct {
 	DefaultPlan       string            // plan of organizations that have none set; empty or one of Plans
 	NewSCIM           ProvisioningState // default SCIM state of new organizations
 	SCIMWithoutSignIn bool              // SCIM can be approved and activated before sign-in is active
-	RequestRate       int               // SCIM requests per second per organization and node; 0 for the default, negative for no limit
-	ProviderPorts     []uint16          // ports that identity providers can use in addition to 443
-	EventDays         int               // retention of events in days; 0 for the default
-	EventMegabytes    int               // maximum size of an organization's events in MiB; 0 for the default
+	// SCIM requests per second per organization and node; 0 for the default, negative for no limit
+	RequestRate    int
+	ProviderPorts  []uint16 // ports that identity providers can use in addition to 443
+	EventDays      int      // retention of events in days; 0 for the default
+	EventMegabytes int      // maximum size of an organization's events in MiB; 0 for the default
 }
 
 // Plan defines the features that an organization can use.

@@ -16,12 +16,28 @@ func TestSettings_Allows(t *testing.T) {
 		plan     string
 		want     directory.Plan
 	}{
-		"no plans, none named":   {directory.Settings{}, "", directory.Plan{SignIn: true, SCIM: true}},
-		"no plans, one named":    {directory.Settings{}, "gold", directory.Plan{Name: "gold", SignIn: true, SCIM: true}},
-		"named":                  {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"}}, "full", full},
-		"default":                {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"}}, "", basic},
-		"unknown":                {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "full"}}, "gold", directory.Plan{Name: "gold"}},
-		"none named, no default": {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}}}, "", directory.Plan{}},
+		"no plans, none named": {directory.Settings{}, "", directory.Plan{SignIn: true, SCIM: true}},
+		"no plans, one named":  {directory.Settings{}, "gold", directory.Plan{Name: "gold", SignIn: true, SCIM: true}},
+		"named": {
+			directory.Settings{
+				SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"},
+			}, "full", full,
+		},
+		"default": {
+			directory.Settings{
+				SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "basic"},
+			}, "", basic,
+		},
+		"unknown": {
+			directory.Settings{
+				SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}, DefaultPlan: "full"},
+			}, "gold", directory.Plan{Name: "gold"},
+		},
+		"none named, no default": {
+			directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{basic, full}}},
+			"",
+			directory.Plan{},
+		},
 	} {
 		if got := c.settings.Allows(c.plan); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
@@ -41,7 +57,9 @@ func TestSettings_Validate(t *testing.T) {
 	if err := new(directory.Settings).Validate(); err != nil {
 		t.Errorf("the zero value: %v", err)
 	}
-	full := directory.Settings{SettingsFields: directory.SettingsFields{NewSCIM: directory.SCIMActive, RequestRate: 1_000_000, DefaultPlan: "plan-7"}}
+	full := directory.Settings{
+		SettingsFields: directory.SettingsFields{NewSCIM: directory.SCIMActive, RequestRate: 1_000_000, DefaultPlan: "plan-7"},
+	}
 	for i := range directory.MaxPlans {
 		full.Plans = append(full.Plans, directory.Plan{Name: fmt.Sprint("plan-", i)})
 	}
@@ -52,12 +70,24 @@ func TestSettings_Validate(t *testing.T) {
 		settings directory.Settings
 		field    string
 	}{
-		"plan without name": {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{}}}}, "plans"},
-		"long name":         {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: strings.Repeat("p", 65)}}}}, "plans"},
-		"plan twice":        {directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: "a"}, {Name: "a", SCIM: true}}}}, "plans"},
-		"unknown default":   {directory.Settings{SettingsFields: directory.SettingsFields{DefaultPlan: "a"}}, "default_plan"},
-		"unknown state":     {directory.Settings{SettingsFields: directory.SettingsFields{NewSCIM: 4}}, "new_scim"},
-		"huge rate":         {directory.Settings{SettingsFields: directory.SettingsFields{RequestRate: 1_000_001}}, "request_rate"},
+		"plan without name": {
+			directory.Settings{SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{}}}}, "plans",
+		},
+		"long name": {
+			directory.Settings{
+				SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: strings.Repeat("p", 65)}}},
+			}, "plans",
+		},
+		"plan twice": {
+			directory.Settings{
+				SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: "a"}, {Name: "a", SCIM: true}}},
+			}, "plans",
+		},
+		"unknown default": {directory.Settings{SettingsFields: directory.SettingsFields{DefaultPlan: "a"}}, "default_plan"},
+		"unknown state":   {directory.Settings{SettingsFields: directory.SettingsFields{NewSCIM: 4}}, "new_scim"},
+		"huge rate": {
+			directory.Settings{SettingsFields: directory.SettingsFields{RequestRate: 1_000_001}}, "request_rate",
+		},
 	} {
 		t.Run(name, func(t *testing.T) { wantInvalid(t, c.settings.Validate(), c.field) })
 	}

@@ -78,7 +78,8 @@ func (r *SignIn) GeneralReason() string { return cmp.Or(generalReasons[r.Reason]
 // keep larger buffers alive.
 func (r SignIn) Truncate() *SignIn {
 	for _, text := range []*string{
-		&r.Reason, &r.Reference, (*string)(&r.Connection), (*string)(&r.User), (*string)(&r.Session), &r.Email, &r.Agent, &r.Address, &r.Measures,
+		&r.Reason, &r.Reference, (*string)(&r.Connection), (*string)(&r.User), (*string)(&r.Session), &r.Email,
+		&r.Agent, &r.Address, &r.Measures,
 	} {
 		*text = strings.Clone(Truncate(*text, MaxSessionText))
 	}

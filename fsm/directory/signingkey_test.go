@@ -114,7 +114,8 @@ func TestCertificateKeys_overlapForHalfAYear(t *testing.T) {
 			t.Fatalf("day %d: %d keys", now/oneDay, len(certified))
 		}
 		if newest := certified[0]; len(keys) > 1 && now < newest.Created+179*oneDay && len(certified) != 2 {
-			t.Fatalf("day %d: the previous certificate was dropped %d days after the new one was created", now/oneDay, (now-newest.Created)/oneDay)
+			t.Fatalf("day %d: the previous certificate was dropped %d days after the new one was created", now/oneDay,
+				(now-newest.Created)/oneDay)
 		}
 		for _, key := range certified {
 			if now >= key.Created+directory.CertificateLifetime {

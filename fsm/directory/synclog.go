@@ -171,7 +171,8 @@ func truncateList(list []string, n int) []string {
 // Clone returns a deep copy of the row, which does not keep the buffers of the original strings alive.
 func (r SyncRow) Clone() SyncRow {
 	for _, text := range []*string{
-		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations, &r.Document,
+		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations,
+		&r.Document,
 	} {
 		*text = strings.Clone(*text)
 	}
@@ -230,8 +231,10 @@ func (c *SyncCommon) Outcome() SyncOutcome {
 
 // Equal reports whether all fields of c and d are equal.
 func (c *SyncCommon) Equal(d *SyncCommon) bool {
-	return c.Actor == d.Actor && c.Resource == d.Resource && c.Status == d.Status && c.Changed == d.Changed && c.ScimType == d.ScimType &&
-		c.Method == d.Method && c.Client == d.Client && slices.Equal(c.Changes, d.Changes) && slices.Equal(c.Quirks, d.Quirks) &&
+	return c.Actor == d.Actor && c.Resource == d.Resource && c.Status == d.Status && c.Changed == d.Changed &&
+		c.ScimType == d.ScimType &&
+		c.Method == d.Method && c.Client == d.Client && slices.Equal(c.Changes, d.Changes) &&
+		slices.Equal(c.Quirks, d.Quirks) &&
 		slices.Equal(c.LeftOut, d.LeftOut)
 }
 

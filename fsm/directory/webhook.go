@@ -101,7 +101,10 @@ func (w *Webhook) Validate() error {
 		return Errorf(KindTooLarge, "types", "at most %d event types are allowed", maxWebhookTypes)
 	}
 	for _, t := range w.Types {
-		if !isLogType(t) && !slices.ContainsFunc(eventNames[1:], func(name string) bool { return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t) }) {
+		if !isLogType(t) &&
+			!slices.ContainsFunc(eventNames[1:], func(name string) bool {
+				return name == t || strings.HasSuffix(t, ".") && strings.HasPrefix(name, t)
+			}) {
 			return Errorf(KindInvalid, "types", "unknown event type %q", Truncate(t, maxNameLength))
 		}
 	}

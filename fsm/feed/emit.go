@@ -46,8 +46,13 @@ func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 			continue
 		}
 		s.AddEvents(nil, []*directory.EventRow{{
-			EventPosition: directory.EventPosition{Seq: cause.Seq, Ordinal: ordinal, At: cause.At}, Organization: removed.ID,
-			Kind: directory.OrganizationDeleted, Actor: cause.Actor, ID: directory.ResourceID(removed.ID), Name: removed.Name, Reference: removed.ReferenceID,
+			EventPosition: directory.EventPosition{Seq: cause.Seq, Ordinal: ordinal, At: cause.At},
+			Organization:  removed.ID,
+			Kind:          directory.OrganizationDeleted,
+			Actor:         cause.Actor,
+			ID:            directory.ResourceID(removed.ID),
+			Name:          removed.Name,
+			Reference:     removed.ReferenceID,
 		}})
 		ordinal++
 	}
@@ -79,7 +84,9 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 		e.emitOrganization(nil)
 	}
 	for _, row := range e.rows { // set the cause last, or users created before it would be reported as restored
-		row.Seq, row.At, row.Actor = cause.Seq, cause.At, cause.Actor
+		row.Seq = cause.Seq
+		row.At = cause.At
+		row.Actor = cause.Actor
 	}
 	s.AddEvents(o, e.rows)
 }
@@ -97,9 +104,12 @@ func Snapshot(o *state.Organization, at directory.Time) []*directory.EventRow {
 // changesFromEmpty returns the changes that lead from an empty state to the organization's current state.
 func changesFromEmpty(o *state.Organization) *state.Changes {
 	all := &state.Changes{
-		RecordChanged: true, People: make(map[directory.Number]*state.Person), Groups: make(map[directory.Number]*directory.Group),
-		Members: make(map[state.Member]bool), Teams: make(map[directory.TeamID]state.TeamInfo),
-		Connections: make(map[directory.ConnectionID]*directory.Connection),
+		RecordChanged: true,
+		People:        make(map[directory.Number]*state.Person),
+		Groups:        make(map[directory.Number]*directory.Group),
+		Members:       make(map[state.Member]bool),
+		Teams:         make(map[directory.TeamID]state.TeamInfo),
+		Connections:   make(map[directory.ConnectionID]*directory.Connection),
 	}
 	for user := range o.AllUsers() {
 		all.People[user.Number] = &state.Person{}
@@ -168,7 +178,12 @@ func (e *emitter) emitAll() {
 	e.emitAccess(numbers, after)
 	for _, id := range teams {
 		if c.Teams[id].Exists && !o.CurrentTeam(id).Exists {
-			e.add(&directory.EventRow{Kind: directory.TeamDeleted, ID: directory.ResourceID(id), Name: c.Teams[id].Name, Reference: e.teamReference(id)})
+			e.add(&directory.EventRow{
+				Kind:      directory.TeamDeleted,
+				ID:        directory.ResourceID(id),
+				Name:      c.Teams[id].Name,
+				Reference: e.teamReference(id),
+			})
 		}
 	}
 	for _, n := range groups {
@@ -182,10 +197,17 @@ func (e *emitter) emitAll() {
 		}
 	}
 	for _, session := range c.Sessions {
-		e.add(&directory.EventRow{Kind: directory.SessionEnded, ID: directory.ResourceID(session.ID), Name: string(session.User), Reference: e.userReference(session.User)})
+		e.add(&directory.EventRow{
+			Kind:      directory.SessionEnded,
+			ID:        directory.ResourceID(session.ID),
+			Name:      string(session.User),
+			Reference: e.userReference(session.User),
+		})
 	}
 	for _, user := range c.Erased {
-		e.add(&directory.EventRow{Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: e.userReference(user.ID)})
+		e.add(&directory.EventRow{
+			Kind: directory.UserErased, Number: user.Number, ID: user.ID, Reference: e.userReference(user.ID),
+		})
 	}
 }
 
@@ -205,7 +227,9 @@ func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K {
 
 func (e *emitter) emitOrganization(before *directory.Organization) {
 	after := e.organization.Record()
-	row := &directory.EventRow{Kind: directory.OrganizationCreated, ID: directory.ResourceID(after.ID), Name: after.Name, Suspended: after.Suspended}
+	row := &directory.EventRow{
+		Kind: directory.OrganizationCreated, ID: directory.ResourceID(after.ID), Name: after.Name, Suspended: after.Suspended,
+	}
 	if before != nil {
 		row.Kind = directory.OrganizationUpdated
 	}
@@ -220,10 +244,13 @@ func (e *emitter) emitConnections() {
 		after, exists := e.organization.Connection(id)
 		row := &directory.EventRow{Kind: directory.ConnectionUpdated, ID: directory.ResourceID(id)}
 		switch {
-		case !exists && before == nil, exists && before != nil && before.Issuer == after.Issuer && before.Enabled == after.Enabled:
+		case !exists && before == nil,
+			exists && before != nil && before.Issuer == after.Issuer && before.Enabled == after.Enabled:
 			continue
 		case !exists:
-			row.Kind, row.Name, row.Suspended = directory.ConnectionDeleted, before.Issuer, true
+			row.Kind = directory.ConnectionDeleted
+			row.Name = before.Issuer
+			row.Suspended = true
 		case before == nil:
 			row.Kind = directory.ConnectionCreated
 			fallthrough
@@ -235,7 +262,14 @@ func (e *emitter) emitConnections() {
 }
 
 func (e *emitter) userRow(kind directory.EventKind, person *state.Person) *directory.EventRow {
-	return &directory.EventRow{Kind: kind, Number: person.User.Number, ID: person.User.ID, User: person.User, Phone: person.Phone, Reference: e.userReference(person.User.ID)}
+	return &directory.EventRow{
+		Kind:      kind,
+		Number:    person.User.Number,
+		ID:        person.User.ID,
+		User:      person.User,
+		Phone:     person.Phone,
+		Reference: e.userReference(person.User.ID),
+	}
 }
 
 // userReference returns the user's reference ID. It never returns an ID that was reassigned to another user, because an
@@ -255,7 +289,9 @@ func groupRow(kind directory.EventKind, group *directory.Group) *directory.Event
 func (e *emitter) emitUser(before, after *state.Person) {
 	kind := directory.UserUpdated
 	switch {
-	case after.User == nil || before.User == after.User && before.Reference == after.Reference && before.Phone == after.Phone && (after.Phone == nil || e.phonePolicyUnchanged()):
+	case after.User == nil ||
+		before.User == after.User && before.Reference == after.Reference && before.Phone == after.Phone &&
+			(after.Phone == nil || e.phonePolicyUnchanged()):
 		return
 	case before.User == nil && after.User.Created < e.cause.At:
 		kind = directory.UserRestored
@@ -288,7 +324,9 @@ func (e *emitter) emitGroup(n directory.Number, before *directory.Group) {
 
 func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 	after := e.organization.CurrentTeam(id)
-	row := &directory.EventRow{Kind: directory.TeamCreated, ID: directory.ResourceID(id), Name: after.Name, Reference: after.Reference}
+	row := &directory.EventRow{
+		Kind: directory.TeamCreated, ID: directory.ResourceID(id), Name: after.Name, Reference: after.Reference,
+	}
 	switch {
 	case !after.Exists || before == after:
 		return
@@ -300,7 +338,8 @@ func (e *emitter) emitTeam(id directory.TeamID, before state.TeamInfo) {
 
 // emitGroupMembers emits events for the members that were added to or removed from each group.
 func (e *emitter) emitGroupMembers() {
-	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 { // fast path: the list can be long and is already sorted
+	if joined := e.changes.Joined; len(joined.Members) > 0 && len(e.changes.Members) == 0 {
+		// fast path: the list can be long and is already sorted
 		row := e.membersRow(directory.GroupMemberAdded, joined.Group)
 		row.People = slices.Clone(joined.Members)
 		e.add(row)
@@ -365,7 +404,8 @@ type accessChange struct {
 
 // compare orders changes so that identical changes for different users are adjacent.
 func (a accessChange) compare(b accessChange) int {
-	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.team, b.team), cmp.Compare(a.role, b.role), slices.Compare(a.roles, b.roles))
+	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.team, b.team), cmp.Compare(a.role, b.role),
+		slices.Compare(a.roles, b.roles))
 }
 
 // emitAccess emits role and team membership events for the affected users. Users with the same change share one row.
@@ -374,7 +414,9 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 	for i, n := range numbers {
 		before, after, prevLen := e.changes.People[n], after[i], len(changes)
 		if before.Role != after.Role || !slices.Equal(before.Roles, after.Roles) {
-			changes = append(changes, accessChange{kind: directory.RoleChanged, role: after.Role, roles: after.Roles, person: n})
+			changes = append(changes, accessChange{
+				kind: directory.RoleChanged, role: after.Role, roles: after.Roles, person: n,
+			})
 		}
 		compareTeams(before.Teams, after.Teams, func(kind directory.EventKind, team state.TeamRole) {
 			changes = append(changes, accessChange{kind: kind, team: team.Team, role: team.Role, person: n})
@@ -384,7 +426,9 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 		}
 	}
 	if teamRole, users := e.changes.JoinedTeam(e.organization); len(users) > 0 {
-		changes = append(changes, accessChange{kind: directory.TeamMemberAdded, team: teamRole.Team, role: teamRole.Role, joined: users})
+		changes = append(changes, accessChange{
+			kind: directory.TeamMemberAdded, team: teamRole.Team, role: teamRole.Role, joined: users,
+		})
 	}
 	slices.SortStableFunc(changes, accessChange.compare)
 	for len(changes) > 0 {
@@ -392,7 +436,9 @@ func (e *emitter) emitAccess(numbers []directory.Number, after []*state.Person) 
 		for runLen < len(changes) && changes[runLen].compare(changes[0]) == 0 {
 			runLen++
 		}
-		row := &directory.EventRow{Kind: changes[0].kind, ID: directory.ResourceID(changes[0].team), Role: changes[0].role, Roles: changes[0].roles}
+		row := &directory.EventRow{
+			Kind: changes[0].kind, ID: directory.ResourceID(changes[0].team), Role: changes[0].role, Roles: changes[0].roles,
+		}
 		if changes[0].team != "" {
 			row.Name, row.Reference = e.teamInfo(changes[0].team).Name, e.teamReference(changes[0].team)
 		}
@@ -429,7 +475,9 @@ func (e *emitter) recordReduction(before, after *state.Person) {
 		}
 	}
 	for _, team := range before.Teams {
-		if !slices.ContainsFunc(after.Teams, func(now state.TeamRole) bool { return now.Team == team.Team && now.Role.Rank() >= team.Role.Rank() }) {
+		if !slices.ContainsFunc(after.Teams, func(now state.TeamRole) bool {
+			return now.Team == team.Team && now.Role.Rank() >= team.Role.Rank()
+		}) {
 			reduction.Teams = append(reduction.Teams, LostTeam{team, e.teamInfo(team.Team)})
 		}
 	}

@@ -132,7 +132,10 @@ func (l *Ledger) apply(c command.Command) (command.Result, error) {
 		return command.Result{}, newUnavailableError(errLevel)
 	}
 	entry := command.Entry{
-		Region: l.identity.Region, Cluster: l.identity.Cluster, At: directory.Time(now.UnixMicro()), Commands: [][]byte{encoded},
+		Region:   l.identity.Region,
+		Cluster:  l.identity.Cluster,
+		At:       directory.Time(now.UnixMicro()),
+		Commands: [][]byte{encoded},
 	}
 	l.index++
 	applied := l.FSM.Apply(&raft.Log{Index: l.index, Type: raft.LogCommand, Data: entry.Encode()}).(fsm.Applied)

@@ -69,7 +69,8 @@ func (o *Organization) StoredTeam(id directory.TeamID) (*directory.Team, bool) {
 
 // StoredTeamsByName iterates over the stored teams with the given case-folded name.
 func (o *Organization) StoredTeamsByName(key string) iter.Seq[*directory.Team] {
-	return tree.While(tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key}), func(t *directory.Team) bool { return t.NameKey == key })
+	return tree.While(tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key}),
+		func(t *directory.Team) bool { return t.NameKey == key })
 }
 
 // StoredTeamsFromName iterates over the stored teams in name order, starting at the case-folded name key.
@@ -168,9 +169,12 @@ func (c *checker) checkAccess(v *View, o *Organization) {
 		c.assert(stored, "group %s is mapped to team %s, which is not stored", mapping.Group, mapping.Team)
 	}
 	for _, old := range o.access.history {
-		c.assert(old.Version < settings.Version, "earlier access settings have version %d, which is not older than the current version %d", old.Version, settings.Version)
+		c.assert(old.Version < settings.Version,
+			"earlier access settings have version %d, which is not older than the current version %d", old.Version,
+			settings.Version)
 	}
-	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions, "the access settings have a future version or too many earlier versions")
+	c.assert(settings.Version <= v.seq && len(o.access.history) <= directory.MaxAccessVersions,
+		"the access settings have a future version or too many earlier versions")
 	groups := 0
 	for group := range o.AllGroups() {
 		if group.Source == directory.SourceSCIM {

@@ -157,8 +157,13 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 	}
 	isForeign := func(found P, ok bool) bool { return ok && t.organization(found) != id }
 	for record := range t.ofOrganization(st, id) {
-		if slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.regionWide && isForeign(t.byIndex(s, x).Get(record)) }) ||
-			t.hashes != nil && slices.ContainsFunc(t.hashes(record), func(hash directory.Hash) bool { return isForeign(t.getByHash(s, hash)) }) {
+		if slices.ContainsFunc(t.indexes, func(x *index[P]) bool {
+			return x.regionWide && isForeign(t.byIndex(s, x).Get(record))
+		}) ||
+			t.hashes != nil &&
+				slices.ContainsFunc(t.hashes(record), func(hash directory.Hash) bool {
+					return isForeign(t.getByHash(s, hash))
+				}) {
 			return true
 		}
 	}

@@ -12,7 +12,9 @@ func TestAppendRegionAudit_deletionsDoNotEvictOtherRows(t *testing.T) {
 	settings := &directory.AuditRow{Seq: 1, Event: "settings.changed"}
 	s.AppendRegionAudit(settings)
 	for i := range directory.MaxRegionAudit + 5 {
-		s.AppendRegionAudit(&directory.AuditRow{Seq: uint64(i) + 2, Event: directory.AuditOrganizationDeleted, Organization: "acme"})
+		s.AppendRegionAudit(&directory.AuditRow{
+			Seq: uint64(i) + 2, Event: directory.AuditOrganizationDeleted, Organization: "acme",
+		})
 	}
 	s.AppendRegionAudit(&directory.AuditRow{Seq: 1 << 20, Event: "role.changed"})
 	var remaining []string

@@ -82,7 +82,12 @@ func (c *Changes) reset() {
 	clear(c.Members)
 	clear(c.Teams)
 	*c = Changes{
-		People: c.People, Groups: c.Groups, Members: c.Members, Teams: c.Teams, Joined: Joined{Members: c.Joined.Members[:0]}, deriveBuffer: c.deriveBuffer,
+		People:       c.People,
+		Groups:       c.Groups,
+		Members:      c.Members,
+		Teams:        c.Teams,
+		Joined:       Joined{Members: c.Joined.Members[:0]},
+		deriveBuffer: c.deriveBuffer,
 	}
 }
 
@@ -99,7 +104,8 @@ func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
 }
 
 func (c *Changes) isEmpty() bool {
-	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+len(c.Republished)+len(c.Connections) == 0 && !c.RecordChanged
+	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+
+		len(c.Republished)+len(c.Connections) == 0 && !c.RecordChanged
 }
 
 var noPerson = new(Person) // must not be modified
@@ -112,7 +118,9 @@ func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 		return noPerson
 	}
 	access := c.deriveBuffer.Derive(o.access.rules, o, user, 0)
-	person := &Person{User: user, Phone: o.StoredPhone(n), Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...)}
+	person := &Person{
+		User: user, Phone: o.StoredPhone(n), Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...),
+	}
 	person.Reference = o.ReferenceID(directory.ReferenceUser, string(user.ID))
 	if len(access.Teams) > 0 {
 		person.Teams = make([]TeamRole, len(access.Teams))
@@ -196,7 +204,9 @@ func (o *Organization) touchGroup(old, next *directory.Group) {
 // removed.
 func (o *Organization) touchMember(group, member directory.Number) {
 	if o.changes != nil {
-		saveOnce(&o.changes.Members, Member{group, member}, func() bool { return o.IsMember(group, member) && !o.changes.Joined.Has(group, member) })
+		saveOnce(&o.changes.Members, Member{group, member}, func() bool {
+			return o.IsMember(group, member) && !o.changes.Joined.Has(group, member)
+		})
 		o.touchPerson(member)
 	}
 }

@@ -20,7 +20,9 @@ func (v *View) Check() error {
 		domains += len(o.record.Domains)
 	}
 	c.assertCount("slugs", v.slugs.Len(), v.organizations.Len())
-	c.assertCount("reference IDs", v.referenceIDs.Len(), countIf(v.Organizations(), func(o *Organization) bool { return o.record.ReferenceID != "" }))
+	c.assertCount("reference IDs", v.referenceIDs.Len(), countIf(v.Organizations(), func(o *Organization) bool {
+		return o.record.ReferenceID != ""
+	}))
 	c.assertCount("domains", v.domains.Len(), domains)
 	for t := range tablesIn(slices.Concat(regionParts, lastParts)) {
 		t.check(&c, v, v)
@@ -75,7 +77,8 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.assert(slug.organization == o.record.ID, "slug %q does not resolve to organization %s", o.record.Slug, o.record.ID)
 	for _, domain := range o.record.Domains {
 		row, _ := v.domains.Get(nameRow{name: domain})
-		c.assert(row.organization == o.record.ID, "a domain of organization %s does not resolve to that organization", o.record.ID)
+		c.assert(row.organization == o.record.ID, "a domain of organization %s does not resolve to that organization",
+			o.record.ID)
 	}
 	c.checkUsers(o)
 	c.checkGroups(o)
@@ -165,7 +168,8 @@ func (c *checker) checkMembers(o *Organization) {
 		_, groupExists := o.GroupByNumber(p.group)
 		_, isUser := o.UserByNumber(p.member)
 		_, isGroup := o.GroupByNumber(p.member)
-		c.assert(groupExists && (isUser || isGroup), "membership of %d in group %d refers to a missing user or group", p.member, p.group)
+		c.assert(groupExists && (isUser || isGroup), "membership of %d in group %d refers to a missing user or group",
+			p.member, p.group)
 		c.assert(p.group != p.member, "group %d is its own member", p.group)
 	}
 	c.assertCount("memberships by member", o.memberGroups.Len(), o.members.Len())

@@ -2,8 +2,8 @@ package state
 
 import "crypto/sha256"
 
-// Checksum is a running hash over the entries that a ledger has applied since it reached level 9. Nodes with equal checksums have
-// applied the same entries in the same order.
+// Checksum is a running hash over the entries that a ledger has applied since it reached level 9. Nodes with equal
+// checksums have applied the same entries in the same order.
 type Checksum = [sha256.Size]byte
 
 // Checksum returns the ledger's running checksum. It is zero below level 9.

@@ -26,19 +26,26 @@ func addConnectionData(s *State, o *Organization) {
 		Algorithm: "RS256", AlgorithmOffered: "ES256",
 	})
 	ConnectionRequests.Put(o, &directory.ConnectionRequest{
-		ID: "request", Organization: "acme", Connection: "second", State: directory.ConnectionRequestActive, Note: "fine", Author: "user:1",
-		Reviewer: "operator", Created: 900, Modified: 950, Version: 1, ConnectionRequestChoices: directory.ConnectionRequestChoices{
-			Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"), SecretExpires: 9000, ConnectionSettings: sampleConnectionSettings,
-			Domains: []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"}, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
+		ID: "request", Organization: "acme", Connection: "second", State: directory.ConnectionRequestActive,
+		Note: "fine", Author: "user:1",
+		Reviewer: "operator", Created: 900, Modified: 950, Version: 1,
+		ConnectionRequestChoices: directory.ConnectionRequestChoices{
+			Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"), SecretExpires: 9000,
+			ConnectionSettings: sampleConnectionSettings,
+			Domains:            []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"},
+			Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
 		},
 	})
 	ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "later", Organization: "acme", Connection: "second"})
 	Domains.Put(o, &directory.Domain{
-		Organization: "acme", Name: "acme.example", Challenge: "challenge", State: directory.DomainVerified, Created: 800, Verified: 850,
+		Organization: "acme", Name: "acme.example", Challenge: "challenge", State: directory.DomainVerified,
+		Created: 800, Verified: 850,
 		Checked: 950, Missing: 900, Misses: 2, Version: 1,
 	})
 	Domains.Put(o, &directory.Domain{Organization: "acme", Name: "new.example", Challenge: "challenge"})
-	o.AppendAudit(&directory.AuditRow{Seq: 1, At: 900, Actor: "user:1", Event: "domain.claimed", Subject: "new.example", Detail: "detail"})
+	o.AppendAudit(&directory.AuditRow{
+		Seq: 1, At: 900, Actor: "user:1", Event: "domain.claimed", Subject: "new.example", Detail: "detail",
+	})
 	o.AppendAudit(&directory.AuditRow{Seq: 1, Ordinal: 1, At: 900, Event: "domain.verified"})
 	Providers.Put(s, &directory.Provider{
 		Issuer: "https://idp", Metadata: directory.ProviderCopy{Text: "{}", Fetched: 800, TTL: 3600},
@@ -47,13 +54,16 @@ func addConnectionData(s *State, o *Organization) {
 	})
 	Providers.Put(s, &directory.Provider{Issuer: "https://unused"})
 	Applications.Put(s, &directory.Application{
-		ID:                "application",
-		SecretHash:        directory.Hash{1},
-		PreviousHash:      directory.Hash{2},
-		Created:           800,
-		Modified:          900,
-		Version:           1,
-		ApplicationFields: directory.ApplicationFields{Name: "Portal", RedirectURIs: []string{"https://a/b"}, LogoutURIs: []string{"https://a/c"}, BackChannelURI: "https://a/d"},
+		ID:           "application",
+		SecretHash:   directory.Hash{1},
+		PreviousHash: directory.Hash{2},
+		Created:      800,
+		Modified:     900,
+		Version:      1,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Portal", RedirectURIs: []string{"https://a/b"}, LogoutURIs: []string{"https://a/c"},
+			BackChannelURI: "https://a/d",
+		},
 	})
 	for i, id := range []string{"b", "a"} {
 		s.PutSigningKey(&directory.SigningKey{
@@ -79,18 +89,42 @@ func TestConnection_queries(t *testing.T) {
 	provider, _ := s.Provider("https://idp")
 	application, _ := s.Application("application")
 	for name, c := range map[string]struct{ got, want string }{
-		"connections":     {fmt.Sprint(mapToStrings(slices.Collect(s.AllConnections()), func(c *directory.Connection) string { return string(c.ID) })), "[connection second]"},
-		"requests":        {fmt.Sprint(mapToStrings(slices.Collect(o.ConnectionRequests()), func(q *directory.ConnectionRequest) string { return string(q.ID) })), "[later request]"},
-		"request":         {fmt.Sprint(request.State, missing, ConnectionRequests.Count(o)), "active false 2"},
-		"domains":         {fmt.Sprint(mapToStrings(slices.Collect(o.Domains()), func(d *directory.Domain) string { return d.Name })), "[acme.example new.example]"},
-		"domain":          {fmt.Sprint(domain.State, Domains.Count(o)), "verified 2"},
-		"audit":           {fmt.Sprint(mapToStrings(slices.Collect(o.Audit()), func(r *directory.AuditRow) string { return r.Event })), "[domain.verified domain.claimed]"},
-		"providers":       {fmt.Sprint(mapToStrings(slices.Collect(s.Providers()), func(p *directory.Provider) string { return p.Issuer })), "[https://idp https://unused]"},
-		"provider":        {fmt.Sprint(provider.Keys.Text, Providers.Count(s), s.ProviderUsed("https://idp"), s.ProviderUsed("https://id")), "[]2 true false"},
-		"providers after": {fmt.Sprint(mapToStrings(slices.Collect(s.ProvidersAfter("https://idp")), func(p *directory.Provider) string { return p.Issuer })), "[https://unused]"},
-		"connections to": {fmt.Sprint(mapToStrings(slices.Collect(s.ConnectionsTo("https://idp")), func(c *directory.Connection) string { return string(c.ID) }),
+		"connections": {
+			fmt.Sprint(mapToStrings(slices.Collect(s.AllConnections()),
+				func(c *directory.Connection) string { return string(c.ID) })), "[connection second]",
+		},
+		"requests": {
+			fmt.Sprint(mapToStrings(slices.Collect(o.ConnectionRequests()),
+				func(q *directory.ConnectionRequest) string { return string(q.ID) })), "[later request]",
+		},
+		"request": {fmt.Sprint(request.State, missing, ConnectionRequests.Count(o)), "active false 2"},
+		"domains": {
+			fmt.Sprint(mapToStrings(slices.Collect(o.Domains()), func(d *directory.Domain) string { return d.Name })),
+			"[acme.example new.example]",
+		},
+		"domain": {fmt.Sprint(domain.State, Domains.Count(o)), "verified 2"},
+		"audit": {
+			fmt.Sprint(mapToStrings(slices.Collect(o.Audit()), func(r *directory.AuditRow) string { return r.Event })),
+			"[domain.verified domain.claimed]",
+		},
+		"providers": {
+			fmt.Sprint(mapToStrings(slices.Collect(s.Providers()),
+				func(p *directory.Provider) string { return p.Issuer })), "[https://idp https://unused]",
+		},
+		"provider": {
+			fmt.Sprint(provider.Keys.Text, Providers.Count(s), s.ProviderUsed("https://idp"),
+				s.ProviderUsed("https://id")), "[]2 true false",
+		},
+		"providers after": {
+			fmt.Sprint(mapToStrings(slices.Collect(s.ProvidersAfter("https://idp")),
+				func(p *directory.Provider) string { return p.Issuer })), "[https://unused]",
+		},
+		"connections to": {fmt.Sprint(mapToStrings(slices.Collect(s.ConnectionsTo("https://idp")),
+			func(c *directory.Connection) string { return string(c.ID) }),
 			len(slices.Collect(s.ConnectionsTo("https://id")))), "[connection second] 0"},
-		"applications":            {fmt.Sprint(application.Name, Applications.Count(s), len(slices.Collect(s.Applications()))), "Portal1 1"},
+		"applications": {
+			fmt.Sprint(application.Name, Applications.Count(s), len(slices.Collect(s.Applications()))), "Portal1 1",
+		},
 		"keys":                    {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyIDToken), kid)), "[b a]"},
 		"assertion keys":          {fmt.Sprint(mapToStrings(s.SigningKeys(directory.KeyClientAssertion), kid)), "[c]"},
 		"keys for an unknown use": {fmt.Sprint(mapToStrings(s.SigningKeys("id"), kid)), "[]"},
@@ -110,7 +144,11 @@ func TestConnection_queries(t *testing.T) {
 func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 	s := New(testIdentity)
 	s.Begin(1000)
-	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme", Domains: []string{"a.example", "b.example", "c.example", "d.example"}}})
+	s.PutOrganization(&directory.Organization{
+		ID: "acme", OrganizationFields: directory.OrganizationFields{
+			Slug: "acme", Domains: []string{"a.example", "b.example", "c.example", "d.example"},
+		},
+	})
 	o, _ := s.Write("acme")
 	put := func(id directory.ConnectionID, created directory.Time, enabled bool, domains ...string) {
 		s.PutConnection(o, &directory.Connection{
@@ -140,7 +178,8 @@ func TestConnectionFor_selectsConnectionByDomain(t *testing.T) {
 	put("z-first", 1, true, "b.example", "else.example")
 	put("y-second", 2, true, "a.example")
 	check("all connections list domains", map[string]string{
-		"a.example": "y-second by y-second", "b.example": "z-first by z-first", "c.example": "z-first by", "d.example": "z-first by",
+		"a.example": "y-second by y-second", "b.example": "z-first by z-first", "c.example": "z-first by",
+		"d.example":    "z-first by",
 		"else.example": "z-first by", "sub.a.example": "z-first by", "": "z-first by",
 	})
 	put("x-third", 3, true)
@@ -163,16 +202,22 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "x", State: 99})
 		},
 		"active request without a connection": func(_ *State, o *Organization) {
-			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "x", State: directory.ConnectionRequestActive})
+			ConnectionRequests.Put(o, &directory.ConnectionRequest{
+				ID: "x", Organization: "acme", Connection: "x", State: directory.ConnectionRequestActive,
+			})
 		},
 		"two active requests": func(_ *State, o *Organization) {
-			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "second", State: directory.ConnectionRequestActive})
+			ConnectionRequests.Put(o, &directory.ConnectionRequest{
+				ID: "x", Organization: "acme", Connection: "second", State: directory.ConnectionRequestActive,
+			})
 		},
 		"two pending requests": func(_ *State, o *Organization) {
 			ConnectionRequests.Put(o, &directory.ConnectionRequest{ID: "x", Organization: "acme", Connection: "second"})
 		},
 		"two connections for one domain": func(s *State, o *Organization) {
-			s.PutConnection(o, &directory.Connection{ID: "x", Organization: "acme", Domains: []string{"acme.example"}, Enabled: true})
+			s.PutConnection(o, &directory.Connection{
+				ID: "x", Organization: "acme", Domains: []string{"acme.example"}, Enabled: true,
+			})
 		},
 		"too many requests": func(_ *State, o *Organization) {
 			for n := range directory.MaxConnectionRequests {
@@ -182,8 +227,12 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 				})
 			}
 		},
-		"domain in the wrong organization": func(_ *State, o *Organization) { Domains.Put(o, &directory.Domain{Name: "x.example"}) },
-		"domain with a future version":     func(_ *State, o *Organization) { Domains.Put(o, &directory.Domain{Organization: "acme", Version: 9}) },
+		"domain in the wrong organization": func(_ *State, o *Organization) {
+			Domains.Put(o, &directory.Domain{Name: "x.example"})
+		},
+		"domain with a future version": func(_ *State, o *Organization) {
+			Domains.Put(o, &directory.Domain{Organization: "acme", Version: 9})
+		},
 		"verified domain missing from the organization": func(_ *State, o *Organization) {
 			Domains.Put(o, &directory.Domain{Organization: "acme", Name: "x.example", State: directory.DomainVerified})
 		},
@@ -200,7 +249,9 @@ func TestCheck_detectsInconsistentConnections(t *testing.T) {
 		"many moves": func(s *State, _ *Organization) {
 			Providers.Put(s, &directory.Provider{Moves: make([]directory.ProviderMove, 11)})
 		},
-		"application with a future version": func(s *State, _ *Organization) { Applications.Put(s, &directory.Application{Version: 9}) },
+		"application with a future version": func(s *State, _ *Organization) {
+			Applications.Put(s, &directory.Application{Version: 9})
+		},
 		"too many applications": func(s *State, _ *Organization) {
 			for n := range directory.MaxApplications {
 				Applications.Put(s, &directory.Application{ID: directory.ApplicationID(fmt.Sprint(n))})
@@ -227,7 +278,8 @@ func TestRestore_preservesConnectionData(t *testing.T) {
 	s, o := newSampleState(t)
 	org := *o.Record()
 	org.SignIn = directory.SignInPolicy{SessionLifetime: 60_000_000, SessionIdle: 70_000_000, RequireSSO: true}
-	org.BreakGlass, org.Phone = []string{"glass@acme.example"}, directory.PhonePolicy{MayChange: true, MustConfirm: true}
+	org.BreakGlass = []string{"glass@acme.example"}
+	org.Phone = directory.PhonePolicy{MayChange: true, MustConfirm: true}
 	s.PutOrganization(&org)
 	restored, err := Restore(bytes.NewReader(takeSnapshot(t, s)), testIdentity, 1)
 	if err != nil {

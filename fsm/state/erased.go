@@ -151,13 +151,16 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	}
 }
 
-// ForgetErasedSince removes from the logs of an organization in a backup what they say about people who were erased later, according to a
-// newer view. Such a person need not be a user in the backup: a refused sign-in or a failed request may have come first.
+// ForgetErasedSince removes from the logs of an organization in a backup what they say about people who were erased
+// later, according to a newer view. Such a person need not be a user in the backup: a refused sign-in or a failed
+// request may have come first.
 func (o *Organization) ForgetErasedSince(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return
 	}
-	signIns.deleteFunc(o, func(row *directory.SignIn) bool { return row.User == "" && now.NameErasedSince(o, row.Email, row.At) })
+	signIns.deleteFunc(o, func(row *directory.SignIn) bool {
+		return row.User == "" && now.NameErasedSince(o, row.Email, row.At)
+	})
 	for _, stored := range slices.Collect(o.sync.rows.All()) {
 		row := o.sync.expand(stored)
 		mentions := len(row.SearchKeys())

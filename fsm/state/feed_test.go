@@ -18,7 +18,12 @@ func TestRegionEvents_bounded(t *testing.T) {
 		id := directory.OrganizationID(fmt.Sprint(i))
 		s.PutOrganization(&directory.Organization{ID: id})
 		o, _ := s.Write(id)
-		s.AddEvents(o, []*directory.EventRow{{EventPosition: directory.EventPosition{Seq: s.NextSeq()}, Organization: id, Kind: directory.TeamCreated, Name: nearlyFull}})
+		s.AddEvents(o, []*directory.EventRow{
+			{
+				EventPosition: directory.EventPosition{Seq: s.NextSeq()}, Organization: id, Kind: directory.TeamCreated,
+				Name: nearlyFull,
+			},
+		})
 	}
 	before := s.Publish()
 	if s.Begin(1); s.events.rows.Len() != trimInterval {
@@ -26,7 +31,8 @@ func TestRegionEvents_bounded(t *testing.T) {
 	}
 	s.level = wire.SeventhLevel
 	s.Begin(2)
-	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds || dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {
+	if count, dropped := s.events.rows.Len(), s.EventsDroppedUpTo(); count != directory.MaxFullFeeds ||
+		dropped.Seq != trimInterval-directory.MaxFullFeeds || before.EventsDroppedUpTo().Seq != 0 {
 		t.Errorf("got %d events, dropped up to %+v", count, dropped)
 	}
 }

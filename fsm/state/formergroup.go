@@ -24,7 +24,8 @@ var (
 	formerByExternalID = &index[*directory.FormerGroup]{
 		filter: func(f *directory.FormerGroup) bool { return f.Group.ExternalID != "" && f.Successor == 0 },
 		less: func(a, b *directory.FormerGroup) bool {
-			return a.Group.ExternalID < b.Group.ExternalID || a.Group.ExternalID == b.Group.ExternalID && a.Group.Number < b.Group.Number
+			return a.Group.ExternalID < b.Group.ExternalID ||
+				a.Group.ExternalID == b.Group.ExternalID && a.Group.Number < b.Group.Number
 		}}
 	formerByExpiry = &index[*directory.FormerGroup]{
 		filter: func(f *directory.FormerGroup) bool { return !f.InUse },
@@ -43,7 +44,8 @@ var (
 // expired.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
-	for former := range tree.While(tree.From(formerGroups.byIndex(o, formerByExternalID), pivot), func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
+	for former := range tree.While(tree.From(formerGroups.byIndex(o, formerByExternalID), pivot),
+		func(f *directory.FormerGroup) bool { return f.Group.ExternalID == externalID }) {
 		if !former.Expired(now) && (found == nil || former.Deleted >= found.Deleted) {
 			found = former
 		}
@@ -53,7 +55,9 @@ func (o *Organization) FormerGroup(externalID string, now directory.Time) (found
 
 // PutFormerGroup stores a deleted group. If there are too many, it removes the oldest. It also removes expired groups,
 // except that it renews those for which shouldRenew returns true.
-func (o *Organization) PutFormerGroup(former *directory.FormerGroup, now directory.Time, shouldRenew func(*directory.FormerGroup) bool) {
+func (o *Organization) PutFormerGroup(
+	former *directory.FormerGroup, now directory.Time, shouldRenew func(*directory.FormerGroup) bool,
+) {
 	o.putFormerGroup(former)
 	for {
 		byExpiry := formerGroups.byIndex(o, formerByExpiry)
@@ -146,5 +150,7 @@ func (o *Organization) EffectiveGroupsFromName(key string) iter.Seq[*directory.G
 	}
 	from := tree.From(withRestored, &directory.FormerGroup{Group: directory.Group{DisplayNameKey: key}})
 	former := tree.MapWhile(from, func(f *directory.FormerGroup) (*directory.Group, bool) { return &f.Group, true })
-	return tree.Merge(existing, former, func(former, group *directory.Group) bool { return former.DisplayNameKey < group.DisplayNameKey })
+	return tree.Merge(existing, former, func(former, group *directory.Group) bool {
+		return former.DisplayNameKey < group.DisplayNameKey
+	})
 }

@@ -21,8 +21,11 @@ var formerNames = declareTable(table[*directory.FormerName]{
 	},
 })
 
-func formerNamesIn(t *table[*directory.FormerName], o *Organization, user directory.ResourceID) iter.Seq[*directory.FormerName] {
-	return tree.While(t.from(o, &directory.FormerName{User: user}), func(n *directory.FormerName) bool { return n.User == user })
+func formerNamesIn(
+	t *table[*directory.FormerName], o *Organization, user directory.ResourceID,
+) iter.Seq[*directory.FormerName] {
+	return tree.While(t.from(o, &directory.FormerName{User: user}),
+		func(n *directory.FormerName) bool { return n.User == user })
 }
 
 func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*directory.FormerName] {

@@ -30,7 +30,10 @@ func (t *tables) Freeze(id directory.OrganizationID) (*directory.Freeze, bool) {
 // view has no sessions and no region-wide events. It shares the organization's memory with v.
 func (v *View) Extract(o *Organization) *View {
 	s := New(v.identity)
-	s.seq, s.at, s.level, s.founded = v.seq, v.at, v.level, v.founded
+	s.seq = v.seq
+	s.at = v.at
+	s.level = v.level
+	s.founded = v.founded
 	tree.Set(&s.organizations, organizationRow{o.record.ID, o})
 	for t := range tablesIn(regionParts) {
 		t.adopt(s, v, o.record.ID)

@@ -41,7 +41,8 @@ func (o *Organization) GrantsIn(team directory.TeamID) iter.Seq[*directory.Grant
 
 // GrantsInAfter is like GrantsIn but starts at the first user whose number is greater than n.
 func (o *Organization) GrantsInAfter(team directory.TeamID, n directory.Number) iter.Seq[*directory.Grant] {
-	return tree.While(tree.From(grants.byIndex(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}), func(g *directory.Grant) bool { return g.Team == team })
+	return tree.While(tree.From(grants.byIndex(o, grantsByTeam), &directory.Grant{Team: team, User: n + 1}),
+		func(g *directory.Grant) bool { return g.Team == team })
 }
 
 // AllGrants iterates over all manual grants in user number order.
@@ -115,7 +116,8 @@ func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
 	if !ok {
 		return
 	}
-	userOverrides := tree.While(tree.From(grants.byIndex(o, overrides), &directory.Grant{User: number}), func(g *directory.Grant) bool { return g.User == number })
+	userOverrides := tree.While(tree.From(grants.byIndex(o, overrides), &directory.Grant{User: number}),
+		func(g *directory.Grant) bool { return g.User == number })
 	for _, override := range slices.Collect(userOverrides) {
 		if !o.IsInTeam(user, override.Team, s.at) {
 			s.dropGrant(o, override)
@@ -132,10 +134,12 @@ func (c *checker) checkGrants(v *View, o *Organization) {
 	deleted := deletedNumbers(o)
 	for grant := range o.AllGrants() {
 		_, stored := o.StoredTeam(grant.Team)
-		c.assert(stored || grant.Override || grant.Team == "", "a manual grant refers to team %s, which is not stored", grant.Team)
+		c.assert(stored || grant.Override || grant.Team == "", "a manual grant refers to team %s, which is not stored",
+			grant.Team)
 		c.assert(grant.Validate() == nil, "user number %d has an invalid grant", grant.User)
 		_, exists := o.UserByNumber(grant.User)
 		c.assert(exists || deleted[grant.User], "user number %d has a grant but does not exist", grant.User)
-		c.assert(grant.Team != "" || v.HasRole(grant.Role), "user number %d is assigned role %q, which does not exist", grant.User, grant.Role)
+		c.assert(grant.Team != "" || v.HasRole(grant.Role), "user number %d is assigned role %q, which does not exist",
+			grant.User, grant.Role)
 	}
 }

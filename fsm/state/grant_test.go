@@ -14,8 +14,12 @@ func addAccessData(s *State, o *Organization) {
 	s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleMember, Expires: 9000})
 	s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Override: true, Role: directory.RoleAdministrator})
 	s.PutGrant(o, &directory.Grant{User: 2, Role: directory.RoleOwner})
-	o.PutFormerGroup(&directory.FormerGroup{Group: directory.Group{ID: "group-9", Number: 900, ExternalID: "external"}, Deleted: 1000}, 1000, nil)
-	o.PutFormerGroup(&directory.FormerGroup{Group: directory.Group{ID: "group-8", Number: 901, Team: "former"}, Deleted: 1000}, 1000, nil)
+	o.PutFormerGroup(&directory.FormerGroup{
+		Group: directory.Group{ID: "group-9", Number: 900, ExternalID: "external"}, Deleted: 1000,
+	}, 1000, nil)
+	o.PutFormerGroup(&directory.FormerGroup{
+		Group: directory.Group{ID: "group-8", Number: 901, Team: "former"}, Deleted: 1000,
+	}, 1000, nil)
 	o.RestoreMembership(0, 3, 901, 0)
 	Keys.Put(s, &directory.Key{Organization: "acme", ID: "key", Hash: directory.Hash{77}})
 	Invitations.Put(o, &directory.Invitation{Organization: "acme", User: "gone-0", Expires: 99_999})
@@ -24,7 +28,9 @@ func addAccessData(s *State, o *Organization) {
 func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	mapping := []directory.GroupTeam{{Group: "group-0", Team: "other", Role: directory.RoleMember}}
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"grant to a missing user": func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 99, Role: directory.RoleOwner}) },
+		"grant to a missing user": func(s *State, o *Organization) {
+			s.PutGrant(o, &directory.Grant{User: 99, Role: directory.RoleOwner})
+		},
 		"grant of a missing role": func(s *State, o *Organization) { s.PutGrant(o, &directory.Grant{User: 1, Role: "gone"}) },
 		"grant in a missing team": func(s *State, o *Organization) {
 			s.PutGrant(o, &directory.Grant{User: 1, Team: "gone", Role: directory.RoleMember})
@@ -32,13 +38,17 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 		"grant of an invalid team role": func(s *State, o *Organization) {
 			s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleOwner})
 		},
-		"empty index of groups by team":  func(_ *State, o *Organization) { clearTree(&o.access.groups) },
-		"settings with a future version": func(_ *State, o *Organization) { o.PutAccess(&directory.AccessSettings{Version: 99}) },
+		"empty index of groups by team": func(_ *State, o *Organization) { clearTree(&o.access.groups) },
+		"settings with a future version": func(_ *State, o *Organization) {
+			o.PutAccess(&directory.AccessSettings{Version: 99})
+		},
 		"group mapped to a missing team": func(_ *State, o *Organization) {
 			o.PutAccess(&directory.AccessSettings{Version: 1, Manual: directory.AccessRules{Teams: mapping}})
 		},
 		"group mapped to a missing role": func(_ *State, o *Organization) {
-			o.PutAccess(&directory.AccessSettings{Version: 1, Auto: directory.AccessRules{Roles: []directory.GroupRole{{Group: "group-0", Role: "gone"}}}})
+			o.PutAccess(&directory.AccessSettings{
+				Version: 1, Auto: directory.AccessRules{Roles: []directory.GroupRole{{Group: "group-0", Role: "gone"}}},
+			})
 		},
 	} {
 		s, _ := newSampleState(t)
@@ -55,8 +65,12 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 func TestBegin_sweepsGrants(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range 300 {
-		o.PutTeam(&directory.Team{ID: directory.TeamID(fmt.Sprint("t", i)), TeamFields: directory.TeamFields{Name: "t"}, NameKey: fmt.Sprint("t", i)})
-		s.PutGrant(o, &directory.Grant{User: 3, Team: directory.TeamID(fmt.Sprint("t", i)), Role: directory.RoleMember, Expires: 9000})
+		o.PutTeam(&directory.Team{
+			ID: directory.TeamID(fmt.Sprint("t", i)), TeamFields: directory.TeamFields{Name: "t"}, NameKey: fmt.Sprint("t", i),
+		})
+		s.PutGrant(o, &directory.Grant{
+			User: 3, Team: directory.TeamID(fmt.Sprint("t", i)), Role: directory.RoleMember, Expires: 9000,
+		})
 	}
 	for _, want := range []struct {
 		at        directory.Time

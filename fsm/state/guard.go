@@ -65,5 +65,6 @@ func (o *Organization) ResetRecentLosses() { o.losses.guard = newGuard() }
 
 func (c *checker) checkGuard(g *guard) {
 	c.assertCount("users with recent losses", g.recentByTime.Len(), g.recent.Len())
-	c.assertCount("deleted users with recent losses", g.deletedCount, countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))
+	c.assertCount("deleted users with recent losses", g.deletedCount,
+		countIf(g.recent.All(), func(row recentLoss) bool { return row.deleted }))
 }

@@ -66,6 +66,7 @@ func (c *checker) checkInvitations(o *Organization) {
 	for invitation := range Invitations.all(o) {
 		user, exists := o.User(invitation.User)
 		_, deleted := o.DeletedUser(invitation.User)
-		c.assert(exists && user.Source == directory.SourceInvited || deleted, "user %s has an invitation but is missing or not an invited user", invitation.User)
+		c.assert(exists && user.Source == directory.SourceInvited || deleted,
+			"user %s has an invitation but is missing or not an invited user", invitation.User)
 	}
 }

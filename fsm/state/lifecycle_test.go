@@ -12,13 +12,17 @@ import (
 
 // addLifecycleData adds a staged change, two sync log rows and two deleted users.
 func addLifecycleData(s *State, o *Organization) {
-	StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{1}, Organization: "acme", Expires: 7000, Parts: []directory.StagedPart{
-		{Add: []directory.Number{1, 2}, Remove: []directory.Number{3}}, {Remove: []directory.Number{4}},
-	}})
+	StagedChanges.Put(o, &directory.StagedChange{
+		ID: directory.ChangeID{1}, Organization: "acme", Expires: 7000,
+		Parts: []directory.StagedPart{
+			{Add: []directory.Number{1, 2}, Remove: []directory.Number{3}}, {Remove: []directory.Number{4}},
+		},
+	})
 	o.AppendSync(&directory.SyncRow{
 		Seq: 1, At: 800, Actor: "token:1", Resource: "User", ID: "user-1", Name: "user-1", Changed: true, Document: "{}",
 		SyncNote: directory.SyncNote{
-			Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "add", Changes: []string{"active"}, Quirks: []string{"case"},
+			Method: directory.SyncPatch, Request: "request", Client: "Okta", Operations: "add",
+			Changes: []string{"active"}, Quirks: []string{"case"},
 		},
 	}, 1000, 1)
 	o.AppendSync(&directory.SyncRow{Seq: 1, Ordinal: 1, At: 900, Status: 409, Detail: "taken", ScimType: "uniqueness"}, 1000, 1)
@@ -47,11 +51,17 @@ func TestLifecycle_queries(t *testing.T) {
 	deletedUser, _ := o.DeletedUser("gone-0")
 	changes, numbers := o.StagedCounts()
 	for name, c := range map[string]struct{ got, want string }{
-		"deleted users":  {fmt.Sprint(deleted, DeletedUsers.Count(o), deletedUser.Expires), "[gone-1 gone-0] 2 8000"},
-		"taken ids":      {fmt.Sprint(o.IDInUse("gone-0"), o.IDInUse("user-0"), o.IDInUse("group-0"), o.IDInUse("new")), "true true true false"},
-		"numbers":        {fmt.Sprint(o.FilterExisting([]directory.Number{1, 6, 9, 900})), "[1 6]"},
-		"sync log":       {fmt.Sprint(rows, row.Request, missing), "[1 0]requestfalse"},
-		"sync counts":    {fmt.Sprint(o.SyncCounts()), fmt.Sprint(directory.SyncCounts{Rows: 2, Failures: 1, LastFailure: 900, Notified: 1, NotifiedAt: 950})},
+		"deleted users": {fmt.Sprint(deleted, DeletedUsers.Count(o), deletedUser.Expires), "[gone-1 gone-0] 2 8000"},
+		"taken ids": {
+			fmt.Sprint(o.IDInUse("gone-0"), o.IDInUse("user-0"), o.IDInUse("group-0"), o.IDInUse("new")),
+			"true true true false",
+		},
+		"numbers":  {fmt.Sprint(o.FilterExisting([]directory.Number{1, 6, 9, 900})), "[1 6]"},
+		"sync log": {fmt.Sprint(rows, row.Request, missing), "[1 0]requestfalse"},
+		"sync counts": {
+			fmt.Sprint(o.SyncCounts()),
+			fmt.Sprint(directory.SyncCounts{Rows: 2, Failures: 1, LastFailure: 900, Notified: 1, NotifiedAt: 950}),
+		},
 		"staged changes": {fmt.Sprint(changes, numbers), "1 4"},
 	} {
 		if c.got != c.want {
@@ -61,7 +71,10 @@ func TestLifecycle_queries(t *testing.T) {
 }
 
 func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
-	deletedUser := func(o *Organization) *directory.DeletedUser { found, _ := o.DeletedUser("gone-0"); return found }
+	deletedUser := func(o *Organization) *directory.DeletedUser {
+		found, _ := o.DeletedUser("gone-0")
+		return found
+	}
 	for name, corrupt := range map[string]func(*State, *Organization){
 		"staged change in the wrong organization": func(s *State, o *Organization) {
 			StagedChanges.Put(o, &directory.StagedChange{ID: directory.ChangeID{1}, Organization: "other"})
@@ -73,7 +86,9 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 		},
 		"sync log payload bytes": func(_ *State, o *Organization) { o.sync.payloadBytes++ },
 		"row with a future seq":  func(_ *State, o *Organization) { o.AppendSync(&directory.SyncRow{Seq: 2}, 1000, 1) },
-		"payload without a row":  func(_ *State, o *Organization) { tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9}) },
+		"payload without a row": func(_ *State, o *Organization) {
+			tree.Set(&o.sync.payloads, &syncPayload{seq: 1, ordinal: 9})
+		},
 		"payloads too large": func(_ *State, o *Organization) {
 			o.sync.put(&directory.SyncRow{Seq: 1, Ordinal: 2, Document: string(make([]byte, directory.MaxSyncText))})
 		},
@@ -83,10 +98,14 @@ func TestCheck_detectsInconsistentLifecycleData(t *testing.T) {
 			o.PutUser(nil, &directory.User{ID: "new", Number: deletedUser(o).User.Number, Source: directory.SourceSCIM})
 		},
 		"deleted in the future": func(s *State, o *Organization) {
-			s.PutDeleted(o, &directory.DeletedUser{Organization: "acme", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 9})
+			s.PutDeleted(o, &directory.DeletedUser{
+				Organization: "acme", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 9,
+			})
 		},
 		"deleted user in the wrong organization": func(s *State, o *Organization) {
-			s.PutDeleted(o, &directory.DeletedUser{Organization: "other", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 1})
+			s.PutDeleted(o, &directory.DeletedUser{
+				Organization: "other", User: &directory.User{ID: "x", Number: o.NextNumber()}, Seq: 1,
+			})
 		},
 	} {
 		s, _ := newSampleState(t)
@@ -112,7 +131,8 @@ func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
 		view := s.Publish()
 		o, _ := view.Organization("acme")
 		if staged, _ := o.StagedCounts(); staged != c.staged || DeletedUsers.Count(o) != c.deleted {
-			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged, DeletedUsers.Count(o), c.staged, c.deleted)
+			t.Errorf("at %d: %d staged changes and %d deleted users, want %d and %d", c.at, staged,
+				DeletedUsers.Count(o), c.staged, c.deleted)
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)
@@ -127,7 +147,9 @@ func TestSyncLog_bounded(t *testing.T) {
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for i := range 3 * directory.MaxSyncRows {
 		o, _ := s.Write("acme")
-		row := &directory.SyncRow{Seq: s.NextSeq(), At: directory.Time(i), Name: "name", Document: string(make([]byte, i*37%2000))}
+		row := &directory.SyncRow{
+			Seq: s.NextSeq(), At: directory.Time(i), Name: "name", Document: string(make([]byte, i*37%2000)),
+		}
 		if i == 1500 {
 			row.Document = string(make([]byte, directory.MaxSyncText+1))
 		}
@@ -151,7 +173,9 @@ func TestSyncLog_bounded(t *testing.T) {
 		}
 	}
 	o, _ := s.Publish().Organization("acme")
-	rows, expectPayload, payloadBytes := slices.Collect(o.SyncLog()), true, 0
+	rows := slices.Collect(o.SyncLog())
+	expectPayload := true
+	payloadBytes := 0
 	for i, row := range rows {
 		if i > 0 && row.Seq != rows[i-1].Seq-1 {
 			t.Fatalf("row %d follows row %d", row.Seq, rows[i-1].Seq)
@@ -166,11 +190,13 @@ func TestSyncLog_bounded(t *testing.T) {
 			t.Errorf("row %d lost its name", row.Seq)
 		}
 	}
-	if len(rows) != directory.MaxSyncRows || expectPayload || payloadBytes < directory.MaxSyncText-3000 || payloadBytes > directory.MaxSyncText {
+	if len(rows) != directory.MaxSyncRows || expectPayload || payloadBytes < directory.MaxSyncText-3000 ||
+		payloadBytes > directory.MaxSyncText {
 		t.Errorf("got %d rows with %d payload bytes", len(rows), payloadBytes)
 	}
 	o, _ = s.Write("acme")
-	o.AppendSync(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention}, 2900+directory.SyncLogRetention, 1)
+	o.AppendSync(&directory.SyncRow{Seq: s.NextSeq(), At: 2900 + directory.SyncLogRetention},
+		2900+directory.SyncLogRetention, 1)
 	if got := o.SyncCounts().Rows; got != 100 {
 		t.Errorf("got %d unexpired rows, want 100", got)
 	}
@@ -227,8 +253,12 @@ func TestRenamePlan(t *testing.T) {
 		"name kept by the user with that address": {[][2]string{{"a", "b@x"}, {"b@x", "b@x"}}, "", "0:b@x:1 "},
 		"name kept by a user without an address":  {[][2]string{{"a", "b@x"}, {"b@x", ""}}, "", "0:b@x:1 "},
 		"two users swap names":                    {[][2]string{{"a@x", "b@x"}, {"b@x", "a@x"}}, "0:b@x 1:a@x ", ""},
-		"chain":                                   {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", "d@x"}}, "0:b@x 1:c@x 2:d@x ", ""},
-		"blocked chain":                           {[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", ""}}, "0:b@x ", "1:c@x:2 "},
+		"chain": {
+			[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", "d@x"}}, "0:b@x 1:c@x 2:d@x ", "",
+		},
+		"blocked chain": {
+			[][2]string{{"a", "b@x"}, {"b@x", "c@x"}, {"c@x", ""}}, "0:b@x ", "1:c@x:2 ",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			renames, collisions := newOrganizationWithUsers(c.users...).RenamePlan()

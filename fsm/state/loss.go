@@ -79,7 +79,8 @@ func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Lo
 
 // LossSteps iterates over the steps of a loss, oldest first.
 func (o *Organization) LossSteps(loss uint64) iter.Seq[*directory.LossStep] {
-	return tree.While(tree.From(o.losses.steps, &directory.LossStep{Loss: loss}), func(t *directory.LossStep) bool { return t.Loss == loss })
+	return tree.While(tree.From(o.losses.steps, &directory.LossStep{Loss: loss}),
+		func(t *directory.LossStep) bool { return t.Loss == loss })
 }
 
 // LossStep returns a step of a loss. Steps were not stored before level 6.
@@ -90,7 +91,8 @@ func (o *Organization) LossStep(loss uint64, number uint32) (*directory.LossStep
 // LossFacts iterates over the facts of a loss in user number order, starting at the first user whose number is greater
 // than n.
 func (o *Organization) LossFacts(loss uint64, n directory.Number) iter.Seq[directory.LossFact] {
-	return tree.MapWhile(tree.From(o.losses.facts, lossFact{loss, directory.LossFact{User: n + 1}}), func(row lossFact) (directory.LossFact, bool) { return row.LossFact, row.loss == loss })
+	return tree.MapWhile(tree.From(o.losses.facts, lossFact{loss, directory.LossFact{User: n + 1}}),
+		func(row lossFact) (directory.LossFact, bool) { return row.LossFact, row.loss == loss })
 }
 
 // LossFactsOf iterates over the facts of a loss that concern one user.
@@ -113,7 +115,9 @@ func (o *Organization) UpdateLoss(seq uint64, change func(*directory.Loss)) {
 // AddLossStep adds a step to a loss. The caller must then call AddLossFact for each affected user.
 func (o *Organization) AddLossStep(loss *directory.Loss, step *directory.LossStep, people int) {
 	loss.Steps++
-	step.Loss, step.Number, step.People = loss.Seq, loss.Steps, people
+	step.Loss = loss.Seq
+	step.Number = loss.Steps
+	step.People = people
 	tree.Set(&o.losses.steps, step)
 }
 
@@ -200,7 +204,8 @@ func (c *checker) checkLosses(v *View, o *Organization) {
 	for loss := range o.Losses() {
 		c.assert(loss.Seq <= v.seq, "loss %d has a future seq", loss.Seq)
 		complete := !loss.Partial && !loss.Expired(v.at)
-		c.assert(!complete || loss.People == people[loss.Seq] && loss.Memberships == memberships[loss.Seq], "the counters of loss %d do not match its facts", loss.Seq)
+		c.assert(!complete || loss.People == people[loss.Seq] && loss.Memberships == memberships[loss.Seq],
+			"the counters of loss %d do not match its facts", loss.Seq)
 		delete(people, loss.Seq)
 	}
 	c.assertCount("missing losses that facts refer to", len(people), 0)
@@ -215,7 +220,8 @@ func (c *checker) checkLossSteps(o *Organization) {
 	}
 	for step := range o.losses.steps.All() {
 		loss, ok := o.Loss(step.Loss)
-		c.assert(ok && step.Number <= loss.Steps, "step %d belongs to a missing loss, or is not counted by its loss", step.Number)
+		c.assert(ok && step.Number <= loss.Steps, "step %d belongs to a missing loss, or is not counted by its loss",
+			step.Number)
 		c.assertCount("users in a loss step", step.People, people[directory.LossStep{Loss: step.Loss, Number: step.Number}])
 	}
 	c.assertCount("loss steps", o.losses.steps.Len(), len(people))

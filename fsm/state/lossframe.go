@@ -22,7 +22,8 @@ type lossFrame struct {
 func newLossFrame(o *Organization, loss *directory.Loss) *lossFrame {
 	frame := &lossFrame{Loss: *loss}
 	for fact := range o.LossFacts(loss.Seq, 0) {
-		frame.users, frame.groups, frame.stepNumbers = append(frame.users, fact.User), append(frame.groups, fact.Group), append(frame.stepNumbers, fact.Step)
+		frame.users, frame.groups, frame.stepNumbers = append(frame.users, fact.User), append(frame.groups,
+			fact.Group), append(frame.stepNumbers, fact.Step)
 	}
 	for step := range o.LossSteps(loss.Seq) {
 		frame.steps = append(frame.steps, *step)

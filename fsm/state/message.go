@@ -20,7 +20,8 @@ var (
 	// break-glass addresses, because they warn of an account takeover and an erasure must not suppress them.
 	messagesByRecipient = &index[*directory.Message]{
 		filter: func(m *directory.Message) bool {
-			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials || m.Kind == directory.MessageUserEmailChanged
+			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials ||
+				m.Kind == directory.MessageUserEmailChanged
 		},
 		less: func(a, b *directory.Message) bool {
 			if a.Organization != b.Organization {
@@ -58,7 +59,9 @@ func (t *tables) MessageCount() int { return messages.Count(t) }
 // AddMessage appends a message to the outbox, with the current seq and time. If the outbox is full, it drops the oldest
 // message.
 func (s *State) AddMessage(message directory.Message) {
-	message.Seq, message.Ordinal, message.At = s.seq, 0, s.at
+	message.Seq = s.seq
+	message.Ordinal = 0
+	message.At = s.at
 	if newest, ok := messages.last(s); ok && newest.Seq == s.seq {
 		message.Ordinal = newest.Ordinal + 1
 	}
@@ -94,7 +97,8 @@ func (s *State) sweepMessages() {
 
 func (c *checker) checkMessages(v *View) {
 	for message := range v.Messages() {
-		c.assert(message.Seq <= v.seq && message.At <= v.at, "message %d.%d has a future seq or time", message.Seq, message.Ordinal)
+		c.assert(message.Seq <= v.seq && message.At <= v.at, "message %d.%d has a future seq or time", message.Seq,
+			message.Ordinal)
 		c.assert(message.Kind != 0, "message %d.%d has no kind", message.Seq, message.Ordinal)
 	}
 }

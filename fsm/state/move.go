@@ -90,7 +90,8 @@ func (t *tables) MovedOrganizationByReferenceID(id string) (*directory.Move, boo
 // RemoveMovedOrganization removes an organization that has moved to another cluster. It keeps the organization's API
 // keys and unpaused webhooks, so that its applications can learn the new location.
 func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
-	keys, webhooks := slices.Collect(s.KeysOf(o.record.ID)), slices.Collect(s.WebhooksOf(o.record.ID))
+	keys := slices.Collect(s.KeysOf(o.record.ID))
+	webhooks := slices.Collect(s.WebhooksOf(o.record.ID))
 	s.DeleteOrganization(o)
 	s.DropErasures(o.record.ID)
 	Moves.Put(s, move)
@@ -121,7 +122,8 @@ func (t *tables) Part(organization directory.OrganizationID, id directory.PartID
 
 // PartsOf iterates over the uploaded parts of an organization's archive.
 func (t *tables) PartsOf(id directory.OrganizationID) iter.Seq[*directory.ArchivePart] {
-	return tree.While(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}), func(p *directory.ArchivePart) bool { return p.Organization == id })
+	return tree.While(ArchiveParts.from(t, &directory.ArchivePart{Organization: id}),
+		func(p *directory.ArchivePart) bool { return p.Organization == id })
 }
 
 // PendingArchiveBytes returns the total size of all uploaded archive parts.

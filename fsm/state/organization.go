@@ -123,7 +123,8 @@ func (o *Organization) UsersByExternalID(id string) iter.Seq[*directory.User] {
 
 // UsersByEmail iterates over the users who have the given case-folded email address, in creation order.
 func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
-	return tree.MapWhile(tree.From(o.usersByEmail, emailRow{email, &directory.User{}}), func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
+	return tree.MapWhile(tree.From(o.usersByEmail, emailRow{email, &directory.User{}}),
+		func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
 // Users iterates over the users from one source in creation order, starting at the zero-based position index.
@@ -224,7 +225,8 @@ func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.
 func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Number {
 	var existing []directory.Number
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
-		existing = slices.Concat(existing, o.users.FilterNumbers(source, numbers, false), o.groups.FilterNumbers(source, numbers, false))
+		existing = slices.Concat(existing, o.users.FilterNumbers(source, numbers, false),
+			o.groups.FilterNumbers(source, numbers, false))
 	}
 	slices.Sort(existing)
 	return existing

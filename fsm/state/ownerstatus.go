@@ -20,7 +20,9 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 	if user, ok := o.User(id); ok {
 		s.User = user
 	} else if deleted, ok := o.DeletedUser(id); ok {
-		s.User, s.Deleted, facts = deleted.User, true, factsIfRestored{o, deleted.Groups}
+		s.User = deleted.User
+		s.Deleted = true
+		facts = factsIfRestored{o, deleted.Groups}
 	} else {
 		return s
 	}

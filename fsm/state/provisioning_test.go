@@ -12,19 +12,25 @@ import (
 // kind and a schema.
 func addProvisioningData(s *State, o *Organization) {
 	s.PutSettings(&directory.Settings{
-		SettingsFields: directory.SettingsFields{Plans: []directory.Plan{{Name: "basic", SignIn: true}, {Name: "full", SCIM: true}}, DefaultPlan: "basic", NewSCIM: directory.SCIMRequested, SCIMWithoutSignIn: true, RequestRate: -5}, Modified: 900, Version: 1,
+		SettingsFields: directory.SettingsFields{
+			Plans: []directory.Plan{{Name: "basic", SignIn: true}, {Name: "full", SCIM: true}}, DefaultPlan: "basic",
+			NewSCIM: directory.SCIMRequested, SCIMWithoutSignIn: true, RequestRate: -5,
+		}, Modified: 900, Version: 1,
 	})
 	SCIMClients.Put(o, &directory.SCIMClient{
-		ID: "client", Organization: "acme", Name: "Okta", SecretHash: directory.Hash{7}, RedirectURIs: []string{"https://idp/a"},
-		Created: 900, Version: 1,
+		ID: "client", Organization: "acme", Name: "Okta", SecretHash: directory.Hash{7},
+		RedirectURIs: []string{"https://idp/a"},
+		Created:      900, Version: 1,
 	})
 	Tokens.Put(o, &directory.Token{ID: "token", Organization: "acme", Hash: directory.Hash{1}})
 	Tokens.Put(o, &directory.Token{
-		ID: "access", Organization: "acme", Hash: directory.Hash{4}, Kind: directory.TokenAccess, Client: "client", Expires: 5000,
+		ID: "access", Organization: "acme", Hash: directory.Hash{4}, Kind: directory.TokenAccess, Client: "client",
+		Expires:  5000,
 		LastUsed: 950, LastIP: "192.0.2.1",
 	})
 	Tokens.Put(o, &directory.Token{
-		ID: "refresh", Organization: "acme", Hash: directory.Hash{5}, Kind: directory.TokenRefresh, Client: "client", Created: 1,
+		ID: "refresh", Organization: "acme", Hash: directory.Hash{5}, Kind: directory.TokenRefresh, Client: "client",
+		Created: 1,
 	})
 	o.PutSchema(&directory.Schema{URN: "urn:acme:a", Resource: "User", Document: "{}", Created: 900, Modified: 950, Version: 1})
 }
@@ -49,10 +55,12 @@ func TestProvisioning_queries(t *testing.T) {
 		"access tokens":               {fmt.Sprint(tokens(directory.TokenAccess, "client")), "[access]"},
 		"refresh tokens":              {fmt.Sprint(tokens(directory.TokenRefresh, "client")), "[older refresh]"},
 		"tokens of an unknown client": {fmt.Sprint(tokens(directory.TokenRefresh, "clien")), "[]"},
-		"counts":                      {fmt.Sprint(o.TokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1"},
-		"client":                      {fmt.Sprintln(client.Name, client == own), "Okta true\n"},
-		"schema":                      {fmt.Sprintln(schema.Document, missing), "{} false\n"},
-		"default settings":            {fmt.Sprint(*New(testIdentity).Publish().Settings()), fmt.Sprint(directory.Settings{})},
+		"counts": {
+			fmt.Sprint(o.TokenCount(), SCIMClients.Count(o), o.SchemaCount(), o.SchemasVersion()), "1 1 1 1",
+		},
+		"client":           {fmt.Sprintln(client.Name, client == own), "Okta true\n"},
+		"schema":           {fmt.Sprintln(schema.Document, missing), "{} false\n"},
+		"default settings": {fmt.Sprint(*New(testIdentity).Publish().Settings()), fmt.Sprint(directory.Settings{})},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -101,8 +109,12 @@ func TestCheck_detectsInconsistentProvisioningData(t *testing.T) {
 func TestRestore_preservesProvisioningData(t *testing.T) {
 	s, o := newSampleState(t)
 	org := *o.Record()
-	org.SCIM, org.SCIMPaused, org.Principal = directory.SCIMActive, true, "Okta"
-	org.DeletePolicy, org.SingleToken, org.Plan = directory.PolicyDeactivate, true, "full"
+	org.SCIM = directory.SCIMActive
+	org.SCIMPaused = true
+	org.Principal = "Okta"
+	org.DeletePolicy = directory.PolicyDeactivate
+	org.SingleToken = true
+	org.Plan = "full"
 	s.PutOrganization(&org)
 	schema, _ := o.Schema("urn:acme:a")
 	s.NextSeq()

@@ -89,16 +89,19 @@ func (o *Organization) TrimReferences() {
 // eraseReference deletes the reference ID of an erased user. The events of the current command still include it.
 func eraseReference(t *table[*directory.Reference], e *erasure) {
 	o := e.organization
-	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had && o.changes != nil {
+	if old, had := t.Delete(o, &directory.Reference{Kind: directory.ReferenceUser, ID: string(e.user.ID)}); had &&
+		o.changes != nil {
 		saveOnce(&o.changes.ErasedReferences, e.user.ID, func() string { return old.Value })
 	}
 }
 
 func (c *checker) checkReferences(v *View, o *Organization) {
 	found, _ := v.OrganizationByReferenceID(o.record.ReferenceID)
-	c.assert(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID, "the reference ID of organization %s does not resolve to that organization", o.record.ID)
+	c.assert(o.record.ReferenceID == "" || found != nil && found.record.ID == o.record.ID,
+		"the reference ID of organization %s does not resolve to that organization", o.record.ID)
 	for r := range references.all(o) {
 		_, deleted := o.DeletedUser(directory.ResourceID(r.ID))
-		c.assert(r.Kind == directory.ReferenceTeam || deleted || o.HasUserOrTeam(r.Kind, r.ID), "user %s has a reference ID but does not exist", r.ID)
+		c.assert(r.Kind == directory.ReferenceTeam || deleted || o.HasUserOrTeam(r.Kind, r.ID),
+			"user %s has a reference ID but does not exist", r.ID)
 	}
 }

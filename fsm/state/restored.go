@@ -32,7 +32,8 @@ func (o *Organization) yieldRestored(user directory.Number, yield func(directory
 		if row.user != user {
 			return
 		}
-		if group, ok := o.ResolveGroup(row.group); ok && !yield(directory.Membership{Group: group, Since: row.since, Restored: row.loss}) {
+		if group, ok := o.ResolveGroup(row.group); ok &&
+			!yield(directory.Membership{Group: group, Since: row.since, Restored: row.loss}) {
 			return
 		}
 	}
@@ -53,7 +54,8 @@ func (o *Organization) RestoredFromLoss(loss uint64, n directory.Number) iter.Se
 // RestoredMembers iterates over the users who have a restored membership in a group, starting at the first number
 // greater than n.
 func (o *Organization) RestoredMembers(group, n directory.Number) iter.Seq[directory.Number] {
-	return tree.MapWhile(tree.From(o.losses.restoredByGroup, groupMember{group, n + 1}), func(row groupMember) (directory.Number, bool) { return row.member, row.group == group })
+	return tree.MapWhile(tree.From(o.losses.restoredByGroup, groupMember{group, n + 1}),
+		func(row groupMember) (directory.Number, bool) { return row.member, row.group == group })
 }
 
 // HasRestoredMembers reports whether any user has a restored membership in the group.
@@ -110,7 +112,9 @@ func (o *Organization) RemoveRestored(user, group directory.Number) bool {
 // RemoveRestoredFromLoss removes a user's memberships that were restored from the given loss, or from any loss if loss
 // is 0. It reports whether it removed any.
 func (o *Organization) RemoveRestoredFromLoss(loss uint64, user directory.Number) (removed bool) {
-	rows := tree.While(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool { return row.user == user })
+	rows := tree.While(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
+		return row.user == user
+	})
 	for _, row := range slices.Collect(rows) {
 		if loss == 0 || row.loss == loss {
 			removed = o.RemoveRestored(user, row.group) || removed
@@ -145,7 +149,9 @@ func (o *Organization) HasRestoredGrants() bool { return o.losses.restoredGrants
 
 // DropRestoredGrants removes a user's restored grants for which match returns true. It considers only grants from the
 // given loss, or from any loss if loss is 0. It reports whether it removed any.
-func (s *State) DropRestoredGrants(o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool) (removed bool) {
+func (s *State) DropRestoredGrants(
+	o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool,
+) (removed bool) {
 	if !o.HasRestoredGrants() {
 		return false
 	}
@@ -177,10 +183,13 @@ func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
 
 func (c *checker) checkRestored(o *Organization) {
 	l := &o.losses
-	memberships, grantsByLoss, totalGrants := make(map[uint64]int), make(map[uint64]int), 0
+	memberships := make(map[uint64]int)
+	grantsByLoss := make(map[uint64]int)
+	totalGrants := 0
 	for row := range l.restored.All() {
 		_, hasReverse := l.restoredByGroup.Get(groupMember{row.group, row.user})
-		c.assert(hasReverse && !o.IsMember(row.group, row.user), "restored membership of %d in group %d is missing from the reverse index, or duplicates a regular membership", row.user, row.group)
+		c.assert(hasReverse && !o.IsMember(row.group, row.user),
+			"restored membership of %d in group %d is missing from the reverse index, or duplicates a regular membership", row.user, row.group)
 		memberships[row.loss]++
 	}
 	c.assertCount("restored memberships by group", l.restoredByGroup.Len(), l.restored.Len())
@@ -197,7 +206,8 @@ func (c *checker) checkRestored(o *Organization) {
 	}
 	for former := range o.FormerGroups() {
 		hasMembers := o.HasRestoredMembers(former.Group.Number)
-		c.assert(hasMembers == former.InUse, "deleted group %s: restored members flag is %t, want %t", former.Group.ID, former.InUse, hasMembers)
+		c.assert(hasMembers == former.InUse, "deleted group %s: restored members flag is %t, want %t", former.Group.ID,
+			former.InUse, hasMembers)
 		_, exists := o.GroupByNumber(former.Group.Number)
 		c.assert(!exists, "number %d is used by both an existing and a deleted group", former.Group.Number)
 	}

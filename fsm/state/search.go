@@ -116,5 +116,7 @@ func (c *checker) checkNameIndexes(o *Organization) {
 		user, ok := o.UserByNumber(number)
 		c.assert(ok && line == searchLine(user), "user number %d has a stale entry in the search index", number)
 	}
-	c.assertCount("users in the search index", lines, countIf(o.AllUsers(), func(u *directory.User) bool { return searchLine(u) != "" }))
+	c.assertCount("users in the search index", lines, countIf(o.AllUsers(), func(u *directory.User) bool {
+		return searchLine(u) != ""
+	}))
 }

@@ -82,7 +82,9 @@ func (t *table[P]) reseal(st writableStore, owner directory.OrganizationID, repl
 	for _, record := range slices.Collect(t.recordsWithSecrets(st, owner)) {
 		next := t.clone(record)
 		for _, secret := range t.secrets(next) {
-			if i := slices.IndexFunc(replacements, func(r directory.Resealed) bool { return bytes.Equal(r.Old, *secret.Sealed) }); i >= 0 {
+			if i := slices.IndexFunc(replacements, func(r directory.Resealed) bool {
+				return bytes.Equal(r.Old, *secret.Sealed)
+			}); i >= 0 {
 				*secret.Sealed = replacements[i].New
 			}
 		}

@@ -11,7 +11,9 @@ import (
 // addSessionData adds a break-glass session of the root user, an SSO session with a session ID from the identity
 // provider, credentials, an attempt counter and an outbox message.
 func addSessionData(s *State, o *Organization) {
-	root := &directory.User{ID: "root", Number: o.NextNumber(), Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root"}
+	root := &directory.User{
+		ID: "root", Number: o.NextNumber(), Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root",
+	}
 	o.PutUser(nil, root)
 	Sessions.Put(o, &directory.Session{
 		ID: "glass", Hash: directory.Hash{20}, Organization: "acme", User: "root", UserNumber: root.Number, Expires: 9999,
@@ -19,18 +21,24 @@ func addSessionData(s *State, o *Organization) {
 	})
 	Sessions.Put(o, &directory.Session{
 		ID: "named", Hash: directory.Hash{21}, Organization: "acme", User: "user-1", UserNumber: 2, Connection: "connection",
-		Created: 900, Expires: 9999, Idle: 500, Seen: 950, Subject: "subject", ProviderSID: "sid", Methods: []string{"pwd"}, Context: "acr",
+		Created: 900, Expires: 9999, Idle: 500, Seen: 950, Subject: "subject", ProviderSID: "sid",
+		Methods: []string{"pwd"}, Context: "acr",
 		Authed: 899, Agent: "Firefox", Address: "192.0.2.7", Applications: []directory.ApplicationID{"gone", "told"}, Seq: 1,
 	})
 	s.PutCredentials(o, &directory.Credentials{
 		Organization: "acme", Email: "glass@acme.example", Handle: "handle", Created: 900, Modified: 901, Version: 1,
 		Passkeys: []directory.Passkey{
-			{ID: "key", PublicKey: "cose", SignCount: 7, Flags: 0x45, AAGUID: "model", Name: "laptop", Created: 900, LastUsed: 950}, {ID: "second"},
+			{
+				ID: "key", PublicKey: "cose", SignCount: 7, Flags: 0x45, AAGUID: "model", Name: "laptop", Created: 900,
+				LastUsed: 950,
+			}, {ID: "second"},
 		},
 		Recovery: []directory.Hash{{22}, {23}}, Links: []directory.EnrollmentLink{{Hash: directory.Hash{24}, Expires: 9999}},
 	})
 	Attempts.Put(s, &directory.Attempt{Key: directory.Hash{24}, Tries: 2, Expires: 3000})
-	s.AddMessage(directory.Message{Kind: directory.MessageCredentials, Organization: "acme", Subject: "glass@acme.example", Detail: "passkey added"})
+	s.AddMessage(directory.Message{
+		Kind: directory.MessageCredentials, Organization: "acme", Subject: "glass@acme.example", Detail: "passkey added",
+	})
 }
 
 func TestSession_queries(t *testing.T) {
@@ -61,9 +69,11 @@ func TestSession_queries(t *testing.T) {
 		"by wrong subject":               {sessionIDs("other", "sid"), ""},
 		"by wrong sid":                   {sessionIDs("subject", "other"), ""},
 		"by id":                          {fmt.Sprint(byID.Hash == directory.Hash{21}), "true"},
-		"credentials":                    {fmt.Sprint(handle == creds, key == creds, code == creds, o.CredentialsCount()), "true true true 1"},
-		"attempt":                        {fmt.Sprint(attempt.Tries, Attempts.Count(s)), "2 1"},
-		"root":                           {string(root.ID), "root"},
+		"credentials": {
+			fmt.Sprint(handle == creds, key == creds, code == creds, o.CredentialsCount()), "true true true 1",
+		},
+		"attempt": {fmt.Sprint(attempt.Tries, Attempts.Count(s)), "2 1"},
+		"root":    {string(root.ID), "root"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -72,7 +82,10 @@ func TestSession_queries(t *testing.T) {
 }
 
 func TestCheck_detectsInconsistentSessions(t *testing.T) {
-	session := func(s *State) *directory.Session { found, _ := s.SessionByID("named"); return found }
+	session := func(s *State) *directory.Session {
+		found, _ := s.SessionByID("named")
+		return found
+	}
 	change := func(change func(*directory.Session)) func(*State, *Organization) {
 		return func(s *State, o *Organization) {
 			next := *session(s)
@@ -94,19 +107,29 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 		"local session with a connection":       change(func(s *directory.Session) { s.Kind = directory.SessionLocal }),
 		"break-glass session of a regular user": change(func(s *directory.Session) { s.Kind = directory.SessionBreakGlass }),
 		"SSO session without a connection": func(s *State, o *Organization) {
-			Sessions.Put(o, &directory.Session{ID: "x", Hash: directory.Hash{30}, Organization: "acme", User: "user-1", UserNumber: 2})
+			Sessions.Put(o, &directory.Session{
+				ID: "x", Hash: directory.Hash{30}, Organization: "acme", User: "user-1", UserNumber: 2,
+			})
 		},
-		"too many applications":                 change(func(s *directory.Session) { s.Applications = make([]directory.ApplicationID, 51) }),
+		"too many applications": change(func(s *directory.Session) {
+			s.Applications = make([]directory.ApplicationID, 51)
+		}),
 		"credentials in the wrong organization": changeCredentials(func(c *directory.Credentials) { c.Organization = "other" }),
 		"credentials with a future version":     changeCredentials(func(c *directory.Credentials) { c.Version = 9 }),
 		"empty credentials": func(_ *State, o *Organization) {
 			credentials.Put(o, &directory.Credentials{Email: "x", Organization: "acme"})
 		},
 		"credentials without an account": func(_ *State, o *Organization) { o.record.BreakGlass = nil },
-		"too many codes":                 changeCredentials(func(c *directory.Credentials) { c.Recovery = make([]directory.Hash, 11) }),
-		"attempt count of zero":          func(s *State, _ *Organization) { Attempts.Put(s, &directory.Attempt{Expires: 9000}) },
-		"message with a future seq":      func(s *State, _ *Organization) { messages.Put(s, &directory.Message{Seq: 9, Kind: 1}) },
-		"message without a kind":         func(s *State, _ *Organization) { s.AddMessage(directory.Message{}) },
+		"too many codes": changeCredentials(func(c *directory.Credentials) {
+			c.Recovery = make([]directory.Hash, 11)
+		}),
+		"attempt count of zero": func(s *State, _ *Organization) {
+			Attempts.Put(s, &directory.Attempt{Expires: 9000})
+		},
+		"message with a future seq": func(s *State, _ *Organization) {
+			messages.Put(s, &directory.Message{Seq: 9, Kind: 1})
+		},
+		"message without a kind": func(s *State, _ *Organization) { s.AddMessage(directory.Message{}) },
 	} {
 		s, _ := newSampleState(t)
 		if err := s.Publish().Check(); err != nil {
@@ -124,7 +147,10 @@ func TestCheck_detectsInconsistentSessions(t *testing.T) {
 func TestSnapshot_levelOneFormatIsUnchanged(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme"}})
-	session := directory.Session{ID: "s", Hash: directory.Hash{2}, Organization: "acme", User: "u", UserNumber: 1, Connection: "c", Created: 5, Expires: 9}
+	session := directory.Session{
+		ID: "s", Hash: directory.Hash{2}, Organization: "acme", User: "u", UserNumber: 1, Connection: "c", Created: 5,
+		Expires: 9,
+	}
 	o, _ := s.Write("acme")
 	Sessions.Put(o, &session)
 	want := append([]byte{frameSession, 51, 1, 's'}, session.Hash[:]...)
@@ -152,7 +178,8 @@ func TestBegin_sweepsSessionsAttemptsAndMessages(t *testing.T) {
 		s.Begin(c.at)
 		view := s.Publish()
 		if view.SessionCount() != c.sessions || Attempts.Count(view) != c.attempts || view.MessageCount() != c.messages {
-			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.SessionCount(), Attempts.Count(view), view.MessageCount())
+			t.Errorf("at %d: %d sessions, %d attempts, %d messages", c.at, view.SessionCount(), Attempts.Count(view),
+				view.MessageCount())
 		}
 		if err := view.Check(); err != nil {
 			t.Error(err)

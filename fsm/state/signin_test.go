@@ -25,7 +25,8 @@ func signInSeqs(rows []*directory.SignIn) (list []uint64) {
 // formatSignInLogs formats the seqs of the successful sign-ins, of the refusals and of the merged log, each newest
 // first.
 func formatSignInLogs(o *Organization) string {
-	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())), signInSeqs(slices.Collect(o.SignInsAndRefusals())))
+	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())),
+		signInSeqs(slices.Collect(o.SignInsAndRefusals())))
 }
 
 // newStateWithoutSignIns is like newSampleState but has an empty sign-in log.
@@ -88,8 +89,10 @@ func TestSignIns_bounded(t *testing.T) {
 	if succeeded != directory.BaseSignInLimit || oldest.Seq != 2*(total-directory.BaseSignInLimit)+2 {
 		t.Errorf("got %d sign-ins, starting at seq %d", succeeded, oldest.Seq)
 	}
-	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 || signIns.byIndex(o, signInsByUser).Len() != succeeded {
-		t.Errorf("got %d refusals, starting at seq %d, and %d rows in the index by user", refused, first.Seq, signIns.byIndex(o, signInsByUser).Len())
+	if refused != directory.LegacyMaxRefusals || first.Seq != 2*(total-directory.LegacyMaxRefusals)+1 ||
+		signIns.byIndex(o, signInsByUser).Len() != succeeded {
+		t.Errorf("got %d refusals, starting at seq %d, and %d rows in the index by user", refused, first.Seq,
+			signIns.byIndex(o, signInsByUser).Len())
 	}
 	if err := s.Publish().Check(); err != nil {
 		t.Error(err)
@@ -123,8 +126,10 @@ func TestRestore_preservesSignIns(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	s.seq = 9
 	full := &directory.SignIn{
-		Seq: 2, Ordinal: 300, At: 900, Method: directory.SignInBreakGlass, Reason: "code_wrong", Reference: "4F2A9C01", More: 300,
-		Connection: "connection", User: "user-1", Session: "session", Email: "glass@acme.example", Linked: true, Agent: "Firefox", Address: "192.0.2.7",
+		Seq: 2, Ordinal: 300, At: 900, Method: directory.SignInBreakGlass, Reason: "code_wrong", Reference: "4F2A9C01",
+		More:       300,
+		Connection: "connection", User: "user-1", Session: "session", Email: "glass@acme.example", Linked: true,
+		Agent: "Firefox", Address: "192.0.2.7",
 	}
 	for _, row := range []*directory.SignIn{newSignIn(1, "user-1", ""), full, newSignIn(3, "", "reason")} {
 		o.AppendSignIn(row, 1000, 1)

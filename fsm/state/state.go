@@ -14,10 +14,11 @@ import (
 // method of State. The methods only keep the trees and their indexes consistent.
 type State struct {
 	tables
-	touched        map[directory.OrganizationID]*Organization // organizations that were copied for writing since the last Publish
-	pendingChanges map[directory.OrganizationID]*Changes      // changes since the last AddEvents
-	deleted        []*directory.Organization                  // organizations deleted since the last TakeDeletedOrganizations
-	spare          []*Changes                                 // empty Changes, kept for reuse
+	// organizations that were copied for writing since the last Publish
+	touched        map[directory.OrganizationID]*Organization
+	pendingChanges map[directory.OrganizationID]*Changes // changes since the last AddEvents
+	deleted        []*directory.Organization             // organizations deleted since the last TakeDeletedOrganizations
+	spare          []*Changes                            // empty Changes, kept for reuse
 }
 
 // New returns an empty ledger for the given region and cluster.
@@ -194,7 +195,9 @@ func (o *Organization) loadUsers(users []*directory.User) {
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
 		tree.FillRecords(&o.users, users)
-		byNumber := slices.SortedFunc(slices.Values(users), func(a, b *directory.User) int { return cmp.Compare(a.Number, b.Number) })
+		byNumber := slices.SortedFunc(slices.Values(users), func(a, b *directory.User) int {
+			return cmp.Compare(a.Number, b.Number)
+		})
 		o.names.Fill(func(yield func(directory.Number, string) bool) {
 			for _, user := range byNumber {
 				if !yield(user.Number, searchLine(user)) {
@@ -204,7 +207,8 @@ func (o *Organization) loadUsers(users []*directory.User) {
 		})
 	})
 	var external []*directory.User
-	emails, sorted := make([]emailRow, 0, len(users)), make([]sortedName, 0, len(users))
+	emails := make([]emailRow, 0, len(users))
+	sorted := make([]sortedName, 0, len(users))
 	for _, user := range users {
 		if user.ExternalID != "" {
 			external = append(external, user)

@@ -24,7 +24,11 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	s := New(testIdentity)
 	s.Begin(1000)
 	s.NextSeq()
-	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "acme", Domains: []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"}}, Version: 1})
+	s.PutOrganization(&directory.Organization{
+		ID: "acme", OrganizationFields: directory.OrganizationFields{
+			Slug: "acme", Domains: []string{"acme.example"}, BreakGlass: []string{"glass@acme.example"},
+		}, Version: 1,
+	})
 	o, ok := s.Write("acme")
 	if !ok {
 		t.Fatal("no organization")
@@ -58,10 +62,13 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900})
 	ArchiveParts.Put(s, &directory.ArchivePart{Organization: "coming", Content: "part", Expires: 9999})
 	Sessions.Put(o, &directory.Session{
-		ID: "session", Hash: directory.Hash{2}, Organization: "acme", User: "user-0", UserNumber: 1, Connection: "connection", Expires: 9999,
+		ID: "session", Hash: directory.Hash{2}, Organization: "acme", User: "user-0", UserNumber: 1,
+		Connection: "connection", Expires: 9999,
 	})
 	addSessionData(s, o)
-	o.AppendSignIn(&directory.SignIn{Seq: 1, At: 1000, Method: directory.SignInLocal, Reason: "code_wrong", User: "user-4", Email: "user-4@acme.example"}, 1000, 1)
+	o.AppendSignIn(&directory.SignIn{
+		Seq: 1, At: 1000, Method: directory.SignInLocal, Reason: "code_wrong", User: "user-4", Email: "user-4@acme.example",
+	}, 1000, 1)
 	addAccessData(s, o)
 	o.PutReference(directory.Reference{Kind: directory.ReferenceUser, ID: "user-3", Value: "42"})
 	Imports.Put(o, &directory.Imported{Organization: o.record.ID, ID: "user-3", SCIMID: "4711"})
@@ -85,31 +92,40 @@ func groupID(g *directory.Group) directory.ResourceID { return g.ID }
 func TestOrganization_queries(t *testing.T) {
 	_, o := newSampleState(t)
 	for name, c := range map[string]struct{ got, want string }{
-		"users":                       {joinIDs(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users": {
+			joinIDs(o.Users(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4",
+		},
 		"users from the third":        {joinIDs(o.Users(directory.SourceSCIM, 2), userID), "user-2 user-3 user-4"},
 		"users past the end":          {joinIDs(o.Users(directory.SourceSCIM, 5), userID), ""},
 		"users from a negative index": {joinIDs(o.Users(directory.SourceSCIM, -1), userID), ""},
 		"users after number 3":        {joinIDs(o.UsersAfter(directory.SourceSCIM, 3), userID), "user-3 user-4"},
-		"users after number 0":        {joinIDs(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users after the last":        {joinIDs(o.UsersAfter(directory.SourceSCIM, math.MaxUint32), userID), ""},
-		"users by prefix":             {joinIDs(o.UsersByNamePrefix("user-"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by whole name":         {joinIDs(o.UsersByNamePrefix("user-3"), userID), "user-3"},
-		"users by unknown prefix":     {joinIDs(o.UsersByNamePrefix("v"), userID), ""},
-		"users by external id":        {joinIDs(o.UsersByExternalID("shared"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by empty external ID":  {joinIDs(o.UsersByExternalID(""), userID), ""},
-		"users by unique email":       {joinIDs(o.UsersByEmail("user-4@acme.example"), userID), "user-4"},
-		"users by shared email":       {joinIDs(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4"},
-		"users by partial email":      {joinIDs(o.UsersByEmail("all"), userID), ""},
-		"groups":                      {joinIDs(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
-		"groups after":                {joinIDs(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
-		"groups after the last":       {joinIDs(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
-		"groups by prefix":            {joinIDs(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
-		"groups by external id":       {joinIDs(o.GroupsByExternalID("shared"), groupID), "group-0 group-1 group-2"},
-		"members":                     {fmt.Sprint(slices.Collect(o.MembersOf(6))), "[1 7]"},
-		"groups of a member":          {fmt.Sprint(slices.Collect(o.GroupsOf(7))), "[6]"},
-		"members of a missing group":  {fmt.Sprint(slices.Collect(o.MembersOf(math.MaxUint32))), "[]"},
-		"member":                      {fmt.Sprint(o.IsMember(6, 1), o.IsMember(6, 2)), "true false"},
-		"counts":                      {fmt.Sprint(o.UserCount(directory.SourceSCIM), o.GroupCount(directory.SourceSCIM), o.MembersUpTo(6, 1), o.MembersUpTo(6, 9)), "5 3 1 2"},
+		"users after number 0": {
+			joinIDs(o.UsersAfter(directory.SourceSCIM, 0), userID), "user-0 user-1 user-2 user-3 user-4",
+		},
+		"users after the last":       {joinIDs(o.UsersAfter(directory.SourceSCIM, math.MaxUint32), userID), ""},
+		"users by prefix":            {joinIDs(o.UsersByNamePrefix("user-"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by whole name":        {joinIDs(o.UsersByNamePrefix("user-3"), userID), "user-3"},
+		"users by unknown prefix":    {joinIDs(o.UsersByNamePrefix("v"), userID), ""},
+		"users by external id":       {joinIDs(o.UsersByExternalID("shared"), userID), "user-0 user-1 user-2 user-3 user-4"},
+		"users by empty external ID": {joinIDs(o.UsersByExternalID(""), userID), ""},
+		"users by unique email":      {joinIDs(o.UsersByEmail("user-4@acme.example"), userID), "user-4"},
+		"users by shared email": {
+			joinIDs(o.UsersByEmail("all@acme.example"), userID), "user-0 user-1 user-2 user-3 user-4",
+		},
+		"users by partial email":     {joinIDs(o.UsersByEmail("all"), userID), ""},
+		"groups":                     {joinIDs(o.Groups(directory.SourceSCIM, 1), groupID), "group-1 group-2"},
+		"groups after":               {joinIDs(o.GroupsAfter(directory.SourceSCIM, 7), groupID), "group-2"},
+		"groups after the last":      {joinIDs(o.GroupsAfter(directory.SourceSCIM, math.MaxUint32), groupID), ""},
+		"groups by prefix":           {joinIDs(o.GroupsByNamePrefix("group-"), groupID), "group-0 group-1 group-2"},
+		"groups by external id":      {joinIDs(o.GroupsByExternalID("shared"), groupID), "group-0 group-1 group-2"},
+		"members":                    {fmt.Sprint(slices.Collect(o.MembersOf(6))), "[1 7]"},
+		"groups of a member":         {fmt.Sprint(slices.Collect(o.GroupsOf(7))), "[6]"},
+		"members of a missing group": {fmt.Sprint(slices.Collect(o.MembersOf(math.MaxUint32))), "[]"},
+		"member":                     {fmt.Sprint(o.IsMember(6, 1), o.IsMember(6, 2)), "true false"},
+		"counts": {
+			fmt.Sprint(o.UserCount(directory.SourceSCIM), o.GroupCount(directory.SourceSCIM), o.MembersUpTo(6, 1),
+				o.MembersUpTo(6, 9)), "5 3 1 2",
+		},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: %q, want %q", name, c.got, c.want)
@@ -122,24 +138,43 @@ func TestOrganization_queries(t *testing.T) {
 
 // Each case corrupts the state in one way, usually by modifying an index directly. Check must detect all of them.
 func TestCheck_detectsInconsistentIndexes(t *testing.T) {
-	user := func(o *Organization) *directory.User { u, _ := o.User("user-0"); return u }
+	user := func(o *Organization) *directory.User {
+		u, _ := o.User("user-0")
+		return u
+	}
 	for name, corrupt := range map[string]func(*State, *Organization){
-		"user by name":             func(_ *State, o *Organization) { tree.Delete(&o.usersByName, user(o)) },
-		"stale name":               func(_ *State, o *Organization) { tree.Set(&o.usersByName, &directory.User{UserNameKey: "old"}) },
-		"stale external id":        func(_ *State, o *Organization) { tree.Set(&o.usersByExternalID, &directory.User{ExternalID: "old"}) },
-		"stale email":              func(_ *State, o *Organization) { tree.Set(&o.usersByEmail, emailRow{"old", user(o)}) },
-		"missing email":            func(_ *State, o *Organization) { tree.Delete(&o.usersByEmail, emailRow{"all@acme.example", user(o)}) },
-		"stale group name":         func(_ *State, o *Organization) { tree.Set(&o.groupsByName, &directory.Group{DisplayNameKey: "old"}) },
-		"stale group external ID":  func(_ *State, o *Organization) { tree.Set(&o.groupsByExternalID, &directory.Group{ExternalID: "old"}) },
-		"number not allocated":     func(_ *State, o *Organization) { o.next = 3 },
-		"one-way membership":       func(_ *State, o *Organization) { tree.Delete(&o.memberGroups, memberGroup{member: 1, group: 6}) },
-		"stale reverse membership": func(_ *State, o *Organization) { tree.Set(&o.memberGroups, memberGroup{member: 3, group: 6}) },
-		"missing member":           func(_ *State, o *Organization) { o.AddMember(6, 99, 0) },
-		"own member":               func(_ *State, o *Organization) { o.AddMember(6, 6, 0) },
-		"link to a missing user":   func(s *State, o *Organization) { Links.Put(o, &directory.Link{Connection: "connection", User: "old"}) },
-		"slug":                     func(s *State, _ *Organization) { clearTree(&s.slugs) },
-		"stale domain":             func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"old.example", "acme"}) },
-		"domain":                   func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"acme.example", "other"}) },
+		"user by name": func(_ *State, o *Organization) { tree.Delete(&o.usersByName, user(o)) },
+		"stale name": func(_ *State, o *Organization) {
+			tree.Set(&o.usersByName, &directory.User{UserNameKey: "old"})
+		},
+		"stale external id": func(_ *State, o *Organization) {
+			tree.Set(&o.usersByExternalID, &directory.User{ExternalID: "old"})
+		},
+		"stale email": func(_ *State, o *Organization) { tree.Set(&o.usersByEmail, emailRow{"old", user(o)}) },
+		"missing email": func(_ *State, o *Organization) {
+			tree.Delete(&o.usersByEmail, emailRow{"all@acme.example", user(o)})
+		},
+		"stale group name": func(_ *State, o *Organization) {
+			tree.Set(&o.groupsByName, &directory.Group{DisplayNameKey: "old"})
+		},
+		"stale group external ID": func(_ *State, o *Organization) {
+			tree.Set(&o.groupsByExternalID, &directory.Group{ExternalID: "old"})
+		},
+		"number not allocated": func(_ *State, o *Organization) { o.next = 3 },
+		"one-way membership": func(_ *State, o *Organization) {
+			tree.Delete(&o.memberGroups, memberGroup{member: 1, group: 6})
+		},
+		"stale reverse membership": func(_ *State, o *Organization) {
+			tree.Set(&o.memberGroups, memberGroup{member: 3, group: 6})
+		},
+		"missing member": func(_ *State, o *Organization) { o.AddMember(6, 99, 0) },
+		"own member":     func(_ *State, o *Organization) { o.AddMember(6, 6, 0) },
+		"link to a missing user": func(s *State, o *Organization) {
+			Links.Put(o, &directory.Link{Connection: "connection", User: "old"})
+		},
+		"slug":         func(s *State, _ *Organization) { clearTree(&s.slugs) },
+		"stale domain": func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"old.example", "acme"}) },
+		"domain":       func(s *State, _ *Organization) { tree.Set(&s.domains, nameRow{"acme.example", "other"}) },
 		"session of a deactivated user": func(_ *State, o *Organization) {
 			u := *user(o)
 			u.Active = false
@@ -166,7 +201,11 @@ func TestPublish_viewsAreImmutable(t *testing.T) {
 	u, _ := o.User("user-0")
 	s.DeleteUser(o, u)
 	o.NextNumber()
-	s.PutOrganization(&directory.Organization{ID: "acme", OrganizationFields: directory.OrganizationFields{Slug: "renamed", BreakGlass: []string{"glass@acme.example"}}})
+	s.PutOrganization(&directory.Organization{
+		ID: "acme", OrganizationFields: directory.OrganizationFields{
+			Slug: "renamed", BreakGlass: []string{"glass@acme.example"},
+		},
+	})
 	s.Begin(20_000)
 	s.SetLevel(9)
 	if err := view.Check(); err != nil || view.Digest() != digest {

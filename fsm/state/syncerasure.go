@@ -111,7 +111,9 @@ func eraseFromSyncLog(e *erasure) {
 			case subject != "" || row.Resource == "Group":
 				row.DropMention(key)
 			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
-				row.DropMention(key) // The request is for another user name, for example a user with the same display name or one who reports to the person.
+				// The request is for another user name, for example a user with the same display name or one who
+				// reports to the person.
+				row.DropMention(key)
 			default: // The request did not resolve to a user, for example a failed POST or a search.
 				row.Anonymize()
 				if directory.SearchKey(string(row.ID)) == key && name.value != id {

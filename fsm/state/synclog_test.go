@@ -31,7 +31,8 @@ func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 	for i := range n {
 		p.now += 1000
 		row.Seq, row.At = p.NextSeq(), p.now
-		row.ID, row.Name = directory.ResourceID(fmt.Sprintf("2819c223-7f76-453a-919d-%012d", i)), fmt.Sprintf("%s%d@acme.example", name, i)
+		row.ID, row.Name = directory.ResourceID(fmt.Sprintf("2819c223-7f76-453a-919d-%012d",
+			i)), fmt.Sprintf("%s%d@acme.example", name, i)
 		row.Request = fmt.Sprintf("01JG0000000000000000%06d", i)
 		if row.Changed && row.Method == directory.SyncPost {
 			o.NextNumber()
@@ -59,10 +60,21 @@ func (p *fakeProvider) count(name string) (n int) {
 }
 
 var (
-	createdRow = directory.SyncRow{Resource: "User", Actor: "token:1", Changed: true, SyncNote: directory.SyncNote{Method: directory.SyncPost, Client: "Okta", Changes: []string{"userName", "emails"}}}
-	changedRow = directory.SyncRow{Resource: "User", Actor: "token:1", Changed: true, SyncNote: directory.SyncNote{Method: directory.SyncPatch, Client: "Okta", Changes: []string{"title"}}}
-	idleRow    = directory.SyncRow{Resource: "User", Actor: "token:1", SyncNote: directory.SyncNote{Method: directory.SyncPut, Client: "Okta"}}
-	failedRow  = directory.SyncRow{Resource: "User", Actor: "token:1", Status: 409, Detail: "taken", SyncNote: directory.SyncNote{Method: directory.SyncPost}}
+	createdRow = directory.SyncRow{
+		Resource: "User", Actor: "token:1", Changed: true,
+		SyncNote: directory.SyncNote{Method: directory.SyncPost, Client: "Okta", Changes: []string{"userName", "emails"}},
+	}
+	changedRow = directory.SyncRow{
+		Resource: "User", Actor: "token:1", Changed: true,
+		SyncNote: directory.SyncNote{Method: directory.SyncPatch, Client: "Okta", Changes: []string{"title"}},
+	}
+	idleRow = directory.SyncRow{
+		Resource: "User", Actor: "token:1", SyncNote: directory.SyncNote{Method: directory.SyncPut, Client: "Okta"},
+	}
+	failedRow = directory.SyncRow{
+		Resource: "User", Actor: "token:1", Status: 409, Detail: "taken",
+		SyncNote: directory.SyncNote{Method: directory.SyncPost},
+	}
 )
 
 // A single sync of any size must not evict the rows of earlier days, and rows that changed nothing must not evict
@@ -80,7 +92,9 @@ func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	p.send(20_000, "again", changedRow)
 	p.send(3*directory.MaxSyncIdle, "idle", idleRow)
 	p.send(3*directory.MaxSyncFailures, "loop", failedRow)
-	for name, want := range map[string]int{"monday": 300, "refused": 50, "idle": directory.MaxSyncIdle, "loop": directory.MaxSyncFailures - 50} {
+	for name, want := range map[string]int{
+		"monday": 300, "refused": 50, "idle": directory.MaxSyncIdle, "loop": directory.MaxSyncFailures - 50,
+	} {
 		if n := p.count(name); n != want {
 			t.Errorf("%d rows of %s, want %d", n, name, want)
 		}
@@ -137,7 +151,8 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 // SyncChange must return the same row as a scan of the log, even if one second has many changes and the log also
 // contains failures.
 func TestSyncChange(t *testing.T) {
-	p, patched := newFakeProvider(t), directory.SyncNote{Method: directory.SyncPatch}
+	p := newFakeProvider(t)
+	patched := directory.SyncNote{Method: directory.SyncPatch}
 	for day := range int64(3) {
 		p.send(1500, "changed", directory.SyncRow{Resource: "Group", Changed: true, SyncNote: patched})
 		p.send(700, "failed", directory.SyncRow{Resource: "Group", Status: 400})

@@ -70,7 +70,9 @@ func declareTable[T any](t table[*T]) *table[*T] {
 }
 
 func (t *table[P]) newExpiryIndex() *index[P] {
-	expiry, tieBreak, orgOf := t.expiry, t.tieBreak, t.organization
+	expiry := t.expiry
+	tieBreak := t.tieBreak
+	orgOf := t.organization
 	if tieBreak == nil {
 		tieBreak = func(a, b P) bool {
 			if orgOf != nil && orgOf(a) != orgOf(b) {
@@ -161,7 +163,9 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 func (t *table[P]) Put(st writableStore, record P) {
 	old, had := tree.Set(&t.writableSet(st.ownSets()).rows, record)
 	if had {
-		t.removeFromIndexes(st, old, func(x *index[P]) bool { return x.includes(record) && !x.less(old, record) && !x.less(record, old) })
+		t.removeFromIndexes(st, old, func(x *index[P]) bool {
+			return x.includes(record) && !x.less(old, record) && !x.less(record, old)
+		})
 	}
 	for i, x := range t.indexes {
 		if x.includes(record) {
@@ -389,7 +393,8 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), own.indexes[i].Len(), counts[i])
 		}
 	}
-	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "the number of records of frame %d exceeds the limit", t.frame)
+	c.assert(t.maxRecords == 0 || own.rows.Len() <= t.maxRecords, "the number of records of frame %d exceeds the limit",
+		t.frame)
 }
 
 // checkRegionWide compares the size of each region-wide index with the number of records that check counted.

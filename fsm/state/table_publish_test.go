@@ -13,7 +13,10 @@ func TestPut_survivesConcurrentPublish(t *testing.T) {
 	byName := &index[*directory.Role]{less: func(a, b *directory.Role) bool { return a.Name < b.Name }}
 	roles := declareTable(table[*directory.Role]{
 		frame: frameRole, indexes: []*index[*directory.Role]{byName},
-		order: func(a, b *directory.Role) bool { tree.Publish(); return a.ID < b.ID },
+		order: func(a, b *directory.Role) bool {
+			tree.Publish()
+			return a.ID < b.ID
+		},
 	})
 	s := New(testIdentity)
 	for _, name := range []string{"before", "after"} {

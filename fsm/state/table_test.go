@@ -50,7 +50,10 @@ func (t *table[P]) corruptions(local bool) (all []corruption) {
 			}})
 	}
 	if t.hashes != nil {
-		all = append(all, corruption{"the hash index is empty", func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionSets()).hashes) }})
+		all = append(all, corruption{
+			"the hash index is empty",
+			func(s *State, o *Organization) { clearTree(&t.writableSet(storeOf(s, o).regionSets()).hashes) },
+		})
 	}
 	if len(all) > 0 {
 		all = append(all, corruption{"a record is missing", func(s *State, o *Organization) {

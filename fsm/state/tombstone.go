@@ -86,7 +86,8 @@ func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	t.Detailed, t.Safeguards = true, directory.Safeguards{
 		SignIn: org.SignIn, Phone: org.Phone, SCIM: org.SCIM, SCIMPaused: org.SCIMPaused, SingleToken: org.SingleToken,
 	}
-	for _, name := range org.Withheld { // Clone the names, because they share memory with a command that contains email addresses.
+	for _, name := range org.Withheld {
+		// Clone the names, because they share memory with a command that contains email addresses.
 		t.Withheld = append(t.Withheld, strings.Clone(name))
 	}
 	for _, domain := range org.Domains {
@@ -109,8 +110,14 @@ func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 // records the name of the saved copy, if there is one.
 func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	t := &directory.Tombstone{
-		Organization: o.record.ID, Arrived: s.Tombstone(o.record.ID).Arrived, Deleted: s.at, Suspended: o.record.Suspended, Next: o.next,
-		Credentials: []directory.Hash{o.fingerprint("root", o.record.RootEmail)}, Copy: copyName, Frozen: frozen,
+		Organization: o.record.ID,
+		Arrived:      s.Tombstone(o.record.ID).Arrived,
+		Deleted:      s.at,
+		Suspended:    o.record.Suspended,
+		Next:         o.next,
+		Credentials:  []directory.Hash{o.fingerprint("root", o.record.RootEmail)},
+		Copy:         copyName,
+		Frozen:       frozen,
 	}
 	for _, address := range o.record.BreakGlass {
 		t.Credentials = append(t.Credentials, o.fingerprint(address))
@@ -154,7 +161,9 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 	}
 	org := *o.record
 	org.Suspended, org.RootMoves, o.next = t.Suspended, nil, max(o.next, t.Next)
-	org.BreakGlass = slices.DeleteFunc(slices.Clone(org.BreakGlass), func(address string) bool { return !valid[o.fingerprint(address)] })
+	org.BreakGlass = slices.DeleteFunc(slices.Clone(org.BreakGlass), func(address string) bool {
+		return !valid[o.fingerprint(address)]
+	})
 	if !valid[o.fingerprint("root", org.RootEmail)] {
 		org.RootEmail = ""
 	}
@@ -169,7 +178,9 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 	Keys.deleteFunc(s, func(key *directory.Key) bool { return key.Organization == o.record.ID && !valid[key.Hash] })
 	for _, creds := range slices.Collect(o.AllCredentials()) {
 		next := *creds
-		next.Passkeys = slices.DeleteFunc(slices.Clone(creds.Passkeys), func(p directory.Passkey) bool { return !valid[passkeyHash(p.ID)] })
+		next.Passkeys = slices.DeleteFunc(slices.Clone(creds.Passkeys), func(p directory.Passkey) bool {
+			return !valid[passkeyHash(p.ID)]
+		})
 		next.Recovery = slices.DeleteFunc(slices.Clone(creds.Recovery), func(code directory.Hash) bool { return !valid[code] })
 		next.Links = nil
 		s.PutCredentials(o, &next)

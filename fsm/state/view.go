@@ -110,7 +110,9 @@ func (t *tables) lookupOrganization(names tree.Of[nameRow], name string) (*Organ
 
 // Organizations iterates over the organizations in ID order.
 func (t *tables) Organizations() iter.Seq[*Organization] {
-	return tree.MapWhile(t.organizations.All(), func(row organizationRow) (*Organization, bool) { return row.organization, true })
+	return tree.MapWhile(t.organizations.All(), func(row organizationRow) (*Organization, bool) {
+		return row.organization, true
+	})
 }
 
 // OrganizationCount returns the number of organizations.

@@ -7,16 +7,16 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// bTree implements Of. It remembers where it last set and deleted an item, because logs grow at one end and shrink at the other, and
-// members arrive in order.
+// bTree implements Of. It remembers where it last set and deleted an item, because logs grow at one end and shrink at
+// the other, and members arrive in order.
 type bTree[T any] struct {
 	items               *btree.BTreeG[T] // not embedded, because the compiler would generate a wrapper for each of its methods
 	setHint, deleteHint btree.PathHint
 	published           uint64 // value of publications when this copy was created
 }
 
-// degree is half the maximum number of items in a node. The first write after a publication copies one node on each level, so smaller
-// nodes are cheaper to write. Larger ones need less memory.
+// degree is half the maximum number of items in a node. The first write after a publication copies one node on each
+// level, so smaller nodes are cheaper to write. Larger ones need less memory.
 const degree = 24
 
 // New returns an empty tree that is sorted by less.

@@ -83,7 +83,8 @@ func (r *Records[T]) Set(record, old *T) {
 
 // FillRecords adds many records at once. It is a function for the same reason as Fill.
 func FillRecords[T any](r *Records[T], records []*T) {
-	ids, order := make([]idRow[T], len(records)), make([]orderRow[T], len(records))
+	ids := make([]idRow[T], len(records))
+	order := make([]orderRow[T], len(records))
 	for i, record := range records {
 		h := r.keysOf(record)
 		ids[i], order[i] = idRow[T]{hashOf(h.ID), record}, orderRow[T]{h.Source, h.Active, h.Number, record}
@@ -214,7 +215,8 @@ func (r *Records[T]) Check() error {
 		}
 	}
 	if counts != r.counts || r.ids.Len() != r.order.Len() {
-		return fmt.Errorf("counts by source are %v, but a scan found %v; ID index has %d entries, order index has %d", r.counts, counts, r.ids.Len(), r.order.Len())
+		return fmt.Errorf("counts by source are %v, but a scan found %v; ID index has %d entries, order index has %d",
+			r.counts, counts, r.ids.Len(), r.order.Len())
 	}
 	return nil
 }

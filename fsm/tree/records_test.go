@@ -19,7 +19,9 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 			Set(&r.ids, idRow[directory.User]{hashOf("bob"), &directory.User{ID: "bob"}})
 		},
 		"active in order only": func(r *Records[directory.User]) {
-			Set(&r.order, orderRow[directory.User]{source: directory.SourceSCIM, active: true, number: 1, record: &directory.User{ID: "ada"}})
+			Set(&r.order, orderRow[directory.User]{
+				source: directory.SourceSCIM, active: true, number: 1, record: &directory.User{ID: "ada"},
+			})
 		},
 		"a wrong count": func(r *Records[directory.User]) { r.counts[directory.SourceSCIM]++ },
 	} {
@@ -37,7 +39,9 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i := range directory.Number(1000) {
-		users.Set(&directory.User{ID: directory.ResourceID(fmt.Sprint(i)), Number: 2*i + 1, Source: directory.SourceSCIM, Active: i%3 == 0}, nil)
+		users.Set(&directory.User{
+			ID: directory.ResourceID(fmt.Sprint(i)), Number: 2*i + 1, Source: directory.SourceSCIM, Active: i%3 == 0,
+		}, nil)
 	}
 	users.Set(&directory.User{ID: "root", Number: 4, Source: directory.SourceRoot, Active: true}, nil)
 	for name, c := range map[string]struct {
@@ -50,7 +54,8 @@ func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 		"past the last record": {[]directory.Number{3000, 3001}, "[]", "[]"},
 		"another source":       {[]directory.Number{4}, "[]", "[]"},
 	} {
-		all, active := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, false)), fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, true))
+		all := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, false))
+		active := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, true))
 		if all != c.all || active != c.active {
 			t.Errorf("%s: %s, active %s", name, all, active)
 		}
@@ -74,10 +79,13 @@ func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
 func TestRecords_resolvesRunOfNearbyIDs(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i, id := range "abcdefghij" {
-		users.Set(&directory.User{ID: directory.ResourceID(id), Number: directory.Number(i + 1), Source: directory.SourceSCIM}, nil)
+		users.Set(&directory.User{
+			ID: directory.ResourceID(id), Number: directory.Number(i + 1), Source: directory.SourceSCIM,
+		}, nil)
 	}
 	for ids, want := range map[string]string{
-		"a": "[1]", "bcd": "[2 3 4]", "aei": "[1 5 9]", "af": "[1]", "cb": "[3]", "cc": "[3]", "ijx": "[9 10]", "axb": "[1]", "xa": "[]",
+		"a": "[1]", "bcd": "[2 3 4]", "aei": "[1 5 9]", "af": "[1]", "cb": "[3]", "cc": "[3]", "ijx": "[9 10]",
+		"axb": "[1]", "xa": "[]",
 	} {
 		var list []directory.ResourceID
 		for _, id := range ids {

@@ -100,7 +100,8 @@ func contains(text, substr string) bool {
 	end := len(substr) - 1
 	first, last := ones*uint64(substr[0]), ones*uint64(substr[end])
 	for ; len(text) >= end+8; text = text[8:] {
-		differ := (binary.LittleEndian.Uint64([]byte(text[:8])) ^ first) | (binary.LittleEndian.Uint64([]byte(text[end:end+8])) ^ last)
+		differ := (binary.LittleEndian.Uint64([]byte(text[:8])) ^ first) | (binary.LittleEndian.Uint64(
+			[]byte(text[end:end+8])) ^ last)
 		for zeros := (differ - ones) &^ differ & highs; zeros != 0; zeros &= zeros - 1 {
 			if strings.HasPrefix(text[bits.TrailingZeros64(zeros)/8:], substr) {
 				return true

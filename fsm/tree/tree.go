@@ -37,7 +37,8 @@ type Of[T any] interface {
 	after(item T) func() (T, bool)                  // a cursor over the items after an existing one
 }
 
-// publications counts the views of every ledger in this process. A tree that was written before the newest view may be part of a view.
+// publications counts the views of every ledger in this process. A tree that was written before the newest view may be
+// part of a view.
 var publications atomic.Uint64
 
 // Publish records that a view was published.
@@ -68,8 +69,8 @@ func Append[T any](t *Of[T], item T) {
 // groups of a user.
 const batchSize = 8
 
-// From iterates in order from the first item that is not before pivot. It fetches the items itself, because passing the loop body to an
-// interface method costs several allocations.
+// From iterates in order from the first item that is not before pivot. It fetches the items itself, because passing the
+// loop body to an interface method costs several allocations.
 func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		items, n := t.firstBatch(pivot)

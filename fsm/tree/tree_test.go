@@ -25,7 +25,8 @@ func TestFrom(t *testing.T) {
 			}
 		}
 		for end := range min(n, 2*batchSize) {
-			if got := slices.Collect(While(From(set, 0), func(item int) bool { return item < 2*end })); !slices.Equal(got, all[:end]) {
+			if got := slices.Collect(While(From(set, 0),
+				func(item int) bool { return item < 2*end })); !slices.Equal(got, all[:end]) {
 				t.Fatalf("%d items, the first %d: %v", n, end, got)
 			}
 		}
@@ -36,7 +37,10 @@ func TestFrom(t *testing.T) {
 func TestFill_sortsByRank(t *testing.T) {
 	texts := []string{"b", "", "abcdefg", "\xff", "ab", "abcdefgh", "Z", "ü"}
 	compared := 0
-	set := New(func(a, b string) bool { compared++; return a < b })
+	set := New(func(a, b string) bool {
+		compared++
+		return a < b
+	})
 	Fill(&set, texts, Rank)
 	if compared >= len(texts) {
 		t.Errorf("%d comparisons for %d strings with distinct ranks", compared, len(texts))

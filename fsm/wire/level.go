@@ -6,13 +6,18 @@ package wire
 const (
 	FirstLevel  = 1 // v0.1
 	SecondLevel = 2 // v0.2: command kinds starting with PutConnectionRequest, just-in-time users, the audit log
-	ThirdLevel  = 3 // v0.3: ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for refused sign-ins
+	// v0.3: ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for
+	// refused sign-ins
+	ThirdLevel  = 3
 	FourthLevel = 4 // v0.4: teams, roles and group mappings
 	FifthLevel  = 5 // v0.5: API keys and links, suspended organizations, backup records, the event feed, webhooks
-	SixthLevel  = 6 // v0.6: audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
+	// v0.6: audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
+	SixthLevel = 6
 
-	SeventhLevel = 7  // v0.8: erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
-	EighthLevel  = 8  // v0.9: reference IDs, attributes, brands, imports, token settings of applications
-	NinthLevel   = 9  // v0.13: the creation time of a ledger, the running checksum and its markers
-	TenthLevel   = 10 // v0.14: protected owners, complete erasure, unverified addresses, copies of deleted organizations, creators of API keys
+	// v0.8: erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
+	SeventhLevel = 7
+	EighthLevel  = 8 // v0.9: reference IDs, attributes, brands, imports, token settings of applications
+	NinthLevel   = 9 // v0.13: the creation time of a ledger, the running checksum and its markers
+	// v0.14: protected owners, complete erasure, unverified addresses, copies of deleted organizations, creators of API keys
+	TenthLevel = 10
 )

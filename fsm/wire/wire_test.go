@@ -137,7 +137,8 @@ func TestList(t *testing.T) {
 	w := wire.NewWriter(nil)
 	writePoints(w, points)
 	writePoints(w, nil)
-	wire.List(wire.ForWriter(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) }) // simulate an older release without the field y
+	// simulate an older release without the field y
+	wire.List(wire.ForWriter(w), &points, func(f wire.Fields, p *point) { wire.Uint(f, &p.x) })
 	r := wire.NewReader(string(w.Bytes()))
 	if got := readPoints(r); !slices.Equal(got, points) {
 		t.Errorf("list %v", got)

@@ -19,10 +19,11 @@ type Throttle struct {
 var (
 	Start    = &Throttle{"start", 100 * time.Millisecond, 300}
 	Callback = &Throttle{"callback", 100 * time.Millisecond, 300}
-	Failure  = &Throttle{"failure", 3 * time.Second, 60}       // rejected callbacks
-	Code     = &Throttle{"code", 2 * time.Second, 30}          // emailed codes, recovery codes and passkeys
-	Logout   = &Throttle{"logout", 5 * time.Millisecond, 2000} // identity providers, which may sign out a whole organization at once
-	Client   = &Throttle{"client", 5 * time.Millisecond, 1000} // endpoints for applications
+	Failure  = &Throttle{"failure", 3 * time.Second, 60} // rejected callbacks
+	Code     = &Throttle{"code", 2 * time.Second, 30}    // emailed codes, recovery codes and passkeys
+	// identity providers, which may sign out a whole organization at once
+	Logout = &Throttle{"logout", 5 * time.Millisecond, 2000}
+	Client = &Throttle{"client", 5 * time.Millisecond, 1000} // endpoints for applications
 )
 
 // Outgoing limits the outbound requests to identity providers and DNS that an organization triggers. A limit per
@@ -55,7 +56,9 @@ const siteShare = 16
 
 // applyThrottle calls check, which is take or peek, for the network of ip and then for its site. It returns how long to
 // wait.
-func (l *Limiter) applyThrottle(ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration) time.Duration {
+func (l *Limiter) applyThrottle(
+	ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration,
+) time.Duration {
 	network, site := Networks(ip)
 	if network == "" {
 		return 0

@@ -18,7 +18,9 @@ import (
 func ReadBody(c *gin.Context, s *Schema, v any) error {
 	mediaType, _, err := mime.ParseMediaType(c.Request.Header.Get("Content-Type"))
 	if err != nil || mediaType != "application/json" {
-		return &StatusError{http.StatusUnsupportedMediaType, "the request body must be JSON with Content-Type: application/json"}
+		return &StatusError{
+			http.StatusUnsupportedMediaType, "the request body must be JSON with Content-Type: application/json",
+		}
 	}
 	text, err := io.ReadAll(c.Request.Body)
 	if err != nil {

@@ -19,7 +19,9 @@ import (
 
 // Invoke parses the path of the request and calls run with a function that decodes the input. If the operation can
 // block, Invoke authorizes the caller again afterward.
-func (r *Route) Invoke(c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error)) (any, error) {
+func (r *Route) Invoke(
+	c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error),
+) (any, error) {
 	call, err := ParseCall(c)
 	if err != nil {
 		return nil, err
@@ -108,7 +110,9 @@ func (s *Schema) queryValues(c *gin.Context) (given map[string]any, errs []error
 		case property.Type[0] == "string":
 			given[name] = text
 		case property.Type[0] == "boolean" && !slices.Contains(schemaQueryBool.Enum, text):
-			errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s must be one of %s", name, strings.Join(schemaQueryBool.Enum, ", ")))
+			errs = append(errs,
+				directory.Errorf(directory.KindInvalid, name, "%s must be one of %s", name,
+					strings.Join(schemaQueryBool.Enum, ", ")))
 		case !json.Valid([]byte(text)):
 			errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s must be an %s", name, property.Type[0]))
 		default:

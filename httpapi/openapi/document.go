@@ -59,7 +59,8 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 					"type": "http", "scheme": "bearer", "description": "The region's operator token.",
 				},
 				"key": object{
-					"type": "http", "scheme": "bearer", "description": "An API key of the region or the organization, with the permission that the operation lists. A write permission includes the corresponding read and setup permissions.",
+					"type": "http", "scheme": "bearer",
+					"description": "An API key of the region or the organization, with the permission that the operation lists. A write permission includes the corresponding read and setup permissions.",
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",

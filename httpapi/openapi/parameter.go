@@ -67,7 +67,9 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 			switch {
 			case strings.HasPrefix(name, "_") || len(errs) == maxErrors:
 			case !known[name]:
-				errs = append(errs, directory.Errorf(directory.KindInvalid, truncateInput(name), "unknown query parameter %q%s", truncateInput(name), r.suggestRoute(all, name)))
+				errs = append(errs,
+					directory.Errorf(directory.KindInvalid, truncateInput(name), "unknown query parameter %q%s",
+						truncateInput(name), r.suggestRoute(all, name)))
 			case len(slices.Compact(query[name])) > 1:
 				errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s is specified more than once", name))
 			}

@@ -40,8 +40,9 @@ func (r *Route) IsWriteWithoutBody() bool { return r.Request == nil && r.Method 
 
 // downloadSchemas maps the media types of streamed responses to their schemas.
 var downloadSchemas = map[string]*Schema{
-	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}}, "application/x-ndjson": ResponseSchema[api.Event](),
-	"application/jsonl": ResponseSchema[api.Envelope](), "text/plain": {Type: Types{"string"}},
+	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}},
+	"application/x-ndjson": ResponseSchema[api.Event](),
+	"application/jsonl":    ResponseSchema[api.Envelope](), "text/plain": {Type: Types{"string"}},
 }
 
 // csvDescription is the OpenAPI description of every CSV export.
@@ -51,7 +52,8 @@ const csvDescription = "Returns all rows that match the query, and ignores pagin
 // operation's types.
 func NewRoute(operation api.Spec) *Route {
 	r := &Route{Spec: operation}
-	none, download := reflect.TypeFor[api.None](), reflect.TypeFor[api.Download]()
+	none := reflect.TypeFor[api.None]()
+	download := reflect.TypeFor[api.Download]()
 	switch {
 	case r.In == none:
 	case r.FromQuery || r.Method == http.MethodGet || r.Method == http.MethodDelete:

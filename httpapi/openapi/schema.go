@@ -311,7 +311,9 @@ func (c *validator) validateStringList(s *Schema, field string) error {
 // nil.
 func (c *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
-		c.addError(field, "%s contains a redacted value; send the actual secret, or omit the field to keep the current one", fieldOrBody(field))
+		c.addError(field,
+			"%s contains a redacted value; send the actual secret, or omit the field to keep the current one",
+			fieldOrBody(field))
 		return nil
 	}
 	values, err := s.parseString(input, multiple)

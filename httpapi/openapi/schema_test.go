@@ -23,16 +23,19 @@ func TestDecode_namesInvalidField(t *testing.T) {
 		`{"issuer":"x","client_id":"x","max_age":60,"client_secret":1}`: "client_secret",
 	} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
-		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindInvalid || dirErr.Field != field {
+		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindInvalid ||
+			dirErr.Field != field {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 	long := `{"email":"` + strings.Repeat("é", 128) + `"}` // 128 characters
-	if err := openapi.RequestSchema[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil || !strings.Contains(err.Error(), "email is too long: at most 254 bytes") {
+	if err := openapi.RequestSchema[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil ||
+		!strings.Contains(err.Error(), "email is too long: at most 254 bytes") {
 		t.Errorf("256 bytes: %v", err)
 	}
 	var decoded api.NewConnection
-	if err := schema.Decode([]byte(`{"issuer":"x","client_id":"x","max_age":60}`), &decoded); err != nil || decoded.MaxAge != 60 {
+	if err := schema.Decode([]byte(`{"issuer":"x","client_id":"x","max_age":60}`), &decoded); err != nil ||
+		decoded.MaxAge != 60 {
 		t.Errorf("decoded %+v: %v", decoded, err)
 	}
 }
@@ -66,7 +69,8 @@ func TestDecode_reportsAllErrors(t *testing.T) {
 	}
 	for _, text := range []string{`{"client_id":7,"max_age":`, `{"client_id":7,}`, `{"issuer":{"a":[}}`} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
-		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Also) != 0 || !strings.Contains(dirErr.Detail, "not valid JSON") {
+		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Also) != 0 ||
+			!strings.Contains(dirErr.Detail, "not valid JSON") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -33,7 +33,8 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 	}, "*.go", "../../admin/access/*.go", "../../admin/*.go", "../../admin/ledger/*.go",
 		"../../admin/paging/*.go", "../../admin/disclosure/*.go", "../../admin/connection/*.go", "../../admin/input/*.go",
 		"../../fsm/directory/*.go", "../../admin/webhook/*.go",
-		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go", "../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
+		"../../fsm/access.go", "../../fsm/invitation.go", "../../fsm/lifecycle.go", "../../fsm/lossrestore.go",
+		"../../fsm/owner.go", "../../fsm/role.go", "../../fsm/root.go",
 		"../../fsm/settings.go", "../../fsm/team.go", "../../fsm/user.go", "../../fsm/webhook.go")
 	if found < 200 {
 		t.Errorf("found only %d error messages", found)
@@ -61,7 +62,8 @@ func extractMessageFormat(n ast.Node) (string, bool) {
 			return formatFromExpr(n.Args[0])
 		}
 	case *ast.KeyValueExpr:
-		if name, ok := n.Key.(*ast.Ident); ok && slices.Contains([]string{"Detail", "missing", "exists", "tooMany"}, name.Name) {
+		if name, ok := n.Key.(*ast.Ident); ok &&
+			slices.Contains([]string{"Detail", "missing", "exists", "tooMany"}, name.Name) {
 			return formatFromExpr(n.Value)
 		}
 	}

@@ -5,15 +5,23 @@ import (
 )
 
 var applicationPages = []Page{
-	{Path: "/applications", Title: "Applications", File: "applications", Requires: api.Do.ListApplications, Show: showApplications, Actions: map[string]Action{
-		"create": createApplication,
-	}},
-	{Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu, Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Action{
-		"save":   formAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
-		"rotate": rotateApplication,
-		"finish": buttonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
-		"delete": withConfirmation(deleteApplicationPrompt, buttonAction(api.Do.DeleteApplication, Result{Text: "The application was deleted.", Redirect: "/applications"})),
-	}},
+	{
+		Path: "/applications", Title: "Applications", File: "applications", Requires: api.Do.ListApplications,
+		Show: showApplications, Actions: map[string]Action{
+			"create": createApplication,
+		},
+	},
+	{
+		Path: "/applications/:id", Title: "Application", File: "application", Group: noMenu,
+		Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Action{
+			"save":   formAction(api.Do.UpdateApplication, Result{Text: "The application was updated."}),
+			"rotate": rotateApplication,
+			"finish": buttonAction(api.Do.FinishApplicationRotation, Result{Text: "The previous secret is no longer valid."}),
+			"delete": withConfirmation(deleteApplicationPrompt, buttonAction(api.Do.DeleteApplication, Result{
+				Text: "The application was deleted.", Redirect: "/applications",
+			})),
+		},
+	},
 }
 
 // applicationList is the data for the application list, with empty fields for the form that creates an application.
@@ -34,7 +42,9 @@ type applicationSecret struct {
 }
 
 func showApplicationSecret(created api.CreatedApplication, err error) (Result, error) {
-	return Result{Data: applicationSecret{created.Application, string(created.Secret)}, File: "application-secret", Created: true}, err
+	return Result{
+		Data: applicationSecret{created.Application, string(created.Secret)}, File: "application-secret", Created: true,
+	}, err
 }
 
 func createApplication(v *Request) (Result, error) {
@@ -50,5 +60,7 @@ func rotateApplication(v *Request) (Result, error) {
 }
 
 var deleteApplicationPrompt = confirmPrompt{
-	Title: "Delete the application?", Text: "Users will no longer be able to sign in to it, and its tokens will become invalid immediately.", Button: "Delete application",
+	Title:  "Delete the application?",
+	Text:   "Users will no longer be able to sign in to it, and its tokens will become invalid immediately.",
+	Button: "Delete application",
 }

@@ -9,10 +9,14 @@ import (
 )
 
 var attributePages = []Page{
-	{Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes, Show: showAttributes, Actions: map[string]Action{
-		"withhold": setWithheld(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
-		"release":  setWithheld(false, "This attribute is no longer withheld.", "Custom attributes are now withheld only if you select them individually."),
-	}},
+	{
+		Path: "/attributes", Title: "Attributes", File: "attributes", Group: "Settings", Requires: api.Do.ListAttributes,
+		Show: showAttributes, Actions: map[string]Action{
+			"withhold": setWithheld(true, "This attribute is now withheld.", "All custom attributes are now withheld."),
+			"release": setWithheld(false, "This attribute is no longer withheld.",
+				"Custom attributes are now withheld only if you select them individually."),
+		},
+	},
 }
 
 type attributesPage struct {
@@ -31,7 +35,9 @@ func showAttributes(v *Request) (any, error) {
 	page := attributesPage{CustomWithheld: slices.Contains(all.Withheld, directory.CustomAttributes)}
 	for _, a := range all.Attributes {
 		if i := strings.LastIndexByte(a.Name, ':'); i >= 0 {
-			page.Custom = append(page.Custom, attributeRow{Attribute: a, Schema: a.Name[:i], Member: a.Name[i+1:], AsCustom: page.CustomWithheld})
+			page.Custom = append(page.Custom, attributeRow{
+				Attribute: a, Schema: a.Name[:i], Member: a.Name[i+1:], AsCustom: page.CustomWithheld,
+			})
 		} else {
 			page.Standard = append(page.Standard, attributeRow{Attribute: a})
 		}
@@ -48,7 +54,9 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 			return Result{}, err
 		}
 		name := v.Form.Get("name")
-		withheld := slices.DeleteFunc(append([]string{}, all.Withheld...), func(listed string) bool { return strings.EqualFold(listed, name) })
+		withheld := slices.DeleteFunc(append([]string{}, all.Withheld...), func(listed string) bool {
+			return strings.EqualFold(listed, name)
+		})
 		if add {
 			withheld = append(withheld, name)
 		} else if directory.ListsAttribute(withheld, name) {

@@ -7,10 +7,14 @@ import (
 )
 
 var brandPages = []Page{
-	{Path: "/brand", Title: "Brand", File: "brand", Group: "Settings", Requires: api.Do.UpdateBrand, APICall: api.Do.GetBrand, Show: showBrand, Actions: map[string]Action{
-		"save": saveBrand, "remove-logo": removeLogo,
-		"remove": withConfirmation(removeBrandPrompt, buttonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."})),
-	}},
+	{
+		Path: "/brand", Title: "Brand", File: "brand", Group: "Settings", Requires: api.Do.UpdateBrand,
+		APICall: api.Do.GetBrand, Show: showBrand, Actions: map[string]Action{
+			"save": saveBrand, "remove-logo": removeLogo,
+			"remove": withConfirmation(removeBrandPrompt,
+				buttonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."})),
+		},
+	},
 }
 
 func showBrand(v *Request) (any, error) { return runOp(v, api.Do.GetBrand, api.None{}) }
@@ -30,5 +34,7 @@ func removeLogo(v *Request) (Result, error) {
 }
 
 var removeBrandPrompt = confirmPrompt{
-	Title: "Remove the brand?", Text: "Pages and emails will show the region’s brand again. The logo will be deleted.", Button: "Remove",
+	Title:  "Remove the brand?",
+	Text:   "Pages and emails will show the region’s brand again. The logo will be deleted.",
+	Button: "Remove",
 }

@@ -11,19 +11,30 @@ import (
 const groupProvider = "Identity provider"
 
 var directorySyncPages = []Page{
-	{Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider, Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
-		"request":        buttonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested. You will get an email when the request has been reviewed."}),
-		"withdraw":       buttonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
-		"activate":       buttonAction(api.Do.ActivateDirectorySync, Result{Text: "Directory sync is enabled. Now create a token."}),
-		"create-token":   createToken,
-		"revoke-token":   withConfirmation(revokeTokenPrompt, buttonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id")),
-		"create-client":  createClient,
-		"delete-client":  buttonAction(api.Do.DeleteScimClient, Result{Text: "The client and its tokens were deleted."}, "id"),
-		"approve-client": approveClient,
-		"approve":        formAction(api.Do.ApproveDirectorySync, Result{Text: "Directory sync was approved. An owner can now enable it."}),
-		"return":         formAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
-		"pause":          pauseSync, "resume": resumeSync,
-	}},
+	{
+		Path: "/directory-sync", Title: "Directory sync", File: "directory-sync", Group: groupProvider,
+		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
+			"request": buttonAction(api.Do.RequestDirectorySync, Result{
+				Text: "Directory sync was requested. You will get an email when the request has been reviewed.",
+			}),
+			"withdraw": buttonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+			"activate": buttonAction(api.Do.ActivateDirectorySync, Result{
+				Text: "Directory sync is enabled. Now create a token.",
+			}),
+			"create-token": createToken,
+			"revoke-token": withConfirmation(revokeTokenPrompt,
+				buttonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id")),
+			"create-client": createClient,
+			"delete-client": buttonAction(api.Do.DeleteScimClient,
+				Result{Text: "The client and its tokens were deleted."}, "id"),
+			"approve-client": approveClient,
+			"approve": formAction(api.Do.ApproveDirectorySync, Result{
+				Text: "Directory sync was approved. An owner can now enable it.",
+			}),
+			"return": formAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
+			"pause":  pauseSync, "resume": resumeSync,
+		},
+	},
 }
 
 // directorySyncData is the data for the directory sync page.
@@ -95,11 +106,15 @@ func createToken(v *Request) (Result, error) {
 		base, name = provider.Sync.Base, provider.Sync.Token
 	}
 	return Result{Created: true, File: "new-credentials", Data: newCredentials{
-		Title: "Your new token", Values: []Value{{base, token.SCIMBase}, {name, string(token.Token)}}, Voided: len(token.Voided),
+		Title:  "Your new token",
+		Values: []Value{{base, token.SCIMBase}, {name, string(token.Token)}},
+		Voided: len(token.Voided),
 	}}, nil
 }
 
-var revokeTokenPrompt = confirmPrompt{Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke"}
+var revokeTokenPrompt = confirmPrompt{
+	Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke",
+}
 
 func createClient(v *Request) (Result, error) {
 	client, err := runForm(v, api.Do.CreateScimClient, v.Form)
@@ -111,7 +126,8 @@ func createClient(v *Request) (Result, error) {
 		return Result{}, err
 	}
 	values := []Value{
-		{"SCIM base URL", organization.SCIMBase}, {"Client ID", client.ID}, {"Client secret", string(client.Secret)}, {"Token URL", client.TokenURL},
+		{"SCIM base URL", organization.SCIMBase}, {"Client ID", client.ID}, {"Client secret", string(client.Secret)},
+		{"Token URL", client.TokenURL},
 	}
 	if len(client.RedirectURIs) > 0 {
 		values = append(values, Value{"Authorization URL", client.AuthorizeURL})

@@ -10,9 +10,12 @@ import (
 )
 
 var domainPages = []Page{
-	{Path: "/domains", Title: "Domains", File: "domains", Group: groupProvider, Requires: api.Do.ListDomains, CallsExternalHost: true, Show: showDomains, Actions: map[string]Action{
-		"claim": claimDomain, "verify": verifyDomain, "remove": confirmRemoveDomain, "remove-now": removeDomain,
-	}},
+	{
+		Path: "/domains", Title: "Domains", File: "domains", Group: groupProvider, Requires: api.Do.ListDomains,
+		CallsExternalHost: true, Show: showDomains, Actions: map[string]Action{
+			"claim": claimDomain, "verify": verifyDomain, "remove": confirmRemoveDomain, "remove-now": removeDomain,
+		},
+	},
 }
 
 // domainList is the data for the domains page.
@@ -105,8 +108,13 @@ func confirmRemoveDomain(v *Request) (Result, error) {
 	name := v.Form.Get("domain")
 	preview, err := previewSignInChange(v, api.SignInTrial{Domain: name})
 	return Result{File: "question", Data: confirmPrompt{
-		Title: "Remove %s?", About: name, Text: "People with an email address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
-		Preview: preview, Do: "remove-now", Hidden: []Value{{"domain", name}}, Button: "Remove",
+		Title:   "Remove %s?",
+		About:   name,
+		Text:    "People with an email address in this domain will no longer be sent to your identity provider. You can verify the domain again later.",
+		Preview: preview,
+		Do:      "remove-now",
+		Hidden:  []Value{{"domain", name}},
+		Button:  "Remove",
 	}}, err
 }
 

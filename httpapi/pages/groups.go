@@ -22,5 +22,7 @@ func showGroups(v *Request) (any, error) {
 		return nil, err
 	}
 	mappings, err := runOp(v, api.Do.GetAccess, api.None{})
-	return groupList{Groups: found, Search: v.Query.Get("search"), Next: v.nextPageURL("/groups", found.NextPage), Waiting: mappings.Waiting}, err
+	return groupList{
+		Groups: found, Search: v.Query.Get("search"), Next: v.nextPageURL("/groups", found.NextPage), Waiting: mappings.Waiting,
+	}, err
 }

@@ -8,26 +8,34 @@ import (
 )
 
 var keyPages = []Page{
-	{Path: "/keys", Title: "API keys", File: "keys", Group: "Settings", Requires: api.Do.ListOrganizationKeys, Show: showOrganizationKeys, Actions: map[string]Action{
-		"create":      createOrganizationKey,
-		"revoke":      confirmRevokeKey(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
-		"revoke-only": revokeKey(api.Do.RevokeOrganizationKey, false),
-		"revoke-all":  revokeKey(api.Do.RevokeOrganizationKey, true),
-		"link":        createSetupLink,
-		"revoke-link": buttonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"),
-	}},
+	{
+		Path: "/keys", Title: "API keys", File: "keys", Group: "Settings", Requires: api.Do.ListOrganizationKeys,
+		Show: showOrganizationKeys, Actions: map[string]Action{
+			"create":      createOrganizationKey,
+			"revoke":      confirmRevokeKey(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
+			"revoke-only": revokeKey(api.Do.RevokeOrganizationKey, false),
+			"revoke-all":  revokeKey(api.Do.RevokeOrganizationKey, true),
+			"link":        createSetupLink,
+			"revoke-link": buttonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"),
+		},
+	},
 }
 
 var regionKeyPages = []Page{
-	{Path: "/keys", Title: "API keys", File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys, Actions: map[string]Action{
-		"create":      createRegionKey,
-		"revoke":      confirmRevokeKey(api.Do.ListKeyDescendants, api.Do.RevokeKey),
-		"revoke-only": revokeKey(api.Do.RevokeKey, false),
-		"revoke-all":  revokeKey(api.Do.RevokeKey, true),
-	}},
+	{
+		Path: "/keys", Title: "API keys", File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys,
+		Actions: map[string]Action{
+			"create":      createRegionKey,
+			"revoke":      confirmRevokeKey(api.Do.ListKeyDescendants, api.Do.RevokeKey),
+			"revoke-only": revokeKey(api.Do.RevokeKey, false),
+			"revoke-all":  revokeKey(api.Do.RevokeKey, true),
+		},
+	},
 }
 
-var revokeKeyPrompt = confirmPrompt{Title: "Revoke the key “%s”?", Text: "Programs that use it will lose access immediately.", Button: "Revoke"}
+var revokeKeyPrompt = confirmPrompt{
+	Title: "Revoke the key “%s”?", Text: "Programs that use it will lose access immediately.", Button: "Revoke",
+}
 
 // keyToRevoke is the data for the revoke-key template.
 type keyToRevoke struct {
@@ -38,7 +46,9 @@ type keyToRevoke struct {
 
 // confirmRevokeKey returns an action that revokes an API key after confirmation. If the key has created other keys or
 // links, the action lists them and asks whether to revoke them too.
-func confirmRevokeKey(list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None]) Action {
+func confirmRevokeKey(
+	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
+) Action {
 	return func(v *Request) (Result, error) {
 		id := v.Form.Get("id")
 		created, err := runOp(v, list, api.None{}, id)
@@ -68,8 +78,10 @@ type permissionSubject struct{ ID, Title string }
 
 // permissionSubjects lists the subjects for organization keys first, followed by those that only region keys can have.
 var permissionSubjects = []permissionSubject{
-	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"}, {"directory-sync", "Directory sync"},
-	{"people", "People"}, {"owners", "Owners"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"}, {"logs", "Logs"}, {"keys", "API keys"},
+	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"},
+	{"directory-sync", "Directory sync"},
+	{"people", "People"}, {"owners", "Owners"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"},
+	{"logs", "Logs"}, {"keys", "API keys"},
 	{"events", "Events and webhooks"}, {"applications", "Applications"}, {"backups", "Backups"}, {"nodes", "Nodes"},
 	{"region", "Region, including backups, nodes, imports and restores"},
 }

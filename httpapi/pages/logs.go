@@ -16,16 +16,50 @@ import (
 const groupLogs = "Logs"
 
 var logPages = []Page{
-	{Path: "/sync-log", Title: "Sync log", File: "sync-log", Group: groupLogs, Requires: api.Do.ListSyncLog, Show: showSyncLog, Download: downloadLog(api.Do.SaveSyncLog)},
-	{Path: "/sync-log/:id", Title: "SCIM request", File: "sync-row", Group: noMenu, Requires: api.Do.GetSyncRow, Show: showSyncRow, Actions: map[string]Action{
-		"replay": replayRow,
-	}},
-	{Path: "/sign-ins", Title: "Sign-ins", File: "sign-ins", Group: groupLogs, Requires: api.Do.ListSignIns, Show: showSignIns, Download: downloadLog(api.Do.SaveSignIns)},
-	{Path: "/audit", Title: "Audit log", File: "audit", Group: groupLogs, Requires: api.Do.ListAudit, Show: showAuditLog, Download: downloadLog(api.Do.SaveAudit)},
+	{
+		Path:     "/sync-log",
+		Title:    "Sync log",
+		File:     "sync-log",
+		Group:    groupLogs,
+		Requires: api.Do.ListSyncLog,
+		Show:     showSyncLog,
+		Download: downloadLog(api.Do.SaveSyncLog),
+	},
+	{
+		Path: "/sync-log/:id", Title: "SCIM request", File: "sync-row", Group: noMenu, Requires: api.Do.GetSyncRow,
+		Show: showSyncRow, Actions: map[string]Action{
+			"replay": replayRow,
+		},
+	},
+	{
+		Path:     "/sign-ins",
+		Title:    "Sign-ins",
+		File:     "sign-ins",
+		Group:    groupLogs,
+		Requires: api.Do.ListSignIns,
+		Show:     showSignIns,
+		Download: downloadLog(api.Do.SaveSignIns),
+	},
+	{
+		Path:     "/audit",
+		Title:    "Audit log",
+		File:     "audit",
+		Group:    groupLogs,
+		Requires: api.Do.ListAudit,
+		Show:     showAuditLog,
+		Download: downloadLog(api.Do.SaveAudit),
+	},
 }
 
 var regionLogPages = []Page{
-	{Path: "/audit", Title: "Audit log", File: "audit", Requires: api.Do.ListRegionAudit, Show: showAuditLog, Download: downloadLog(api.Do.SaveRegionAudit)},
+	{
+		Path:     "/audit",
+		Title:    "Audit log",
+		File:     "audit",
+		Requires: api.Do.ListRegionAudit,
+		Show:     showAuditLog,
+		Download: downloadLog(api.Do.SaveRegionAudit),
+	},
 }
 
 // downloadLog returns a function that downloads all log entries that match the page's filters.
@@ -62,7 +96,11 @@ func newLogPage[T any](v *Request, path string, rows []T, next api.NextPage) log
 		}
 	}
 	return logPage[T]{
-		Rows: rows, Next: v.nextPageURL(path, next), First: !v.Query.Has("page_token"), Asked: params, Save: strings.TrimSuffix(v.URL(path)+".csv?"+filters.Encode(), "?"),
+		Rows:  rows,
+		Next:  v.nextPageURL(path, next),
+		First: !v.Query.Has("page_token"),
+		Asked: params,
+		Save:  strings.TrimSuffix(v.URL(path)+".csv?"+filters.Encode(), "?"),
 	}
 }
 
@@ -83,7 +121,8 @@ func (v *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) act
 
 func showSyncLog(v *Request) (any, error) {
 	log, err := runForm(v, api.Do.ListSyncLog, v.Query)
-	rows, cache := make([]syncLogRow, len(log.Rows)), make(map[string]actorView)
+	rows := make([]syncLogRow, len(log.Rows))
+	cache := make(map[string]actorView)
 	for i := range log.Rows {
 		rows[i] = syncLogRow{log.Rows[i], v.lookupSender(&log.Rows[i], cache)}
 	}
@@ -108,7 +147,12 @@ func showSyncRow(v *Request) (any, error) {
 		return nil, err
 	}
 	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
-	return syncRowData{syncLogRow: syncLogRow{row, v.lookupSender(&row, make(map[string]actorView))}, About: v.syncResourceURL(&row), Document: indentJSON(row.Document), Curl: curlCommand(row, organization.SCIMBase)}, err
+	return syncRowData{
+		syncLogRow: syncLogRow{row, v.lookupSender(&row, make(map[string]actorView))},
+		About:      v.syncResourceURL(&row),
+		Document:   indentJSON(row.Document),
+		Curl:       curlCommand(row, organization.SCIMBase),
+	}, err
 }
 
 // syncResourceURL returns the URL of the page for the user or group that a request affected, or "" if the resource no
@@ -149,7 +193,8 @@ func indentJSON(document json.RawMessage) string {
 // curlCommand returns a curl command that repeats a logged request, or "" if the log does not have enough information.
 // For example, the log of a successful PATCH holds the stored resource and not the request body.
 func curlCommand(row api.SyncRow, base string) string {
-	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut || row.Method == http.MethodPatch && row.Outcome == "failed"
+	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut ||
+		row.Method == http.MethodPatch && row.Outcome == "failed"
 	if base == "" || row.Resource == "" || hasBody && row.Document == nil || !hasBody && row.Method != http.MethodDelete {
 		return ""
 	}

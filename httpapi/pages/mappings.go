@@ -16,12 +16,18 @@ import (
 // Group mappings are changed in three steps: edit the form, review the effects, and apply the change. The browser holds
 // the draft between the steps, so that a partial change is never visible and nodes do not have to store drafts.
 var mappingPages = []Page{
-	{Path: "/rules", Title: "Group mappings", File: "rules", Group: "Access", Requires: api.Do.GetAccess, Show: showMappings, Actions: map[string]Action{
-		"edit": editMappings, "review": reviewMappings, "take-over": replaceDeletedGroups,
-	}},
-	{Path: "/rules/review", Title: "Review", File: "review", Group: noMenu, Requires: api.Do.PreviewAccess, Show: showReview, Actions: map[string]Action{
-		"review": reviewMappings, "apply": applyMappings,
-	}},
+	{
+		Path: "/rules", Title: "Group mappings", File: "rules", Group: "Access", Requires: api.Do.GetAccess,
+		Show: showMappings, Actions: map[string]Action{
+			"edit": editMappings, "review": reviewMappings, "take-over": replaceDeletedGroups,
+		},
+	},
+	{
+		Path: "/rules/review", Title: "Review", File: "review", Group: noMenu, Requires: api.Do.PreviewAccess,
+		Show: showReview, Actions: map[string]Action{
+			"review": reviewMappings, "apply": applyMappings,
+		},
+	},
 }
 
 // mappingForm is the template data of the group mappings page. It holds a draft and the groups, teams and roles that
@@ -134,7 +140,13 @@ func showMappings(v *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	form := mappingForm{AccessFields: current.AccessFields, Version: current.Version, Slug: v.Organization.Slug, Owner: v.Caller.Authority.AtLeast(api.Owner), Names: make(map[string]string)}
+	form := mappingForm{
+		AccessFields: current.AccessFields,
+		Version:      current.Version,
+		Slug:         v.Organization.Slug,
+		Owner:        v.Caller.Authority.AtLeast(api.Owner),
+		Names:        make(map[string]string),
+	}
 	roles, err := v.assignableRoles()
 	if err != nil {
 		return nil, err
@@ -193,7 +205,8 @@ func (f *mappingForm) loadChoices(v *Request) error {
 		teams = found.Total
 		page.PageToken = found.NextPageToken
 	}
-	if f.Teams.All = len(f.Teams.First); page.PageToken != "" { // only some teams were loaded, so use the total, which includes teams created from groups
+	if f.Teams.All = len(f.Teams.First); page.PageToken != "" {
+		// only some teams were loaded, so use the total, which includes teams created from groups
 		f.Teams.All = teams
 	}
 	useUniqueNames(f.Groups.First)
@@ -263,16 +276,22 @@ func (f *mappingForm) buildTables(roles []string) {
 	}
 	f.TeamRules = mappingTable{Field: "manual.teams", Mode: "manual", Teams: true, Roles: []string{"member", "administrator"}}
 	for _, m := range f.Manual.Teams {
-		f.TeamRules.Rows = append(f.TeamRules.Rows, mappingRow{m.Group, f.Names[m.Group], m.Team, f.Names[m.Team], m.Role, f.Gone[m.Group]})
+		f.TeamRules.Rows = append(f.TeamRules.Rows, mappingRow{
+			m.Group, f.Names[m.Group], m.Team, f.Names[m.Team], m.Role, f.Gone[m.Group],
+		})
 	}
 	f.TeamRules.Rows = append(f.TeamRules.Rows, make([]mappingRow, emptyRows)...)
 	for _, section := range []struct {
 		mode, defaultRole string
 		mappings          []api.GroupRole
 	}{{"auto", f.Auto.DefaultRole, f.Auto.Roles}, {"manual", f.Manual.DefaultRole, f.Manual.Roles}} {
-		table := mappingTable{Field: section.mode + ".roles", Mode: section.mode, Roles: roles, Everybody: section.defaultRole, Owner: f.Owner}
+		table := mappingTable{
+			Field: section.mode + ".roles", Mode: section.mode, Roles: roles, Everybody: section.defaultRole, Owner: f.Owner,
+		}
 		for _, m := range section.mappings {
-			table.Rows = append(table.Rows, mappingRow{Group: m.Group, GroupName: f.Names[m.Group], Role: m.Role, Gone: f.Gone[m.Group]})
+			table.Rows = append(table.Rows, mappingRow{
+				Group: m.Group, GroupName: f.Names[m.Group], Role: m.Role, Gone: f.Gone[m.Group],
+			})
 		}
 		table.Rows = append(table.Rows, make([]mappingRow, emptyRows)...)
 		f.RoleRules = append(f.RoleRules, table)
@@ -314,7 +333,8 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 	}
 	switch {
 	case v.Form.Has("draft"):
-		if json.Unmarshal([]byte(v.Form.Get("draft")), &in) != nil { // the content is validated when the mappings are previewed or applied
+		if json.Unmarshal([]byte(v.Form.Get("draft")), &in) != nil {
+			// the content is validated when the mappings are previewed or applied
 			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the group mappings is malformed")
 		}
 	case v.Form.Has("mode"):
@@ -348,8 +368,10 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 		base = &earlier.AccessFields
 	}
 	merger := mappingMerger{}
-	in.AccessFields, in.Version = merger.merge(base, &in.AccessFields, &current.AccessFields), current.Version
-	conflict = directory.Errorf(directory.KindConflict, "", "someone else changed the mappings while you were editing. Their changes were merged into yours. Review them before you continue")
+	in.AccessFields = merger.merge(base, &in.AccessFields, &current.AccessFields)
+	in.Version = current.Version
+	conflict = directory.Errorf(directory.KindConflict, "",
+		"someone else changed the mappings while you were editing. Their changes were merged into yours. Review them before you continue")
 	return in, directory.JoinErrors(append([]error{conflict}, merger.conflicts...)...), nil
 }
 

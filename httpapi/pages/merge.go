@@ -24,15 +24,20 @@ func (m *mappingMerger) merge(base, mine, current *api.AccessFields) api.AccessF
 		Waiting:      mergeValue(m, "waiting", base.Waiting, mine.Waiting, current.Waiting),
 		OwnerByGroup: mergeValue(m, "owner_by_group", base.OwnerByGroup, mine.OwnerByGroup, current.OwnerByGroup),
 		Auto: api.AutoAccess{
-			DefaultRole: mergeValue(m, "auto.default_role", base.Auto.DefaultRole, mine.Auto.DefaultRole, current.Auto.DefaultRole),
-			TeamRole:    mergeValue(m, "auto.team_role", base.Auto.TeamRole, mine.Auto.TeamRole, current.Auto.TeamRole),
-			Filter:      mergeSet(base.Auto.Filter, mine.Auto.Filter, current.Auto.Filter),
-			Roles:       mergeSet(stripRoleMappings(base.Auto.Roles), stripRoleMappings(mine.Auto.Roles), stripRoleMappings(current.Auto.Roles)),
+			DefaultRole: mergeValue(m, "auto.default_role", base.Auto.DefaultRole, mine.Auto.DefaultRole,
+				current.Auto.DefaultRole),
+			TeamRole: mergeValue(m, "auto.team_role", base.Auto.TeamRole, mine.Auto.TeamRole, current.Auto.TeamRole),
+			Filter:   mergeSet(base.Auto.Filter, mine.Auto.Filter, current.Auto.Filter),
+			Roles: mergeSet(stripRoleMappings(base.Auto.Roles), stripRoleMappings(mine.Auto.Roles),
+				stripRoleMappings(current.Auto.Roles)),
 		},
 		Manual: api.ManualAccess{
-			DefaultRole: mergeValue(m, "manual.default_role", base.Manual.DefaultRole, mine.Manual.DefaultRole, current.Manual.DefaultRole),
-			Roles:       mergeSet(stripRoleMappings(base.Manual.Roles), stripRoleMappings(mine.Manual.Roles), stripRoleMappings(current.Manual.Roles)),
-			Teams:       mergeSet(stripTeamMappings(base.Manual.Teams), stripTeamMappings(mine.Manual.Teams), stripTeamMappings(current.Manual.Teams)),
+			DefaultRole: mergeValue(m, "manual.default_role", base.Manual.DefaultRole, mine.Manual.DefaultRole,
+				current.Manual.DefaultRole),
+			Roles: mergeSet(stripRoleMappings(base.Manual.Roles), stripRoleMappings(mine.Manual.Roles),
+				stripRoleMappings(current.Manual.Roles)),
+			Teams: mergeSet(stripTeamMappings(base.Manual.Teams), stripTeamMappings(mine.Manual.Teams),
+				stripTeamMappings(current.Manual.Teams)),
 		},
 		Guard: api.Guard{
 			People:  mergeValue(m, "guard.people", base.Guard.People, mine.Guard.People, current.Guard.People),
@@ -47,14 +52,19 @@ func mergeValue[T comparable](m *mappingMerger, field string, base, mine, curren
 		return current
 	}
 	if current != base && current != mine {
-		m.conflicts = append(m.conflicts, directory.Errorf(directory.KindConflict, field, "someone else changed this value to “%s” while you were editing; submit the form again to overwrite it", fmt.Sprint(current)))
+		m.conflicts = append(m.conflicts,
+			directory.Errorf(directory.KindConflict, field,
+				"someone else changed this value to “%s” while you were editing; submit the form again to overwrite it",
+				fmt.Sprint(current)))
 	}
 	return mine
 }
 
 // mergeSet performs a three-way merge of lists whose order does not matter.
 func mergeSet[T comparable](base, mine, current []T) []T {
-	merged := slices.DeleteFunc(slices.Clone(mine), func(row T) bool { return slices.Contains(base, row) && !slices.Contains(current, row) })
+	merged := slices.DeleteFunc(slices.Clone(mine), func(row T) bool {
+		return slices.Contains(base, row) && !slices.Contains(current, row)
+	})
 	for _, row := range current {
 		if !slices.Contains(base, row) && !slices.Contains(merged, row) {
 			merged = append(merged, row)
@@ -70,5 +80,7 @@ func stripRoleMappings(mappings []api.GroupRole) []api.GroupRole {
 }
 
 func stripTeamMappings(mappings []api.GroupTeam) []api.GroupTeam {
-	return collections.Map(mappings, func(r api.GroupTeam) api.GroupTeam { return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role} })
+	return collections.Map(mappings, func(r api.GroupTeam) api.GroupTeam {
+		return api.GroupTeam{Group: r.Group, Team: r.Team, Role: r.Role}
+	})
 }

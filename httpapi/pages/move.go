@@ -3,10 +3,13 @@ package pages
 import "domicile/internal/api"
 
 var movePages = []Page{
-	{Path: "/move", Title: "Hosting region", File: "move", Group: "Settings", Requires: api.Do.ConsentToMove, APICall: api.Do.GetMove, Show: showMove, Actions: map[string]Action{
-		"consent": formAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
-		"cancel":  buttonAction(api.Do.CancelMove, Result{Text: "The move was canceled."}),
-	}},
+	{
+		Path: "/move", Title: "Hosting region", File: "move", Group: "Settings", Requires: api.Do.ConsentToMove,
+		APICall: api.Do.GetMove, Show: showMove, Actions: map[string]Action{
+			"consent": formAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
+			"cancel":  buttonAction(api.Do.CancelMove, Result{Text: "The move was canceled."}),
+		},
+	},
 }
 
 // moveData is the data for the hosting region page.

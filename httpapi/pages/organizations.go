@@ -7,9 +7,13 @@ import (
 )
 
 var organizationListPages = []Page{
-	{Path: "/organizations", Title: "Organizations", File: "organizations", Requires: api.Do.ListOrganizations, Show: showOrganizations, Actions: map[string]Action{
-		"create": createOrganization, "suspend": confirmSuspend, "suspend-now": suspendOrganization, "resume": resumeOrganization,
-	}},
+	{
+		Path: "/organizations", Title: "Organizations", File: "organizations", Requires: api.Do.ListOrganizations,
+		Show: showOrganizations, Actions: map[string]Action{
+			"create": createOrganization, "suspend": confirmSuspend, "suspend-now": suspendOrganization,
+			"resume": resumeOrganization,
+		},
+	},
 }
 
 // organizationList is the data for the list of organizations.

@@ -11,7 +11,14 @@ import (
 )
 
 var overviewPages = []Page{
-	{Path: "", Title: "Overview", File: "overview", Requires: api.Do.ListUsers, APICall: api.Do.GetOrganization, Show: showOverview},
+	{
+		Path:     "",
+		Title:    "Overview",
+		File:     "overview",
+		Requires: api.Do.ListUsers,
+		APICall:  api.Do.GetOrganization,
+		Show:     showOverview,
+	},
 }
 
 // overviewData is the data for the overview page: the organization's setup checklist, warnings and health, limited to
@@ -66,7 +73,8 @@ func showOverview(v *Request) (any, error) {
 		return nil, err
 	}
 	data.Steps = append(data.Steps, Step{
-		"Map groups to teams and roles", "Your identity provider’s groups determine teams and roles.", access.Version > 0, v.URL("/rules"),
+		"Map groups to teams and roles", "Your identity provider’s groups determine teams and roles.",
+		access.Version > 0, v.URL("/rules"),
 	})
 	return data, nil
 }
@@ -109,7 +117,8 @@ func (o *overviewData) checkSignIn(v *Request) error {
 	case len(organization.BreakGlass) > 0:
 		o.warn("If your identity provider fails, no one will be able to sign in, because the break-glass address is not set up yet.", v.URL("/sign-in"))
 	default:
-		o.warn("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.", v.URL("/settings")+"#break_glass")
+		o.warn("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.",
+			v.URL("/settings")+"#break_glass")
 	}
 	return o.checkSignInHealth(v, connections)
 }
@@ -124,7 +133,9 @@ func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
 		o.warn("Your identity provider uses a new signing algorithm, so sign-ins are refused until you accept it.", pageURL)
 	}
 	if c.Refused {
-		o.Warnings = append(o.Warnings, Warning{"%s rejects the new client secret. Replace it before the old one expires.", c.Name, pageURL})
+		o.Warnings = append(o.Warnings, Warning{
+			"%s rejects the new client secret. Replace it before the old one expires.", c.Name, pageURL,
+		})
 	}
 	if c.Unused() {
 		o.Warnings = append(o.Warnings, Warning{"No one has signed in through %s yet. Test the connection.", c.Name, pageURL})
@@ -138,9 +149,13 @@ func (o *overviewData) checkConnectionRequests(v *Request) error {
 	for _, r := range requests {
 		switch pageURL := v.URL("/requests/" + r.ID); r.State {
 		case "changes_requested":
-			o.Warnings = append(o.Warnings, Warning{"The operator has requested changes to your request for %s.", r.Name, pageURL})
+			o.Warnings = append(o.Warnings, Warning{
+				"The operator has requested changes to your request for %s.", r.Name, pageURL,
+			})
 		case "approved":
-			o.Warnings = append(o.Warnings, Warning{"Your request for %s was approved. Enable the connection.", r.Name, pageURL})
+			o.Warnings = append(o.Warnings, Warning{
+				"Your request for %s was approved. Enable the connection.", r.Name, pageURL,
+			})
 		}
 	}
 	return err
@@ -182,7 +197,9 @@ func ownersNeedProvider(v *Request, organization api.Organization) (bool, error)
 		return false, err
 	}
 	owners, err := runOp(v, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
-	return !slices.ContainsFunc(owners.Users, func(u api.User) bool { return u.Active && u.Source == "invited" && !organization.SignIn.RequireSSO }), err
+	return !slices.ContainsFunc(owners.Users, func(u api.User) bool {
+		return u.Active && u.Source == "invited" && !organization.SignIn.RequireSSO
+	}), err
 }
 
 // checkSignInHealth adds the time of the last sign-in. It reports a connection as failing if the last attempt to use it
@@ -201,8 +218,11 @@ func (o *overviewData) checkSignInHealth(v *Request, connections []connectionDet
 		health.Last = &succeeded.Rows[0].At
 	}
 	for _, c := range connections {
-		i := slices.IndexFunc(refused.Rows, func(row api.SignInRow) bool { return row.Connection == c.ID && !isTransientRefusal(row.Exact) })
-		if !c.Enabled || i < 0 || c.Last != nil && !c.Last.Before(refused.Rows[i].At) || withinLastDay(&refused.Rows[i].At) == nil {
+		i := slices.IndexFunc(refused.Rows, func(row api.SignInRow) bool {
+			return row.Connection == c.ID && !isTransientRefusal(row.Exact)
+		})
+		if !c.Enabled || i < 0 || c.Last != nil && !c.Last.Before(refused.Rows[i].At) ||
+			withinLastDay(&refused.Rows[i].At) == nil {
 			continue
 		}
 		if row := &refused.Rows[i]; health.Wrong == nil || row.At.After(*health.Wrong) {
@@ -228,7 +248,8 @@ func (o *overviewData) checkDirectorySync(v *Request) error {
 	}
 	sync := data.(directorySyncData)
 	o.Steps = append(o.Steps, Step{
-		"Sync people and groups", "Your identity provider adds new people, and removes those who leave.", sync.LastUsed != nil, v.URL("/directory-sync"),
+		"Sync people and groups", "Your identity provider adds new people, and removes those who leave.",
+		sync.LastUsed != nil, v.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
 		o.warn("Directory sync is paused: people who join or leave are not updated.", v.URL("/directory-sync"))
@@ -239,7 +260,8 @@ func (o *overviewData) checkDirectorySync(v *Request) error {
 	health := Health{Title: "Directory sync", URL: v.URL("/sync-log"), Last: sync.LastUsed}
 	failure, err := findUnresolvedSyncFailure(v)
 	if failure != nil {
-		health.Wrong, health.Why = &failure.At, ui.ToSentence(v.Language.Translate(directory.StoredError(0, "", failure.Detail).Message()))
+		health.Wrong, health.Why = &failure.At, ui.ToSentence(v.Language.Translate(directory.StoredError(0, "",
+			failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)
 	return err
@@ -267,7 +289,9 @@ func findUnresolvedSyncFailure(v *Request) (*api.SyncRow, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(later.Rows, func(other api.SyncRow) bool { return other.Outcome != "failed" && other.At.After(row.At) }) {
+		if !slices.ContainsFunc(later.Rows, func(other api.SyncRow) bool {
+			return other.Outcome != "failed" && other.At.After(row.At)
+		}) {
 			return row, nil
 		}
 	}

@@ -239,7 +239,8 @@ func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string)
 	}
 	return func(path string) bool {
 		relative, ok := strings.CutPrefix(path, Root(slug))
-		return ok && slices.ContainsFunc(all, func(page Page) bool { return page.matches(relative) && !page.Requires.Allows(caller) })
+		return ok &&
+			slices.ContainsFunc(all, func(page Page) bool { return page.matches(relative) && !page.Requires.Allows(caller) })
 	}
 }
 
@@ -262,7 +263,9 @@ func (v *Request) Menu(all []Page, current *Page) []ui.Menu {
 		if index < 0 {
 			menu, index = append(menu, ui.Menu{Title: page.Group}), len(menu)
 		}
-		menu[index].Items = append(menu[index].Items, ui.MenuItem{Title: page.Title, URL: v.URL(page.Path), Current: page == current})
+		menu[index].Items = append(menu[index].Items, ui.MenuItem{
+			Title: page.Title, URL: v.URL(page.Path), Current: page == current,
+		})
 	}
 	return menu
 }

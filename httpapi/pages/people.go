@@ -11,21 +11,32 @@ import (
 )
 
 var peoplePages = []Page{
-	{Path: "/people", Title: "People", File: "people", Group: "Access", Requires: api.Do.ListUsers, Show: showPeople, Actions: map[string]Action{
-		"invite": confirmIfOwner(inviteUser), "hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertPeople("scim"))), "take": convertPeople("invited"),
-	}},
-	{Path: "/user-names", Title: "User names", File: "usernames", Group: noMenu, Requires: api.Do.RenameUsers, Show: showRenamePreview, Actions: map[string]Action{
-		"rename": renameAllUsers,
-	}},
-	{Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, Requires: api.Do.GetUser, Show: showPerson, Actions: map[string]Action{
-		"save":     formAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
-		"activate": formAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
-		"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was sent again."}),
-		"give":     confirmIfOwner(assignRole),
-		"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
-		"delete":   deletePerson,
-		"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of their sessions have ended."}),
-	}},
+	{
+		Path: "/people", Title: "People", File: "people", Group: "Access", Requires: api.Do.ListUsers, Show: showPeople,
+		Actions: map[string]Action{
+			"invite":    confirmIfOwner(inviteUser),
+			"hand-over": requireSelection("ids", withConfirmation(handOverPrompt, convertPeople("scim"))),
+			"take":      convertPeople("invited"),
+		},
+	},
+	{
+		Path: "/user-names", Title: "User names", File: "usernames", Group: noMenu, Requires: api.Do.RenameUsers,
+		Show: showRenamePreview, Actions: map[string]Action{
+			"rename": renameAllUsers,
+		},
+	},
+	{
+		Path: "/people/:id", Title: "Person", File: "person", Group: noMenu, Requires: api.Do.GetUser, Show: showPerson,
+		Actions: map[string]Action{
+			"save":     formAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
+			"activate": formAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
+			"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was sent again."}),
+			"give":     confirmIfOwner(assignRole),
+			"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
+			"delete":   deletePerson,
+			"sign-out": buttonAction(api.Do.EndUserSessions, Result{Text: "All of their sessions have ended."}),
+		},
+	},
 }
 
 // peopleList is the data for the list of users.
@@ -93,14 +104,17 @@ func inviteUser(v *Request) (Result, error) {
 	if directory.KindOf(err) == directory.KindConflict {
 		matches, _ := runOp(v, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(v.Form.Get("email"))})
 		for _, existing := range matches.Users {
-			return Result{ConflictPath: "/people/" + existing.ID}, directory.Errorf(directory.KindConflict, "email", "%s is already in this organization", existing.UserName)
+			return Result{ConflictPath: "/people/" + existing.ID}, directory.Errorf(directory.KindConflict, "email",
+				"%s is already in this organization", existing.UserName)
 		}
 	}
 	return Result{Text: "%s was invited.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
 }
 
 var newOwnerPrompt = confirmPrompt{
-	Title: "Make %s an owner?", Text: "Owners have full access to the organization: they can change sign-in settings, and add and remove other owners.", Button: "Make owner",
+	Title:  "Make %s an owner?",
+	Text:   "Owners have full access to the organization: they can change sign-in settings, and add and remove other owners.",
+	Button: "Make owner",
 }
 
 // confirmIfOwner wraps an action so that it requires confirmation if it would make a user an owner.
@@ -155,14 +169,18 @@ func showRenamePreview(v *Request) (any, error) {
 	data, names := renamePreview{UserRenamingResult: plan}, make(map[string]actorView)
 	data.Renames = plan.Renames[:min(len(plan.Renames), maxRenamePreviewRows)]
 	for _, c := range plan.Collisions[:min(len(plan.Collisions), maxRenamePreviewRows)] {
-		data.Collisions = append(data.Collisions, collision{c, v.lookupActor("user:"+c.ID, names).Name, v.lookupActor("user:"+c.With, names).Name})
+		data.Collisions = append(data.Collisions, collision{
+			c, v.lookupActor("user:"+c.ID, names).Name, v.lookupActor("user:"+c.With, names).Name,
+		})
 	}
 	return data, err
 }
 
 func renameAllUsers(v *Request) (Result, error) {
 	result, err := runOp(v, api.Do.RenameUsers, api.UserRenaming{})
-	return Result{Text: "%d people now have their email address as their user name.", Args: []any{result.Count}, Redirect: "/people"}, err
+	return Result{
+		Text: "%d people now have their email address as their user name.", Args: []any{result.Count}, Redirect: "/people",
+	}, err
 }
 
 // personData is the data for a user's page.

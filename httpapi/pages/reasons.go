@@ -26,7 +26,8 @@ var signInChecks = []struct {
 		"plan":                  "Your plan does not include single sign-on.",
 		"no_connection":         "There is no active connection for this address.",
 		"no_cookies":            "The browser does not accept cookies.",
-		"provider_expired":      tookTooLong, "transaction_missing": tookTooLong, "transaction_invalid": tookTooLong, "transaction_expired": tookTooLong, "replayed": tookTooLong,
+		"provider_expired":      tookTooLong, "transaction_missing": tookTooLong, "transaction_invalid": tookTooLong,
+		"transaction_expired": tookTooLong, "replayed": tookTooLong,
 	}},
 	{"It accepts our client ID and secret", map[string]string{
 		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the redirect URI there matches ours.",
@@ -41,7 +42,8 @@ var signInChecks = []struct {
 		"token_time":              "The token is too old, or the clocks differ by more than five minutes.",
 		"token_auth_time":         "The person signed in at the identity provider too long ago.",
 		"token_acr":               "The person did not use the authentication method that the connection requires.",
-		"token_form":              notVerified, "token_type": notVerified, "token_signature": notVerified, "token_claims": notVerified, "token_issuer": notVerified,
+		"token_form":              notVerified, "token_type": notVerified, "token_signature": notVerified,
+		"token_claims": notVerified, "token_issuer": notVerified,
 		"token_audience": notVerified, "token_nonce": notVerified, "token_subject": notVerified, "token_hash": notVerified,
 	}},
 	{"The account belongs to a person here", map[string]string{
@@ -91,7 +93,8 @@ func explainRefusal(reason string) string {
 // isTransientRefusal reports whether a refusal requires no action from an administrator, for example because the user
 // took too long or mistyped a code.
 func isTransientRefusal(reason string) bool {
-	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, explainRefusal(reason)) || slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
+	return slices.Contains([]string{tookTooLong, wrongCode, wrongPasskey}, explainRefusal(reason)) ||
+		slices.Contains([]string{"no_cookies", "code_spent", "connection_changed"}, reason)
 }
 
 // TestSignInResult is the result of a test sign-in.

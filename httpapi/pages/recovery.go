@@ -9,9 +9,12 @@ import (
 )
 
 var recoveryPages = []Page{
-	{Path: "/recovery", Title: "Restore from a backup", File: "recovery", Group: "Access", Requires: api.Do.RecoverOrganization, Show: showRecovery, Actions: map[string]Action{
-		"recover": recoverOrganization,
-	}},
+	{
+		Path: "/recovery", Title: "Restore from a backup", File: "recovery", Group: "Access",
+		Requires: api.Do.RecoverOrganization, Show: showRecovery, Actions: map[string]Action{
+			"recover": recoverOrganization,
+		},
+	},
 }
 
 // recoveryData is the template data of the page that restores an organization from a backup.
@@ -79,10 +82,14 @@ func recoverOrganization(v *Request) (Result, error) {
 	result, err := runForm(v, api.Do.RecoverOrganization, v.Form)
 	done := Result{Text: "%d changes were made.", Args: []any{result.Done}}
 	if result.Left > 0 {
-		done = Result{Text: "%d changes were made and %d remain. Restore again to continue.", Args: []any{result.Done, result.Left}}
+		done = Result{
+			Text: "%d changes were made and %d remain. Restore again to continue.", Args: []any{result.Done, result.Left},
+		}
 	}
 	if result.Undo != "" {
-		undo := url.Values{"exactly": {"true"}, "backup": {result.Undo}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)]}
+		undo := url.Values{
+			"exactly": {"true"}, "backup": {result.Undo}, "also": result.UndoAlso[:min(len(result.UndoAlso), maxUndoChoices)],
+		}
 		done.UndoPath = "/recovery?" + undo.Encode()
 	}
 	return done, err

@@ -28,9 +28,12 @@ var regionPages = []Page{
 }
 
 var regionSettingPages = []Page{
-	{Path: "/settings", Title: "Settings", File: "region-settings", Requires: api.Do.PutSettings, APICall: api.Do.GetSettings, Show: showRegionSettings, Actions: map[string]Action{
-		"save": formAction(api.Do.PutSettings, Result{Text: "The settings were saved."}),
-	}},
+	{
+		Path: "/settings", Title: "Settings", File: "region-settings", Requires: api.Do.PutSettings,
+		APICall: api.Do.GetSettings, Show: showRegionSettings, Actions: map[string]Action{
+			"save": formAction(api.Do.PutSettings, Result{Text: "The settings were saved."}),
+		},
+	},
 }
 
 // regionData is the template data of the region's overview page.

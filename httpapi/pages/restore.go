@@ -8,13 +8,20 @@ import (
 )
 
 var restorePages = []Page{
-	{Path: "/restore", Title: "Restore", File: "restore", Group: "Access", Requires: api.Do.ListDeletedUsers, Show: showRestorable, Actions: map[string]Action{
-		"restore": restoreUser,
-		"erase":   buttonAction(api.Do.EraseUser, Result{Text: "The person was erased permanently."}, "user"),
-	}},
-	{Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, Requires: api.Do.GetLoss, Show: showLoss, Actions: map[string]Action{
-		"restore": requireSelection("users", restoreLoss), "restore-step": restoreStep, "restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": endRestoration,
-	}},
+	{
+		Path: "/restore", Title: "Restore", File: "restore", Group: "Access", Requires: api.Do.ListDeletedUsers,
+		Show: showRestorable, Actions: map[string]Action{
+			"restore": restoreUser,
+			"erase":   buttonAction(api.Do.EraseUser, Result{Text: "The person was erased permanently."}, "user"),
+		},
+	},
+	{
+		Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, Requires: api.Do.GetLoss, Show: showLoss,
+		Actions: map[string]Action{
+			"restore": requireSelection("users", restoreLoss), "restore-step": restoreStep,
+			"restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": endRestoration,
+		},
+	},
 }
 
 // restoreData is the template data of the page that lists deleted users and losses that can be restored.
@@ -78,9 +85,13 @@ type lossStep struct {
 
 func showLoss(v *Request) (any, error) {
 	found, err := runForm(v, api.Do.GetLoss, v.Query, v.ID)
-	data, actors := lossData{LossWithPeople: found, Next: v.nextPageURL("/restore/"+v.ID, found.NextPage)}, make(map[string]actorView)
+	data, actors := lossData{
+		LossWithPeople: found, Next: v.nextPageURL("/restore/"+v.ID, found.NextPage),
+	}, make(map[string]actorView)
 	for _, step := range found.Steps {
-		data.Steps = append(data.Steps, lossStep{step, v.lookupActor(step.Actor, actors), step.At.Format(time.RFC3339Nano), step.Last.Format(time.RFC3339Nano)})
+		data.Steps = append(data.Steps, lossStep{
+			step, v.lookupActor(step.Actor, actors), step.At.Format(time.RFC3339Nano), step.Last.Format(time.RFC3339Nano),
+		})
 	}
 	return data, err
 }
@@ -119,7 +130,9 @@ func restoreLoss(v *Request) (Result, error) {
 
 func lossRestoredResult(restored *api.LossRestored) Result {
 	if restored.LeftOut > 0 {
-		return Result{Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.LeftOut}}
+		return Result{
+			Text: "Access was restored, except for %d people who are deactivated or deleted.", Args: []any{restored.LeftOut},
+		}
 	}
 	return Result{Text: "Access was restored."}
 }

@@ -49,7 +49,11 @@ func showReview(v *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	preview, err := runOp(v, api.Do.PreviewAccess, api.AccessTrial{AccessFields: in.AccessFields, Conversion: selectedConversions(v), Paging: api.Paging{PageSize: 20, PageToken: v.Query.Get("page_token")}})
+	preview, err := runOp(v, api.Do.PreviewAccess, api.AccessTrial{
+		AccessFields: in.AccessFields,
+		Conversion:   selectedConversions(v),
+		Paging:       api.Paging{PageSize: 20, PageToken: v.Query.Get("page_token")},
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +63,8 @@ func showReview(v *Request) (any, error) {
 	}
 	data := reviewData{AccessPreview: preview, Draft: string(text), URL: v.URL("/rules/review"), Form: v.URL("/rules")}
 	data.AllTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
-	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(defaultRole(&current.AccessFields)).Rank() {
+	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(
+		defaultRole(&current.AccessFields)).Rank() {
 		data.Everyone = next
 	}
 	if digest := v.Form.Get("preview"); digest != "" && digest != preview.Digest {
@@ -68,7 +73,9 @@ func showReview(v *Request) (any, error) {
 	for i := range preview.Page {
 		p := &preview.Page[i]
 		before, after := scopedRolesOf(&p.Before), scopedRolesOf(&p.After)
-		data.Changes = append(data.Changes, userAccessChange{p.ID, p.UserName, subtractRoles(after, before), subtractRoles(before, after)})
+		data.Changes = append(data.Changes, userAccessChange{
+			p.ID, p.UserName, subtractRoles(after, before), subtractRoles(before, after),
+		})
 	}
 	return data, nil
 }
@@ -128,16 +135,25 @@ func applyMappings(v *Request) (Result, error) {
 	gain, _ := strconv.Atoi(v.Form.Get("gain"))
 	lose, _ := strconv.Atoi(v.Form.Get("lose"))
 	if lose > 0 && v.Form.Get("losing") != strconv.Itoa(lose) {
-		return Result{}, directory.Errorf(directory.KindInvalid, "losing", "enter %d to confirm that this many people lose access", lose)
+		return Result{}, directory.Errorf(directory.KindInvalid, "losing",
+			"enter %d to confirm that this many people lose access", lose)
 	}
 	before, err := runOp(v, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return Result{}, err
 	}
 	after, err := runOp(v, api.Do.PutAccess, api.AccessChange{
-		AccessFields: in.AccessFields, Confirm: v.Form.Get("confirm"), Conversion: selectedConversions(v), Version: in.Version, Preview: v.Form.Get("preview"),
+		AccessFields: in.AccessFields,
+		Confirm:      v.Form.Get("confirm"),
+		Conversion:   selectedConversions(v),
+		Version:      in.Version,
+		Preview:      v.Form.Get("preview"),
 	})
-	done := Result{Text: "The mappings were updated. %d people gained access, %d lost access.", Args: []any{gain, lose}, Redirect: "/rules"}
+	done := Result{
+		Text:     "The mappings were updated. %d people gained access, %d lost access.",
+		Args:     []any{gain, lose},
+		Redirect: "/rules",
+	}
 	if after.Version != before.Version {
 		done.UndoPath = "/rules/review?version=" + strconv.FormatUint(before.Version, 10)
 	}

@@ -9,9 +9,12 @@ import (
 )
 
 var settingsPages = []Page{
-	{Path: "/settings", Title: "Organization", File: "settings", Group: "Settings", Requires: api.Do.UpdateOrganization, Show: showSettings, Actions: map[string]Action{
-		"save": saveSettings,
-	}},
+	{
+		Path: "/settings", Title: "Organization", File: "settings", Group: "Settings", Requires: api.Do.UpdateOrganization,
+		Show: showSettings, Actions: map[string]Action{
+			"save": saveSettings,
+		},
+	},
 }
 
 // settingsData is the template data of the organization's settings page.
@@ -62,7 +65,9 @@ func saveSettings(v *Request) (Result, error) {
 		return Result{}, err
 	}
 	return withConfirmation(confirmPrompt{
-		Title: "Require single sign-on?", Text: "Invited people in your domains must then sign in through your identity provider.",
-		Preview: preview, Button: "Require",
+		Title:   "Require single sign-on?",
+		Text:    "Invited people in your domains must then sign in through your identity provider.",
+		Preview: preview,
+		Button:  "Require",
 	}, save)(v)
 }

@@ -14,29 +14,50 @@ import (
 )
 
 var signInPages = []Page{
-	{Path: "/sign-in", Title: "Single sign-on", File: "sign-in", Group: groupProvider, Requires: api.Do.ListConnections, CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Action{
-		"replace-secret": replaceSecret,
-		"drop-secret":    buttonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."}, "connection"),
-		"algorithm":      formAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."}, "connection"),
-		"mail-setup":     sendEnrollmentLink,
-		"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{Text: "Invited people can sign in with an emailed code or a passkey again."}),
-		"test":           testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
-		"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was enabled again."}, "connection"),
-	}},
-	{Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu, Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnect, Actions: map[string]Action{
-		"create": createRequest,
-	}},
-	{Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu, Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showRequest, Actions: map[string]Action{
-		"edit": editRequest, "check": checkRequest, "test": testRequest,
-		"delete":   buttonAction(api.Do.DeleteConnectionRequest, Result{Text: "The request was deleted.", Redirect: "/sign-in"}),
-		"submit":   formAction(api.Do.SubmitConnectionRequest, Result{Text: "The request was submitted. You will receive an email when it has been reviewed."}),
-		"withdraw": formAction(api.Do.WithdrawConnectionRequest, Result{Text: "The request was withdrawn. You can edit it."}),
-		"activate": activateRequest,
-		"approve":  formAction(api.Do.ApproveConnectionRequest, Result{Text: "The request was approved. An owner can now enable it."}),
-		"return":   formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
-		"disable":  confirmDisableConnection, "disable-now": disableConnection,
-		"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was enabled again."}),
-	}},
+	{
+		Path: "/sign-in", Title: "Single sign-on", File: "sign-in", Group: groupProvider, Requires: api.Do.ListConnections,
+		CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Action{
+			"replace-secret": replaceSecret,
+			"drop-secret": buttonAction(api.Do.DropPreviousSecret, Result{Text: "The old secret was removed."},
+				"connection"),
+			"algorithm": formAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."},
+				"connection"),
+			"mail-setup": sendEnrollmentLink,
+			"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{
+				Text: "Invited people can sign in with an emailed code or a passkey again.",
+			}),
+			"test": testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
+			"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was enabled again."}, "connection"),
+		},
+	},
+	{
+		Path: "/connect/:id", Title: "Connect an identity provider", File: "connect", Group: noMenu,
+		Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnect, Actions: map[string]Action{
+			"create": createRequest,
+		},
+	},
+	{
+		Path: "/requests/:id", Title: "Connection request", File: "request", Group: noMenu,
+		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showRequest, Actions: map[string]Action{
+			"edit": editRequest, "check": checkRequest, "test": testRequest,
+			"delete": buttonAction(api.Do.DeleteConnectionRequest, Result{
+				Text: "The request was deleted.", Redirect: "/sign-in",
+			}),
+			"submit": formAction(api.Do.SubmitConnectionRequest, Result{
+				Text: "The request was submitted. You will receive an email when it has been reviewed.",
+			}),
+			"withdraw": formAction(api.Do.WithdrawConnectionRequest, Result{
+				Text: "The request was withdrawn. You can edit it.",
+			}),
+			"activate": activateRequest,
+			"approve": formAction(api.Do.ApproveConnectionRequest, Result{
+				Text: "The request was approved. An owner can now enable it.",
+			}),
+			"return":  formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
+			"disable": confirmDisableConnection, "disable-now": disableConnection,
+			"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was enabled again."}),
+		},
+	},
 }
 
 // singleSignOnData is the template data of the single sign-on page.
@@ -68,7 +89,8 @@ func loadBreakGlassAddresses(v *Request, addresses []string) ([]breakGlassAddres
 	for i := range all {
 		index := slices.IndexFunc(list.Credentials, func(c api.Credentials) bool { return c.Email == all[i].Email })
 		if index >= 0 || list.NextPageToken == "" {
-			all[i].Known, all[i].Ready = true, index >= 0 && len(list.Credentials[index].Passkeys)+list.Credentials[index].Recovery > 0
+			all[i].Known, all[i].Ready = true, index >= 0 &&
+				len(list.Credentials[index].Passkeys)+list.Credentials[index].Recovery > 0
 		}
 	}
 	return all, err
@@ -131,8 +153,15 @@ func loadConnections(v *Request) ([]connectionDetails, error) {
 				return nil, err
 			}
 		}
-		details := connectionDetails{Connection: c, Provider: providerForIssuer(c.Issuer), Last: last[c.ID], Ahead: shadowingConnection(connections.Connections, c.ID)}
-		details.Others = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool { return other.Enabled && len(other.Domains) > 0 })
+		details := connectionDetails{
+			Connection: c,
+			Provider:   providerForIssuer(c.Issuer),
+			Last:       last[c.ID],
+			Ahead:      shadowingConnection(connections.Connections, c.ID),
+		}
+		details.Others = slices.ContainsFunc(connections.Connections, func(other api.Connection) bool {
+			return other.Enabled && len(other.Domains) > 0
+		})
 		for _, name := range c.Domains {
 			verified := slices.ContainsFunc(domains, func(d api.Domain) bool { return d.Name == name && d.Belongs })
 			if !verified && api.Do.ListDomains.Allows(v.Caller) {
@@ -166,12 +195,16 @@ func visibleDomains(v *Request) ([]api.Domain, error) {
 // pendingRequests returns the connection requests that have not been activated yet.
 func pendingRequests(v *Request) ([]api.ConnectionRequest, error) {
 	requests, err := runOp(v, api.Do.ListConnectionRequests, api.None{})
-	return slices.DeleteFunc(requests.Requests, func(r api.ConnectionRequest) bool { return r.State == "active" || r.State == "disabled" }), err
+	return slices.DeleteFunc(requests.Requests, func(r api.ConnectionRequest) bool {
+		return r.State == "active" || r.State == "disabled"
+	}), err
 }
 
 func showSingleSignOn(v *Request) (any, error) {
 	data := singleSignOnData{
-		Providers: idp.All, MayName: api.Do.UpdateOrganization.Allows(v.Caller), MaySwitch: api.Do.DisableConnection.Allows(v.Caller),
+		Providers: idp.All,
+		MayName:   api.Do.UpdateOrganization.Allows(v.Caller),
+		MaySwitch: api.Do.DisableConnection.Allows(v.Caller),
 		MayInvite: api.Do.CreateSetupLink.Allows(v.Caller),
 	}
 	var err error
@@ -206,8 +239,13 @@ func confirmDisableConnection(v *Request) (Result, error) {
 	}
 	preview, err := previewSignInChange(v, api.SignInTrial{Connection: id})
 	return Result{File: "question", Data: confirmPrompt{
-		Title: "Disable %s?", About: connection.Name, Text: "No one can sign in through this connection until you enable it again.",
-		Preview: preview, Do: "disable-now", Hidden: []Value{{"connection", id}}, Button: "Disable",
+		Title:   "Disable %s?",
+		About:   connection.Name,
+		Text:    "No one can sign in through this connection until you enable it again.",
+		Preview: preview,
+		Do:      "disable-now",
+		Hidden:  []Value{{"connection", id}},
+		Button:  "Disable",
 	}}, err
 }
 
@@ -225,7 +263,9 @@ func testConnection(v *Request) (Result, error) {
 func replaceSecret(v *Request) (Result, error) {
 	changed, err := runForm(v, api.Do.RotateSecret, v.Form, v.Form.Get("connection"))
 	if changed.Refused {
-		return Result{Text: "Your identity provider rejected the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it."}, err
+		return Result{
+			Text: "Your identity provider rejected the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it.",
+		}, err
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err
 }
@@ -250,7 +290,9 @@ func showConnect(v *Request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		data.Provider, data.ConnectionSetup, data.Change = providerForIssuer(connection.Issuer), connection.ConnectionSetup, connection.Name
+		data.Provider = providerForIssuer(connection.Issuer)
+		data.ConnectionSetup = connection.ConnectionSetup
+		data.Change = connection.Name
 		data.Begins = initialConnectionForm(connection, organization)
 		data.Begins.Set("connection", id)
 		return data, nil
@@ -322,7 +364,8 @@ func createRequest(v *Request) (Result, error) {
 		requests, _ := pendingRequests(v)
 		for _, other := range requests {
 			if other.Connection == v.Form.Get("connection") {
-				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "", "this connection already has a pending change; continue with that request")
+				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "",
+					"this connection already has a pending change; continue with that request")
 			}
 		}
 	}
@@ -354,7 +397,9 @@ func showRequest(v *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := connectionRequestData{ConnectionRequest: request, Provider: providerForIssuer(request.Issuer), Begins: encodeForm(request)}
+	data := connectionRequestData{
+		ConnectionRequest: request, Provider: providerForIssuer(request.Issuer), Begins: encodeForm(request),
+	}
 	var names []string
 	for _, domain := range request.Domains {
 		names = append(names, domain.Name)
@@ -403,14 +448,21 @@ func activateRequest(v *Request) (Result, error) {
 		return Result{}, err
 	}
 	connections, err := runOp(v, api.Do.ListConnections, api.None{})
-	missing, shadowedBy := strings.Join(connectionRequestData{ConnectionRequest: request}.Missing(), ", "), shadowingConnection(connections.Connections, request.Connection)
+	missing := strings.Join(connectionRequestData{ConnectionRequest: request}.Missing(), ", ")
+	shadowedBy := shadowingConnection(connections.Connections, request.Connection)
 	switch {
 	case request.Refused:
-		return Result{Text: "The connection is enabled, but your identity provider rejected the client ID or secret. Check both at your identity provider."}, err
+		return Result{
+			Text: "The connection is enabled, but your identity provider rejected the client ID or secret. Check both at your identity provider.",
+		}, err
 	case missing != "":
-		return Result{Text: "The connection is enabled. It will be used when these domains are verified: %s.", Args: []any{missing}}, err
+		return Result{
+			Text: "The connection is enabled. It will be used when these domains are verified: %s.", Args: []any{missing},
+		}, err
 	case shadowedBy != "":
-		return Result{Text: "The connection is enabled but not used, because all your domains belong to %s. Choose the domains for this connection.", Args: []any{shadowedBy}}, err
+		return Result{
+			Text: "The connection is enabled but not used, because all your domains belong to %s. Choose the domains for this connection.", Args: []any{shadowedBy},
+		}, err
 	default:
 		return Result{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err
 	}

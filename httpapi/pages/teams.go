@@ -7,15 +7,21 @@ import (
 )
 
 var teamPages = []Page{
-	{Path: "/teams", Title: "Teams", File: "teams", Group: "Access", Requires: api.Do.ListTeams, Show: showTeams, Actions: map[string]Action{
-		"create": createTeam,
-	}},
-	{Path: "/teams/:id", Title: "Team", File: "team", Group: noMenu, Requires: api.Do.GetTeam, APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
-		"put":    formAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
-		"remove": buttonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
-		"rename": formAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
-		"delete": buttonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"}),
-	}},
+	{
+		Path: "/teams", Title: "Teams", File: "teams", Group: "Access", Requires: api.Do.ListTeams, Show: showTeams,
+		Actions: map[string]Action{
+			"create": createTeam,
+		},
+	},
+	{
+		Path: "/teams/:id", Title: "Team", File: "team", Group: noMenu, Requires: api.Do.GetTeam,
+		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
+			"put":    formAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"),
+			"remove": buttonAction(api.Do.RemoveTeamMember, Result{Text: "The manual assignment was removed."}, "user"),
+			"rename": formAction(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
+			"delete": buttonAction(api.Do.DeleteTeam, Result{Text: "The team was deleted.", Redirect: "/teams"}),
+		},
+	},
 }
 
 // teamList is the template data of the page that lists teams.
@@ -63,7 +69,9 @@ func showTeam(v *Request) (any, error) {
 	for _, m := range members.Members {
 		isFromGroup := func(r api.Reason) bool { return r.Group != nil }
 		isManual := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }
-		data.People = append(data.People, teamMember{m, slices.ContainsFunc(m.Why, isFromGroup), slices.ContainsFunc(m.Why, isManual)})
+		data.People = append(data.People, teamMember{
+			m, slices.ContainsFunc(m.Why, isFromGroup), slices.ContainsFunc(m.Why, isManual),
+		})
 	}
 	return data, nil
 }

@@ -19,7 +19,9 @@ func TestTexts_areTranslated(t *testing.T) { uitest.CheckTranslated(t, "*.go") }
 
 // The notes in the setup guides are translated into every language, and every field in a guide has a URL.
 func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
-	setup := api.ConnectionSetup{RedirectURI: "r", PostLogoutURI: "p", InitiateURI: "i", BackChannelURI: "b", FrontChannelURI: "f"}
+	setup := api.ConnectionSetup{
+		RedirectURI: "r", PostLogoutURI: "p", InitiateURI: "i", BackChannelURI: "b", FrontChannelURI: "f",
+	}
 	for _, p := range idp.All {
 		for _, text := range slices.Concat(p.SignIn.Notes, p.Sync.Notes) {
 			for _, l := range ui.New().Languages()[1:] {
@@ -33,7 +35,8 @@ func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 				t.Errorf("%s: field %q has no URL", p.ID, field.Field)
 			}
 		}
-		if _, err := time.Parse(time.DateOnly, p.Checked); err != nil || p.SignIn.Open == "" || p.Sync.Base == "" || p.Sync.Token == "" {
+		if _, err := time.Parse(time.DateOnly, p.Checked); err != nil || p.SignIn.Open == "" || p.Sync.Base == "" ||
+			p.Sync.Token == "" {
 			t.Errorf("%s: guide is incomplete: %v", p.ID, err)
 		}
 	}
@@ -41,7 +44,9 @@ func TestProviderGuides_areCompleteAndTranslated(t *testing.T) {
 
 // Every audit event that the ledger writes has a description, and every changed field has a label.
 func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
-	event, english, found := regexp.MustCompile(`^[a-z]+\.[a-z_]+$`), ui.New().LanguageFor("en", ""), 0
+	event := regexp.MustCompile(`^[a-z]+\.[a-z_]+$`)
+	english := ui.New().LanguageFor("en", "")
+	found := 0
 	uitest.Inspect(t, func(n ast.Node, pos token.Position) bool {
 		for _, expr := range auditEventCandidates(n) {
 			if text, ok := uitest.StringConstant(expr); ok && event.MatchString(text) {

@@ -15,19 +15,35 @@ var (
 // menu groups for the event page and the webhook page.
 func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
 	return []Page{
-		{Path: "/events", Title: "Events", File: "events", Group: logs, Requires: feed.ListEvents, Show: showEvents(feed.ListEvents)},
-		{Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, Requires: do.ListWebhooks, Show: showWebhooks(do.ListWebhooks), Actions: map[string]Action{
-			"create": createWebhook(do.CreateWebhook),
-		}},
-		{Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, Requires: do.GetWebhook, Show: showWebhook(do.GetWebhook), Actions: map[string]Action{
-			"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
-			"rotate": createWebhook(do.RotateWebhookSecret),
-			"finish": runWebhookOperation(do.FinishWebhookRotation, api.None{}, "The rotation is finished. Events are signed with the new secret only."),
-			"start":  resumeWebhook(do.UpdateWebhook),
-			"skip":   runWebhookOperation(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
-			"test":   sendTestEvent(do.TestWebhook),
-			"delete": withConfirmation(confirmDeleteWebhook, buttonAction(do.DeleteWebhook, Result{Text: "The webhook was deleted.", Redirect: "/webhooks"})),
-		}, CallsExternalHost: true},
+		{
+			Path:     "/events",
+			Title:    "Events",
+			File:     "events",
+			Group:    logs,
+			Requires: feed.ListEvents,
+			Show:     showEvents(feed.ListEvents),
+		},
+		{
+			Path: "/webhooks", Title: "Webhooks", File: "webhooks", Group: settings, Requires: do.ListWebhooks,
+			Show: showWebhooks(do.ListWebhooks), Actions: map[string]Action{
+				"create": createWebhook(do.CreateWebhook),
+			},
+		},
+		{
+			Path: "/webhooks/:id", Title: "Webhook", File: "webhook", Group: noMenu, Requires: do.GetWebhook,
+			Show: showWebhook(do.GetWebhook), Actions: map[string]Action{
+				"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
+				"rotate": createWebhook(do.RotateWebhookSecret),
+				"finish": runWebhookOperation(do.FinishWebhookRotation, api.None{},
+					"The rotation is finished. Events are signed with the new secret only."),
+				"start": resumeWebhook(do.UpdateWebhook),
+				"skip":  runWebhookOperation(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
+				"test":  sendTestEvent(do.TestWebhook),
+				"delete": withConfirmation(confirmDeleteWebhook, buttonAction(do.DeleteWebhook, Result{
+					Text: "The webhook was deleted.", Redirect: "/webhooks",
+				})),
+			}, CallsExternalHost: true,
+		},
 	}
 }
 
@@ -140,10 +156,14 @@ func sendTestEvent(op api.Operation[api.None, api.Delivery]) Action {
 			return Result{Text: "No response: %s", Args: []any{APIMessage(delivery.Problem)}}, err
 		}
 		if delivery.Problem != "" {
-			return Result{Text: "Response: %d after %d ms. %s", Args: []any{delivery.Status, delivery.Took, APIMessage(delivery.Problem)}}, err
+			return Result{
+				Text: "Response: %d after %d ms. %s", Args: []any{delivery.Status, delivery.Took, APIMessage(delivery.Problem)},
+			}, err
 		}
 		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.Took}}, err
 	}
 }
 
-var confirmDeleteWebhook = confirmPrompt{Title: "Delete the webhook?", Text: "Events will no longer be sent to its URL.", Button: "Delete"}
+var confirmDeleteWebhook = confirmPrompt{
+	Title: "Delete the webhook?", Text: "Events will no longer be sent to its URL.", Button: "Delete",
+}

@@ -90,7 +90,8 @@ func suspendedPage() Page {
 // MayWorkWithAnotherAccount reports whether the sign-in might succeed with a different account at the identity
 // provider.
 func MayWorkWithAnotherAccount(refusal *oidc.Refusal) bool {
-	return refusal.Reason.Class() == oidc.ClassNotProvisioned && refusal.Reason != oidc.ReasonPlan && refusal.Reason != oidc.ReasonSuspended ||
+	return refusal.Reason.Class() == oidc.ClassNotProvisioned && refusal.Reason != oidc.ReasonPlan &&
+		refusal.Reason != oidc.ReasonSuspended ||
 		refusal.Reason == oidc.ReasonProviderAccount || refusal.Provider == "access_denied"
 }
 
@@ -121,8 +122,10 @@ func pageForClass(class oidc.Class) Page {
 		}}
 	case oidc.ClassExpired:
 		return Page{http.StatusBadRequest, ui.Message{
-			Tone: ui.ToneNotice, Heading: "This sign-in has expired",
-			Text: "It took too long, was already completed, or was started in another browser. Start again.", Action: "Start again",
+			Tone:    ui.ToneNotice,
+			Heading: "This sign-in has expired",
+			Text:    "It took too long, was already completed, or was started in another browser. Start again.",
+			Action:  "Start again",
 		}}
 	case oidc.ClassProvider:
 		return Page{http.StatusForbidden, ui.Message{

@@ -44,7 +44,8 @@ func FieldsOf(t reflect.Type, expand func(reflect.StructField) bool) []Field {
 			}
 			continue
 		}
-		f.Path, f.Optional = name, options == "omitempty" || options == "omitzero"
+		f.Path = name
+		f.Optional = options == "omitempty" || options == "omitzero"
 		for rule := range strings.FieldsSeq(f.Tag.Get("is")) {
 			word, value, _ := strings.Cut(rule, "=")
 			f.Rules[word] = value

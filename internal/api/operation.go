@@ -164,8 +164,13 @@ func parseSpec(field *reflect.StructField, chapter string, region bool) Spec {
 		panic("api: unknown authority " + authorityName)
 	}
 	spec := Spec{
-		ID: strings.ToLower(field.Name[:1]) + field.Name[1:], Chapter: chapter, Method: method, Path: Base + path, Permission: Permission{minAuthority, scope},
-		Summary: field.Tag.Get("doc"), Description: field.Tag.Get("more"),
+		ID:          strings.ToLower(field.Name[:1]) + field.Name[1:],
+		Chapter:     chapter,
+		Method:      method,
+		Path:        Base + path,
+		Permission:  Permission{minAuthority, scope},
+		Summary:     field.Tag.Get("doc"),
+		Description: field.Tag.Get("more"),
 	}
 	for rule := range strings.FieldsSeq(field.Tag.Get("is")) {
 		spec.setOption(strings.Cut(rule, "="))
@@ -173,10 +178,12 @@ func parseSpec(field *reflect.StructField, chapter string, region bool) Spec {
 	switch before, after, hasPlaceholder := strings.Cut(spec.Summary, "*"); {
 	case region:
 		verb := 1 + strings.IndexFunc(field.Name[1:], unicode.IsUpper)
-		spec.ID, spec.Summary = spec.ID[:verb]+"Region"+spec.ID[verb:], before+"the region"+after
+		spec.ID = spec.ID[:verb] + "Region" + spec.ID[verb:]
+		spec.Summary = before + "the region" + after
 		spec.MinAuthority, spec.CallsExternalHost = Operator, false // the operator's outbound requests are not rate limited
 	case hasPlaceholder:
-		spec.Path, spec.Summary = OrganizationsPath+"/:id"+path, before+"an organization"+after
+		spec.Path = OrganizationsPath + "/:id" + path
+		spec.Summary = before + "an organization" + after
 	}
 	return spec
 }

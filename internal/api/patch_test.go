@@ -7,7 +7,9 @@ import (
 )
 
 func TestPatch_changesOnlyGivenFields(t *testing.T) {
-	current := Settings{Plans: []Plan{{Name: "business", SignIn: true, SCIM: true}}, DefaultPlan: "business", Version: 1<<60 + 1}
+	current := Settings{
+		Plans: []Plan{{Name: "business", SignIn: true, SCIM: true}}, DefaultPlan: "business", Version: 1<<60 + 1,
+	}
 	for text, want := range map[string]Settings{
 		`{}`:                 current,
 		`{"request_rate":5}`: {Plans: current.Plans, DefaultPlan: "business", RequestRate: 5, Version: current.Version},
@@ -30,7 +32,8 @@ func TestPatch_changesOnlyGivenFields(t *testing.T) {
 	if err := json.Unmarshal([]byte(`{"sign_in":{"session_lifetime":120}}`), &patch); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := patch.Apply(org); err != nil || got.SignIn != (SignInPolicy{SessionLifetime: 120, RequireSSO: true}) || got.Name != "Acme" {
+	if got, err := patch.Apply(org); err != nil ||
+		got.SignIn != (SignInPolicy{SessionLifetime: 120, RequireSSO: true}) || got.Name != "Acme" {
 		t.Errorf("patching a nested object returned %+v, %v", got, err)
 	}
 	if json.Unmarshal([]byte(`{"name":1}`), &patch) == nil {

@@ -93,11 +93,20 @@ func TestClient_allowsOnlyConfiguredAddressesAndPorts(t *testing.T) {
 		{"public 80 in dev", Config{AllowHTTP: true}, "8.8.8.8:80", true},
 		{"public port opened", Config{AllowPorts: []uint16{8443}}, "8.8.8.8:8443", true},
 		{"public port allowed by the region", Config{Ports: func() []uint16 { return []uint16{8443} }}, "8.8.8.8:8443", true},
-		{"public port not allowed by the region", Config{Ports: func() []uint16 { return []uint16{8443} }}, "8.8.8.8:6379", false},
+		{
+			"public port not allowed by the region", Config{Ports: func() []uint16 { return []uint16{8443} }},
+			"8.8.8.8:6379", false,
+		},
 		{"private", Config{}, "10.1.2.3:443", false},
 		{"private opened", Config{AllowPrivate: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}}, "10.1.2.3:443", true},
-		{"private opened, mapped", Config{AllowPrivate: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}}, "[::ffff:10.1.2.3]:443", true},
-		{"private opened, other port", Config{AllowPrivate: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}}, "10.1.2.3:6379", false},
+		{
+			"private opened, mapped", Config{AllowPrivate: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}},
+			"[::ffff:10.1.2.3]:443", true,
+		},
+		{
+			"private opened, other port", Config{AllowPrivate: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}},
+			"10.1.2.3:6379", false,
+		},
 		{"other private", Config{AllowPrivate: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}}, "10.2.2.3:443", false},
 		{"loopback", Config{}, "127.0.0.1:443", false},
 		{"loopback in dev", Config{AllowLoopback: true}, "127.0.0.1:39999", true},
@@ -127,7 +136,8 @@ func FuzzClassify(f *testing.F) {
 			return
 		}
 		unmapped := addr.Unmap()
-		special := unmapped.IsPrivate() || unmapped.IsLoopback() || unmapped.IsMulticast() || unmapped.IsLinkLocalUnicast() || unmapped.IsUnspecified()
+		special := unmapped.IsPrivate() || unmapped.IsLoopback() || unmapped.IsMulticast() ||
+			unmapped.IsLinkLocalUnicast() || unmapped.IsUnspecified()
 		if special && classifier.classify(addr) == public {
 			t.Fatalf("%s is special-use but was classified as public", addr)
 		}

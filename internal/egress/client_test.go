@@ -102,7 +102,8 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			tt.cfg.Resolver = resolver
 			c := newTestClient(t, tt.cfg)
 			var v any
-			err := c.ValidateURL(t.Context(), tt.url) // only URLs that this test serves are requested; the others are just validated
+			// only URLs that this test serves are requested; the others are just validated
+			err := c.ValidateURL(t.Context(), tt.url)
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)
 			}
@@ -113,7 +114,8 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 				t.Fatalf("error = %v (%#v), want %v", err, err, tt.want)
 			}
 			refused := tt.want == ErrRefusedURL || tt.want == ErrRefusedAddress
-			if validateErr := c.ValidateURL(t.Context(), tt.url); tt.want != nil && (refused && !errors.Is(validateErr, tt.want) || !refused && validateErr != nil) {
+			if validateErr := c.ValidateURL(t.Context(), tt.url); tt.want != nil &&
+				(refused && !errors.Is(validateErr, tt.want) || !refused && validateErr != nil) {
 				t.Errorf("ValidateURL = %v, want %v", validateErr, tt.want)
 			}
 			for _, leak := range []string{"127.0.0", "169.254", "10.0.0.1", "secret", "dial", "lookup"} {
@@ -317,7 +319,9 @@ func TestClient_sendsConcurrentRequestsToOneHost(t *testing.T) {
 func TestClient_setsUserAgent(t *testing.T) {
 	url := startServer(t, func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.UserAgent()) })
 	const customAgent = "Domicile (+https://eu.example.com)"
-	for _, test := range []struct{ configured, own, want string }{{"", "", "Domicile"}, {customAgent, "", customAgent}, {customAgent, "curl", "curl"}} {
+	for _, test := range []struct{ configured, own, want string }{
+		{"", "", "Domicile"}, {customAgent, "", customAgent}, {customAgent, "curl", "curl"},
+	} {
 		cfg := loopbackConfig()
 		cfg.UserAgent = test.configured
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
@@ -343,7 +347,8 @@ func TestClient_setsUserAgent(t *testing.T) {
 // being idle.
 func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	cfg := New(Config{}).cfg
-	if cfg.ConnectTimeout < 2*nextServerDelay+3*time.Second || cfg.HeaderTimeout < 10*time.Second || cfg.TotalTimeout < cfg.HeaderTimeout+cfg.ConnectTimeout {
+	if cfg.ConnectTimeout < 2*nextServerDelay+3*time.Second || cfg.HeaderTimeout < 10*time.Second ||
+		cfg.TotalTimeout < cfg.HeaderTimeout+cfg.ConnectTimeout {
 		t.Errorf("%+v", cfg)
 	}
 }
@@ -432,7 +437,8 @@ func TestAttack38_dial(t *testing.T) {
 		t.Fatal(err)
 	}
 	conn.Close()
-	if _, err := newTestClient(t, loopbackConfig()).Dial(t.Context(), "udp", l.Addr().String()); !errors.Is(err, ErrRefusedAddress) {
+	if _, err := newTestClient(t, loopbackConfig()).Dial(t.Context(), "udp", l.Addr().String()); !errors.Is(err,
+		ErrRefusedAddress) {
 		t.Errorf("udp dial = %v", err)
 	}
 }

@@ -88,7 +88,8 @@ func (t *Counter) Add(c api.Called) {
 	if i, known := t.index[key]; known {
 		row := &t.rows[i]
 		row.Count += c.Count
-		row.First, row.Last = slices.MinFunc([]time.Time{row.First, c.First}, time.Time.Compare), slices.MaxFunc([]time.Time{row.Last, c.Last}, time.Time.Compare)
+		row.First, row.Last = slices.MinFunc([]time.Time{row.First, c.First},
+			time.Time.Compare), slices.MaxFunc([]time.Time{row.Last, c.Last}, time.Time.Compare)
 		return
 	}
 	c.Host, c.Address = key[1], key[2]

@@ -41,7 +41,8 @@ func TestCounter_bounded(t *testing.T) {
 	}
 	counter.count(ToApplication, "0", "0")
 	rows := counter.Rows()
-	if last := rows[len(rows)-1]; len(rows) != maxHosts+1 || rows[0].Count != 2 || rows[maxAddresses].Address != overflowLabel || last.Host != overflowLabel || last.Count != 100 {
+	if last := rows[len(rows)-1]; len(rows) != maxHosts+1 || rows[0].Count != 2 ||
+		rows[maxAddresses].Address != overflowLabel || last.Host != overflowLabel || last.Count != 100 {
 		t.Errorf("%d rows, from %+v to %+v", len(rows), rows[0], last)
 	}
 }

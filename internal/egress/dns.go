@@ -39,12 +39,16 @@ func NewResolver(cfg DNSConfig) (*Resolver, error) {
 			return nil, fmt.Errorf("DNS server %q must be host:port", server)
 		}
 		if address, err := netip.ParseAddrPort(server); err == nil {
-			r.servers = append(r.servers, newNameservers(func() []netip.AddrPort { return []netip.AddrPort{address} }).resolver())
+			r.servers = append(r.servers,
+				newNameservers(func() []netip.AddrPort { return []netip.AddrPort{address} }).resolver())
 			continue
 		}
-		r.servers = append(r.servers, &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return Dial(ctx, ToDNS, network, server)
-		}})
+		r.servers = append(r.servers, &net.Resolver{
+			PreferGo: true,
+			Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+				return Dial(ctx, ToDNS, network, server)
+			},
+		})
 	}
 	if len(r.servers) == 0 {
 		r.servers = []*net.Resolver{newNameservers(systemServers).resolver()}

@@ -35,14 +35,20 @@ func TestResolver_returnsTXTRecords(t *testing.T) {
 	}{
 		"no such name": {func(*dnstest.Server) {}, nil, false},
 		"another name": {func(s *dnstest.Server) { s.SetTXT("acme.example", "a") }, nil, false},
-		"no record":    {func(s *dnstest.Server) { s.SetTXTStrings("acme.example", "a"); s.SetTXT(challengeName) }, nil, false},
-		"one":          {func(s *dnstest.Server) { s.SetTXT(challengeName, "a") }, []string{"a"}, false},
-		"several":      {func(s *dnstest.Server) { s.SetTXT(challengeName, "a", "", "b c") }, []string{"a", "", "b c"}, false},
-		"split":        {func(s *dnstest.Server) { s.SetTXTStrings(challengeName, "ab", "", "cd") }, []string{"abcd"}, false},
-		"long":         {func(s *dnstest.Server) { s.SetTXT(challengeName, long) }, []string{long}, false},
-		"over TCP":     {func(s *dnstest.Server) { s.SetTXT(challengeName, long, long) }, []string{long, long}, true},
-		"too long":     {func(s *dnstest.Server) { s.SetTXT(challengeName, long+long) }, []string{(long + long)[:512]}, true},
-		"too many":     {func(s *dnstest.Server) { s.SetTXT(challengeName, slices.Repeat([]string{"a"}, 100)...) }, slices.Repeat([]string{"a"}, 20), true},
+		"no record": {func(s *dnstest.Server) {
+			s.SetTXTStrings("acme.example", "a")
+			s.SetTXT(challengeName)
+		}, nil, false},
+		"one":      {func(s *dnstest.Server) { s.SetTXT(challengeName, "a") }, []string{"a"}, false},
+		"several":  {func(s *dnstest.Server) { s.SetTXT(challengeName, "a", "", "b c") }, []string{"a", "", "b c"}, false},
+		"split":    {func(s *dnstest.Server) { s.SetTXTStrings(challengeName, "ab", "", "cd") }, []string{"abcd"}, false},
+		"long":     {func(s *dnstest.Server) { s.SetTXT(challengeName, long) }, []string{long}, false},
+		"over TCP": {func(s *dnstest.Server) { s.SetTXT(challengeName, long, long) }, []string{long, long}, true},
+		"too long": {func(s *dnstest.Server) { s.SetTXT(challengeName, long+long) }, []string{(long + long)[:512]}, true},
+		"too many": {
+			func(s *dnstest.Server) { s.SetTXT(challengeName, slices.Repeat([]string{"a"}, 100)...) },
+			slices.Repeat([]string{"a"}, 20), true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := dnstest.New(t)
@@ -59,11 +65,14 @@ func TestResolver_returnsTXTRecords(t *testing.T) {
 }
 
 func TestResolver_queriesEachServer(t *testing.T) {
-	good, empty, failing := dnstest.New(t), dnstest.New(t), dnstest.New(t)
+	good := dnstest.New(t)
+	empty := dnstest.New(t)
+	failing := dnstest.New(t)
 	good.SetTXT(challengeName, "a")
 	failing.SetMode(dnstest.Failing)
 	answers := newTestResolver(t, good, empty, failing).LookupTXT(t.Context(), challengeName)
-	if len(answers) != 3 || !slices.Equal(answers[0].Records, []string{"a"}) || answers[1].Records != nil || answers[1].Err != nil {
+	if len(answers) != 3 || !slices.Equal(answers[0].Records, []string{"a"}) || answers[1].Records != nil ||
+		answers[1].Err != nil {
 		t.Fatalf("answers %+v", answers)
 	}
 	if !errors.Is(answers[2].Err, egress.ErrUnresolved) {

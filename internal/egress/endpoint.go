@@ -45,7 +45,9 @@ func (p pinnedTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		if req.Body != nil {
 			_ = req.Body.Close()
 		}
-		return nil, &Error{Reason: ErrRefusedURL, Cause: fmt.Errorf("%s://%s is not %s://%s", req.URL.Scheme, req.URL.Host, p.scheme, p.host)}
+		return nil, &Error{
+			Reason: ErrRefusedURL, Cause: fmt.Errorf("%s://%s is not %s://%s", req.URL.Scheme, req.URL.Host, p.scheme, p.host),
+		}
 	}
 	resp, err := p.next.RoundTrip(req)
 	if err != nil {

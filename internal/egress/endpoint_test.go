@@ -10,7 +10,9 @@ import (
 )
 
 func TestForEndpoint_reachesOnlyItsEndpoint(t *testing.T) {
-	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another server was called") }))
+	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("another server was called")
+	}))
 	defer other.Close()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/large" {
@@ -37,7 +39,9 @@ func TestForEndpoint_reachesOnlyItsEndpoint(t *testing.T) {
 	if status, err := get(client, server.URL); status != http.StatusFound || err != nil {
 		t.Errorf("a redirect: %d, %v", status, err)
 	}
-	for address, want := range map[string]error{other.URL: ErrRefusedURL, "https://" + endpoint.Host: ErrRefusedURL, server.URL + "/large": ErrTooLarge} {
+	for address, want := range map[string]error{
+		other.URL: ErrRefusedURL, "https://" + endpoint.Host: ErrRefusedURL, server.URL + "/large": ErrTooLarge,
+	} {
 		if _, err := get(client, address); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", address, err, want)
 		}

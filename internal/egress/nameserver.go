@@ -130,7 +130,9 @@ func (q *queryConn) Read(buf []byte) (int, error) {
 		if err != nil {
 			return n, err
 		}
-		i := slices.IndexFunc(q.servers, func(server netip.AddrPort) bool { return normalizeAddr(server) == normalizeAddr(from) })
+		i := slices.IndexFunc(q.servers, func(server netip.AddrPort) bool {
+			return normalizeAddr(server) == normalizeAddr(from)
+		})
 		if i < 0 || n < headerSize || !bytes.HasPrefix(q.message, buf[:2]) {
 			continue
 		}

@@ -89,7 +89,8 @@ func TestParseServers(t *testing.T) {
 		"": "", "search acme.example\nnameserver 192.0.2.1\n": "192.0.2.1:53",
 		"nameserver\t192.0.2.1 # first\r\n nameserver 2001:db8::1\n;nameserver 192.0.2.2\nnameserver": "192.0.2.1:53 [2001:db8::1]:53",
 		"nameserver fe80::1%eth0\nnameserver x\nnameserver ::ffff:192.0.2.3":                          "[fe80::1%eth0]:53 192.0.2.3:53",
-		strings.Repeat("nameserver 192.0.2.1\n", 5):                                                   "192.0.2.1:53 192.0.2.1:53 192.0.2.1:53",
+		strings.Repeat("nameserver 192.0.2.1\n",
+			5): "192.0.2.1:53 192.0.2.1:53 192.0.2.1:53",
 	} {
 		var got []string
 		for _, server := range parseServers(conf) {

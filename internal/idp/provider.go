@@ -79,7 +79,8 @@ const (
 	FailureConsent       Failure = "consent"        // the organization has not consented to the application
 	FailureSecretExpired Failure = "secret_expired" // the client secret has expired
 	FailureSecretWrong   Failure = "secret_wrong"   // the client secret is wrong
-	FailureExpired       Failure = "expired"        // the sign-in page was open for too long or in two tabs; a retry will succeed
+	// the sign-in page was open for too long or in two tabs; a retry will succeed
+	FailureExpired Failure = "expired"
 )
 
 //go:embed providers.json

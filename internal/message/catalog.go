@@ -22,7 +22,9 @@ func NewCatalog(formats []string) *Catalog {
 	c := &Catalog{}
 	for _, format := range formats {
 		literals, verbs := splitFormat(format)
-		c.patterns = append(c.patterns, pattern{format, literals, verbs, len(strings.Join(literals, "")) + 2*strings.Count(string(verbs), "q")})
+		c.patterns = append(c.patterns, pattern{
+			format, literals, verbs, len(strings.Join(literals, "")) + 2*strings.Count(string(verbs), "q"),
+		})
 	}
 	slices.SortFunc(c.patterns, func(a, b pattern) int { return cmp.Or(b.length-a.length, cmp.Compare(a.format, b.format)) })
 	return c

@@ -46,7 +46,9 @@ func TestResolveCommit(t *testing.T) {
 			t.Errorf("%s: commit %q, want %q", name, got, tc.want)
 		}
 	}
-	for _, tc := range [][3]string{{"v0.3", hash, "v0.3"}, {"v0.3-dev", hash, "v0.3-dev+0123456789ab"}, {"v0.3-dev", "", "v0.3-dev"}} {
+	for _, tc := range [][3]string{
+		{"v0.3", hash, "v0.3"}, {"v0.3-dev", hash, "v0.3-dev+0123456789ab"}, {"v0.3-dev", "", "v0.3-dev"},
+	} {
 		if got := formatVersion(tc[0], tc[1]); got != tc[2] {
 			t.Errorf("formatVersion(%s, %s) = %s, want %s", tc[0], tc[1], got, tc[2])
 		}

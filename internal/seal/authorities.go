@@ -153,7 +153,9 @@ func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identit
 
 func (a *Authorities) isRevoked(leaf *x509.Certificate) bool {
 	return slices.ContainsFunc(a.revocations, func(list *x509.RevocationList) bool {
-		return slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(leaf.SerialNumber) == 0 })
+		return slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool {
+			return e.SerialNumber.Cmp(leaf.SerialNumber) == 0
+		})
 	})
 }
 
@@ -184,7 +186,9 @@ func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at 
 	for _, certificate := range a.certificates {
 		roots.AddCert(certificate)
 	}
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at}); err != nil {
+	if _, err := leaf.Verify(x509.VerifyOptions{
+		Roots: roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: at,
+	}); err != nil {
 		return Identity{}, fmt.Errorf("certificate of %s: %w", node.Node, translateChainError(leaf, err))
 	}
 	if a.isRevoked(leaf) {
@@ -200,7 +204,8 @@ func translateChainError(leaf *x509.Certificate, err error) error {
 		return ErrUnknownAuthority
 	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
-		return fmt.Errorf("%w (valid from %s to %s)", ErrExpired, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+		return fmt.Errorf("%w (valid from %s to %s)", ErrExpired, leaf.NotBefore.Format(time.RFC3339),
+			leaf.NotAfter.Format(time.RFC3339))
 	}
 	return err
 }

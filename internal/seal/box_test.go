@@ -156,7 +156,8 @@ func BenchmarkBox_Seal1KB(b *testing.B) {
 
 func BenchmarkBox_Open1KB(b *testing.B) {
 	box := GenerateKeyring().Box("log")
-	sealed, dst := box.Seal(nil, make([]byte, 1024), nil), make([]byte, 0, 1024)
+	sealed := box.Seal(nil, make([]byte, 1024), nil)
+	dst := make([]byte, 0, 1024)
 	b.SetBytes(1024)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -199,8 +200,10 @@ func TestBox_SealSame(t *testing.T) {
 	}
 	const headerLen = 1 + 4 + 32 // the header determines the key, and the nonce is constant
 	for name, variant := range map[string][]byte{
-		"plaintext": one.SealDeterministic(nil, []byte("ax"), []byte("c")), "aad": one.SealDeterministic(nil, []byte("ab"), []byte("x")),
-		"border": one.SealDeterministic(nil, []byte("b"), []byte("ca")), "purpose": ring.Box("other").SealDeterministic(nil, []byte("ab"), []byte("c")),
+		"plaintext": one.SealDeterministic(nil, []byte("ax"), []byte("c")),
+		"aad":       one.SealDeterministic(nil, []byte("ab"), []byte("x")),
+		"border":    one.SealDeterministic(nil, []byte("b"), []byte("ca")),
+		"purpose":   ring.Box("other").SealDeterministic(nil, []byte("ab"), []byte("c")),
 	} {
 		if bytes.Equal(variant[:headerLen], sealed[:headerLen]) {
 			t.Errorf("a different %s produced the same salt", name)

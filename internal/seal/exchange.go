@@ -41,13 +41,15 @@ func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 			return nil, err
 		}
 		key := [keySize]byte(extracted)
-		return newKeyring(deriveKeyID(key), map[keyID][keySize]byte{deriveKeyID(key): key}).Box("exchange", min(own, other), max(own, other)), nil
+		return newKeyring(deriveKeyID(key), map[keyID][keySize]byte{deriveKeyID(key): key}).Box("exchange",
+			min(own, other), max(own, other)), nil
 	}
 	return nil, ErrUnknownKey
 }
 
 func deriveExchangeKey(root [keySize]byte, id Identity) *ecdh.PrivateKey {
-	key, err := ecdh.X25519().NewPrivateKey(expand(root[:], string(joinParts("domicile exchange", id.Region, id.Cluster)), keySize))
+	key, err := ecdh.X25519().NewPrivateKey(expand(root[:],
+		string(joinParts("domicile exchange", id.Region, id.Cluster)), keySize))
 	if err != nil {
 		panic(err) // any 32 bytes are a valid key
 	}

@@ -22,7 +22,8 @@ func TestKeyring_rotation(t *testing.T) {
 			t.Errorf("the rotated ring opens %q as %q, %v", text, got.Reveal(), err)
 		}
 	}
-	if _, err := first.Open(testScope, fresh); !errors.Is(err, ErrUnknownKey) || !strings.Contains(err.Error(), second.ActiveID()) {
+	if _, err := first.Open(testScope, fresh); !errors.Is(err, ErrUnknownKey) ||
+		!strings.Contains(err.Error(), second.ActiveID()) {
 		t.Errorf("the old ring opened the new secret: %v", err)
 	}
 

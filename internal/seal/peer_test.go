@@ -40,7 +40,9 @@ func loadPeer(dir string) (*PeerCredentials, error) {
 
 // handshake connects a TLS client to a server over loopback and sends one byte in each direction. It returns the
 // connection state and error of each side.
-func handshake(t *testing.T, server, client *tls.Config) (serverState, clientState tls.ConnectionState, serverErr, clientErr error) {
+func handshake(
+	t *testing.T, server, client *tls.Config,
+) (serverState, clientState tls.ConnectionState, serverErr, clientErr error) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -89,7 +91,8 @@ func exchange(ctx context.Context, conn *tls.Conn) (tls.ConnectionState, error) 
 
 func TestPeerTLS_sameRegion(t *testing.T) {
 	us := newRegion(t, "us")
-	a, b := newPeer(t, t.TempDir(), us, "n1"), newPeer(t, t.TempDir(), us, "n2")
+	a := newPeer(t, t.TempDir(), us, "n1")
+	b := newPeer(t, t.TempDir(), us, "n2")
 	server, client := a.ServerConfig(), b.ClientConfig("n1")
 	server.NextProtos, client.NextProtos = []string{"raft", "link"}, []string{"link"}
 	serverState, clientState, serverErr, clientErr := handshake(t, server, client)
@@ -110,7 +113,9 @@ func TestPeerTLS_sameRegion(t *testing.T) {
 }
 
 func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
-	us, eu, otherUS := newRegion(t, "us"), newRegion(t, "eu"), newRegion(t, "us")
+	us := newRegion(t, "us")
+	eu := newRegion(t, "eu")
+	otherUS := newRegion(t, "us")
 	server := newPeer(t, t.TempDir(), us, "n1")
 	tests := map[string]struct {
 		outsider region
@@ -167,7 +172,8 @@ func TestPeerTLS_rejectsForgedIdentity(t *testing.T) {
 
 func TestPeerTLS_rejectsUnexpectedNode(t *testing.T) {
 	us := newRegion(t, "us")
-	a, b := newPeer(t, t.TempDir(), us, "n1"), newPeer(t, t.TempDir(), us, "n2")
+	a := newPeer(t, t.TempDir(), us, "n1")
+	b := newPeer(t, t.TempDir(), us, "n2")
 	_, _, _, err := handshake(t, a.ServerConfig(), b.ClientConfig("n3"))
 	assertErrorContains(t, err, `called node "n3", but node "n1" answered`)
 }

@@ -62,7 +62,9 @@ func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret
 //
 // node is the node's name, which consists of lowercase letters, digits, hyphens and dots. hosts lists the DNS names and
 // IP addresses at which ordinary TLS clients reach the node. Peers verify the identity instead and do not need them.
-func IssueNode(caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, now time.Time, validity time.Duration) (certPEM []byte, keyPEM Secret, err error) {
+func IssueNode(
+	caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, now time.Time, validity time.Duration,
+) (certPEM []byte, keyPEM Secret, err error) {
 	authority, err := tls.X509KeyPair(caCertPEM, []byte(caKeyPEM.Reveal()))
 	if err != nil {
 		return nil, Secret{}, fmt.Errorf("issue node certificate: authority: %w", err)

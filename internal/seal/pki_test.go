@@ -241,11 +241,14 @@ func TestSelfSignedCertificate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := certificate.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate, certificate.Signature); err != nil {
+	if err := certificate.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate,
+		certificate.Signature); err != nil {
 		t.Error(err)
 	}
-	if certificate.SignatureAlgorithm != x509.SHA256WithRSA || certificate.IsCA || certificate.KeyUsage != x509.KeyUsageDigitalSignature ||
-		certificate.Subject.CommonName != "Domicile eu" || !certificate.NotBefore.Equal(from) || !certificate.NotAfter.Equal(from.Add(time.Hour)) {
+	if certificate.SignatureAlgorithm != x509.SHA256WithRSA || certificate.IsCA ||
+		certificate.KeyUsage != x509.KeyUsageDigitalSignature ||
+		certificate.Subject.CommonName != "Domicile eu" || !certificate.NotBefore.Equal(from) ||
+		!certificate.NotAfter.Equal(from.Add(time.Hour)) {
 		t.Errorf("%+v", certificate)
 	}
 	if public, ok := key.Public().(*rsa.PublicKey); !ok || !public.Equal(certificate.PublicKey) {

@@ -10,8 +10,11 @@ import (
 
 func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 	ring := GenerateKeyring()
-	box, clone, first := ring.Box("cookie"), ring.Clone(), ring.ActiveID()
-	id, scope := Identity{Region: "eu", Cluster: "c"}, Scope{Region: "eu", Cluster: "c", Row: "r", Field: "f"}
+	box := ring.Box("cookie")
+	clone := ring.Clone()
+	first := ring.ActiveID()
+	id := Identity{Region: "eu", Cluster: "c"}
+	scope := Scope{Region: "eu", Cluster: "c", Row: "r", Field: "f"}
 	old, public := box.Seal(nil, []byte("old"), nil), ring.PublicKey(id)
 
 	next := ring.Rotate()

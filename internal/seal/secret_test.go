@@ -168,7 +168,8 @@ func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	for content, want := range map[string]string{
 		testSecret + "\r\n": "", "\u200b" + testSecret + "\u00a0\n": "", "\uFEFF\r\n " + testSecret + "\r\n\r\n": "",
-		testSecret + "\n" + testSecret + "\n": "has 2 lines", testSecret + "\r\n# for us\r\n": "has 2 lines", testSecret + "\u200b" + testSecret: "an invisible character (U+200B)",
+		testSecret + "\n" + testSecret + "\n": "has 2 lines", testSecret + "\r\n# for us\r\n": "has 2 lines",
+		testSecret + "\u200b" + testSecret: "an invisible character (U+200B)",
 	} {
 		writeFile(t, path, content, 0o600)
 		got, err := ReadTokenFile(path)

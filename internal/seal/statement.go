@@ -32,7 +32,10 @@ func (s *signature) message(text []byte) []byte {
 var statementAlgorithms = map[x509.PublicKeyAlgorithm]struct {
 	signature x509.SignatureAlgorithm
 	hash      crypto.Hash
-}{x509.ECDSA: {x509.ECDSAWithSHA256, crypto.SHA256}, x509.RSA: {x509.SHA256WithRSA, crypto.SHA256}, x509.Ed25519: {x509.PureEd25519, 0}}
+}{
+	x509.ECDSA: {x509.ECDSAWithSHA256, crypto.SHA256}, x509.RSA: {x509.SHA256WithRSA, crypto.SHA256},
+	x509.Ed25519: {x509.PureEd25519, 0},
+}
 
 // Sign signs text with the node's key and returns the text followed by a signature line. The text must end with a
 // newline.
@@ -40,7 +43,8 @@ func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
 	pair := p.latestFiles().pair
 	s := signature{At: now.UTC().Truncate(time.Second), Certificate: pair.Leaf.Raw}
 	var err error
-	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.message(text), statementAlgorithms[pair.Leaf.PublicKeyAlgorithm].hash)
+	s.Signature, err = crypto.SignMessage(pair.PrivateKey.(crypto.Signer), rand.Reader, s.message(text),
+		statementAlgorithms[pair.Leaf.PublicKeyAlgorithm].hash)
 	if err != nil {
 		return nil, fmt.Errorf("sign: %w", err)
 	}

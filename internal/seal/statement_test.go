@@ -20,7 +20,9 @@ func mustSign(t testing.TB, node *PeerCredentials, at time.Time) []byte {
 func TestStatement(t *testing.T) {
 	node := newPeer(t, t.TempDir(), newRegion(t, "eu"), "eu-1")
 	signed := mustSign(t, node, time.Now())
-	for _, saved := range [][]byte{signed, bytes.TrimSpace(signed), append(bytes.ReplaceAll(signed, []byte("\n"), []byte("\r\n")), "\r\n"...)} {
+	for _, saved := range [][]byte{
+		signed, bytes.TrimSpace(signed), append(bytes.ReplaceAll(signed, []byte("\n"), []byte("\r\n")), "\r\n"...),
+	} {
 		if s, err := node.Authorities().Verify(saved); err != nil || string(s.Text) != statementText || s.By.Node != "eu-1" {
 			t.Errorf("%q: %+v, %v", saved, s, err)
 		}

@@ -56,9 +56,10 @@ func TestStream_detectsTampering(t *testing.T) {
 	}
 	head := sealed[:headerSize]
 	tests := map[string][]byte{
-		"first chunks swapped":         join(head, chunk(sealed, 1), chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
-		"a chunk missing":              join(head, chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
-		"a chunk repeated":             join(head, chunk(sealed, 0), chunk(sealed, 0), chunk(sealed, 1), chunk(sealed, 2), chunk(sealed, 3)),
+		"first chunks swapped": join(head, chunk(sealed, 1), chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
+		"a chunk missing":      join(head, chunk(sealed, 0), chunk(sealed, 2), chunk(sealed, 3)),
+		"a chunk repeated": join(head, chunk(sealed, 0), chunk(sealed, 0), chunk(sealed, 1),
+			chunk(sealed, 2), chunk(sealed, 3)),
 		"last chunk first":             join(head, chunk(sealed, 3), chunk(sealed, 0), chunk(sealed, 1), chunk(sealed, 2)),
 		"chunk of another stream":      join(head, chunk(other, 0), chunk(sealed, 1), chunk(sealed, 2), chunk(sealed, 3)),
 		"header of another stream":     join(other[:headerSize], sealed[headerSize:]),

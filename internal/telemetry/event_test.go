@@ -147,7 +147,8 @@ func TestNewLogger(t *testing.T) {
 	logger.Debug("hidden")
 	level.Set(slog.LevelDebug)
 	logger.Debug("shown", "k", "v")
-	if got := out.String(); !bytes.Contains(out.Bytes(), []byte("msg=shown node=n1 g.k=v")) || bytes.Contains(out.Bytes(), []byte("hidden")) {
+	if got := out.String(); !bytes.Contains(out.Bytes(), []byte("msg=shown node=n1 g.k=v")) ||
+		bytes.Contains(out.Bytes(), []byte("hidden")) {
 		t.Errorf("log %q", got)
 	}
 }

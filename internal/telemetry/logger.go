@@ -35,7 +35,8 @@ func formatDurations(attrs []slog.Attr) (changed bool) {
 	for i := range attrs {
 		switch value := attrs[i].Value.Resolve(); value.Kind() {
 		case slog.KindDuration:
-			attrs[i].Value, changed = slog.StringValue(value.Duration().String()), true
+			attrs[i].Value = slog.StringValue(value.Duration().String())
+			changed = true
 		case slog.KindGroup:
 			if group := slices.Clone(value.Group()); formatDurations(group) {
 				attrs[i].Value, changed = slog.GroupValue(group...), true

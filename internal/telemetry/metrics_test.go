@@ -113,7 +113,9 @@ func TestLabelIndexes(t *testing.T) {
 			t.Errorf("methodIndex(%s) = %d, want %d", name, got, i)
 		}
 	}
-	for status, want := range map[int]string{0: "other", 99: "other", 100: "1xx", 204: "2xx", 303: "3xx", 404: "4xx", 503: "5xx", 600: "other", -1: "other"} {
+	for status, want := range map[int]string{
+		0: "other", 99: "other", 100: "1xx", 204: "2xx", 303: "3xx", 404: "4xx", 503: "5xx", 600: "other", -1: "other",
+	} {
 		if got := statusNames()[statusIndex(status)]; got != want {
 			t.Errorf("status %d is %s, want %s", status, got, want)
 		}
@@ -132,7 +134,8 @@ func TestRaftSink(t *testing.T) {
 	hashicorp.MeasureSince([]string{"raft", "commitTime"}, begin)
 	hashicorp.AddSample([]string{"raft", "leader", "lastContact"}, 20)
 	hashicorp.AddSample([]string{"raft", "thread", "main", "saturation"}, 0.5)
-	hashicorp.MeasureSinceWithLabels([]string{"raft", "replication", "appendEntries", "rpc"}, begin, []hashicorp.Label{{Name: "peer_id", Value: "n2"}})
+	hashicorp.MeasureSinceWithLabels([]string{"raft", "replication", "appendEntries", "rpc"}, begin,
+		[]hashicorp.Label{{Name: "peer_id", Value: "n2"}})
 	hashicorp.AddSample([]string{"raft", "replication", "appendEntries", "rpc", "n2"}, 1)
 	hashicorp.SetGauge([]string{"raft", "unknown", strings.Repeat("long", 64)}, 1)
 	armon.MeasureSince([]string{"raft", "boltdb", "storeLogs"}, begin)

@@ -103,7 +103,9 @@ func TestOps(t *testing.T) {
 
 func TestOps_emptyConfig(t *testing.T) {
 	url := startOps(t, OpsConfig{})
-	for path, want := range map[string]int{"/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/debug/loglevel": 404} {
+	for path, want := range map[string]int{
+		"/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/debug/loglevel": 404,
+	} {
 		if got, _ := doRequest(t, "GET", url+path, ""); got != want {
 			t.Errorf("%s = %d, want %d", path, got, want)
 		}

@@ -49,13 +49,16 @@ func (f *failureLog) record(err error, count int) {
 }
 
 // ExportMetrics sends the metrics from gatherer to a collector once a minute, until stop is called.
-func ExportMetrics(ctx context.Context, cfg ExportConfig, gatherer prometheus.Gatherer) (stop func(context.Context) error, err error) {
+func ExportMetrics(
+	ctx context.Context, cfg ExportConfig, gatherer prometheus.Gatherer,
+) (stop func(context.Context) error, err error) {
 	collector, err := egress.NewCollector(cfg.Endpoint)
 	if err != nil {
 		return nil, err
 	}
 	exporter, err := otlpmetrichttp.New(ctx,
-		otlpmetrichttp.WithEndpointURL(cfg.Endpoint), otlpmetrichttp.WithProxy(collector.Proxy), otlpmetrichttp.WithTimeout(attemptTimeout))
+		otlpmetrichttp.WithEndpointURL(cfg.Endpoint), otlpmetrichttp.WithProxy(collector.Proxy),
+		otlpmetrichttp.WithTimeout(attemptTimeout))
 	if err != nil {
 		return nil, err
 	}
@@ -87,18 +90,23 @@ func (x *metricExporter) Export(ctx context.Context, metrics *metricdata.Resourc
 }
 
 // ExportLog returns a logger that writes both to cfg.Log and to a collector.
-func ExportLog(ctx context.Context, cfg ExportConfig, level slog.Leveler) (logger *slog.Logger, stop func(context.Context) error, err error) {
+func ExportLog(
+	ctx context.Context, cfg ExportConfig, level slog.Leveler,
+) (logger *slog.Logger, stop func(context.Context) error, err error) {
 	collector, err := egress.NewCollector(cfg.Endpoint)
 	if err != nil {
 		return nil, nil, err
 	}
 	exporter, err := otlploghttp.New(ctx,
-		otlploghttp.WithEndpointURL(cfg.Endpoint), otlploghttp.WithProxy(collector.Proxy), otlploghttp.WithTimeout(attemptTimeout))
+		otlploghttp.WithEndpointURL(cfg.Endpoint), otlploghttp.WithProxy(collector.Proxy),
+		otlploghttp.WithTimeout(attemptTimeout))
 	if err != nil {
 		return nil, nil, err
 	}
 	provider := sdklog.NewLoggerProvider(
-		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{exporter, collector, failureLog{subject: "log lines", log: cfg.Log}})),
+		sdklog.WithProcessor(sdklog.NewBatchProcessor(&logExporter{
+			exporter, collector, failureLog{subject: "log lines", log: cfg.Log},
+		})),
 		sdklog.WithResource(cfg.Source.resource()))
 	handler := levelFilter{otelslog.NewHandler("domicile", otelslog.WithLoggerProvider(provider)), level}
 	return slog.New(slog.NewMultiHandler(cfg.Log.Handler(), handler)), ignoreError(provider.Shutdown), nil

@@ -70,7 +70,9 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 func TestExport_logsOutageOnce(t *testing.T) {
 	c := newFakeCollector(t)
 	var log bytes.Buffer
-	tracing, err := NewTracing(t.Context(), TraceConfig{Endpoint: c.URL, Sample: 1, Log: slog.New(slog.NewTextHandler(&log, nil))})
+	tracing, err := NewTracing(t.Context(), TraceConfig{
+		Endpoint: c.URL, Sample: 1, Log: slog.New(slog.NewTextHandler(&log, nil)),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +91,8 @@ func TestExport_logsOutageOnce(t *testing.T) {
 	c.setDown(false)
 	exportSpans(3)
 	lines := strings.Split(strings.TrimSpace(log.String()), "\n")
-	if len(lines) != 2 || !strings.Contains(lines[0], "spans not exported") || !strings.Contains(lines[1], "spans exported again") || !strings.Contains(lines[1], "lost=5") {
+	if len(lines) != 2 || !strings.Contains(lines[0], "spans not exported") ||
+		!strings.Contains(lines[1], "spans exported again") || !strings.Contains(lines[1], "lost=5") {
 		t.Errorf("unexpected log output:\n%s", log.String())
 	}
 	if err := tracing.Shutdown(t.Context()); err != nil {
@@ -114,7 +117,9 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 	}
 	logger.With("organization", "acme").Info("for both")
 	logger.Debug("for nobody")
-	for _, stop := range []func() error{func() error { return stopMetrics(t.Context()) }, func() error { return stopLog(t.Context()) }} {
+	for _, stop := range []func() error{
+		func() error { return stopMetrics(t.Context()) }, func() error { return stopLog(t.Context()) },
+	} {
 		if err := stop(); err != nil {
 			t.Error(err)
 		}
@@ -122,7 +127,8 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 	if got := c.paths["/v1/metrics"]; !strings.Contains(got, "domicile_build_info") || !strings.Contains(got, "us-1") {
 		t.Errorf("exported metrics: %q", got)
 	}
-	if got := c.paths["/v1/logs"]; !strings.Contains(got, "for both") || !strings.Contains(got, "acme") || strings.Contains(got, "for nobody") {
+	if got := c.paths["/v1/logs"]; !strings.Contains(got, "for both") || !strings.Contains(got, "acme") ||
+		strings.Contains(got, "for nobody") {
 		t.Errorf("exported log lines: %q", got)
 	}
 	if !strings.Contains(output.String(), "for both") {
@@ -133,7 +139,8 @@ func TestExport_sendsMetricsAndLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	start := time.Now()
-	if err := stopMetrics(t.Context()); err != nil || time.Since(start) > 15*time.Second || !strings.Contains(output.String(), "metrics not exported") {
+	if err := stopMetrics(t.Context()); err != nil || time.Since(start) > 15*time.Second ||
+		!strings.Contains(output.String(), "metrics not exported") {
 		t.Errorf("without a collector: %v after %s", err, time.Since(start))
 	}
 }

@@ -29,7 +29,9 @@ func FuzzParent(f *testing.F) {
 		if value == sampledParent && !parent.IsSampled() {
 			t.Fatal("a valid header was ignored")
 		}
-		if parent.IsValid() && (!strings.Contains(value, parent.TraceID().String()+"-"+parent.SpanID().String()) || parent.TraceState().Len() > 0) {
+		if parent.IsValid() &&
+			(!strings.Contains(value, parent.TraceID().String()+"-"+parent.SpanID().String()) ||
+				parent.TraceState().Len() > 0) {
 			t.Fatalf("%q became %v", value, parent)
 		}
 		if tracing.Parent(http.Header{"Traceparent": {value, value}}).IsValid() {

@@ -44,9 +44,18 @@ const milli = 1e-3
 func raftGauges() []raftMetric {
 	return []raftMetric{
 		{"raft.peers", "domicile_raft_peers", "Servers in the raft configuration.", 1, nil},
-		{"raft.leader.oldestLogAge", "domicile_raft_oldest_log_age_seconds", "Age of the oldest entry in the leader's log.", milli, nil},
-		{"raft.fsm.lastRestoreDuration", "domicile_raft_fsm_last_restore_seconds", "Duration of the last FSM restore.", milli, nil},
-		{"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes", "Size of the log store's free list, in bytes.", 1, nil},
+		{
+			"raft.leader.oldestLogAge", "domicile_raft_oldest_log_age_seconds",
+			"Age of the oldest entry in the leader's log.", milli, nil,
+		},
+		{
+			"raft.fsm.lastRestoreDuration", "domicile_raft_fsm_last_restore_seconds",
+			"Duration of the last FSM restore.", milli, nil,
+		},
+		{
+			"raft.boltdb.freelistBytes", "domicile_raft_boltdb_freelist_bytes",
+			"Size of the log store's free list, in bytes.", 1, nil,
+		},
 		{"raft.boltdb.freePageBytes", "domicile_raft_boltdb_free_page_bytes", "Bytes in free pages of the log store.", 1, nil},
 	}
 }
@@ -67,18 +76,48 @@ func raftSamples() []raftMetric {
 	rate := []float64{10, 100, 1000, 10_000, 100_000, 1_000_000}
 	return []raftMetric{
 		{"raft.commitTime", "domicile_raft_commit_seconds", "Time to commit an entry, on the leader.", milli, fast},
-		{"raft.leader.lastContact", "domicile_raft_leader_last_contact_seconds", "Time since the leader last heard from a follower.", milli, fast},
-		{"raft.leader.dispatchLog", "domicile_raft_leader_dispatch_seconds", "Time the leader takes to store entries.", milli, fast},
-		{"raft.fsm.applyBatch", "domicile_raft_fsm_apply_seconds", "Time the FSM takes to apply a batch of entries.", milli, fast},
+		{
+			"raft.leader.lastContact", "domicile_raft_leader_last_contact_seconds",
+			"Time since the leader last heard from a follower.", milli, fast,
+		},
+		{
+			"raft.leader.dispatchLog", "domicile_raft_leader_dispatch_seconds",
+			"Time the leader takes to store entries.", milli, fast,
+		},
+		{
+			"raft.fsm.applyBatch", "domicile_raft_fsm_apply_seconds", "Time the FSM takes to apply a batch of entries.",
+			milli, fast,
+		},
 		{"raft.fsm.applyBatchNum", "domicile_raft_fsm_apply_entries", "Entries per batch applied by the FSM.", 1, size},
-		{"raft.rpc.installSnapshot", "domicile_raft_install_snapshot_seconds", "Time to install a snapshot sent by the leader.", milli, slow},
-		{"raft.rpc.appendEntries.storeLogs", "domicile_raft_follower_store_seconds", "Time a follower takes to store entries.", milli, fast},
-		{"raft.replication.appendEntries.rpc", "domicile_raft_replication_seconds", "Round-trip time of replicating entries to a follower.", milli, fast},
-		{"raft.thread.main.saturation", "domicile_raft_main_saturation_ratio", "Share of time that raft's main goroutine is busy.", 1, ratio},
-		{"raft.thread.fsm.saturation", "domicile_raft_fsm_saturation_ratio", "Share of time that raft's FSM goroutine is busy.", 1, ratio},
-		{"raft.boltdb.storeLogs", "domicile_raft_boltdb_store_seconds", "Time to write entries to the log store, fsync included.", milli, fast},
+		{
+			"raft.rpc.installSnapshot", "domicile_raft_install_snapshot_seconds",
+			"Time to install a snapshot sent by the leader.", milli, slow,
+		},
+		{
+			"raft.rpc.appendEntries.storeLogs", "domicile_raft_follower_store_seconds",
+			"Time a follower takes to store entries.", milli, fast,
+		},
+		{
+			"raft.replication.appendEntries.rpc", "domicile_raft_replication_seconds",
+			"Round-trip time of replicating entries to a follower.", milli, fast,
+		},
+		{
+			"raft.thread.main.saturation", "domicile_raft_main_saturation_ratio",
+			"Share of time that raft's main goroutine is busy.", 1, ratio,
+		},
+		{
+			"raft.thread.fsm.saturation", "domicile_raft_fsm_saturation_ratio",
+			"Share of time that raft's FSM goroutine is busy.", 1, ratio,
+		},
+		{
+			"raft.boltdb.storeLogs", "domicile_raft_boltdb_store_seconds",
+			"Time to write entries to the log store, fsync included.", milli, fast,
+		},
 		{"raft.boltdb.logsPerBatch", "domicile_raft_boltdb_batch_entries", "Entries per write to the log store.", 1, size},
-		{"raft.boltdb.writeCapacity", "domicile_raft_boltdb_write_capacity", "Entries per second that the log store could write.", 1, rate},
+		{
+			"raft.boltdb.writeCapacity", "domicile_raft_boltdb_write_capacity",
+			"Entries per second that the log store could write.", 1, rate,
+		},
 	}
 }
 
@@ -111,10 +150,12 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 func (s *RaftSink) Install() error {
 	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
 	// milliseconds.
-	if _, err := hashicorp.NewGlobal(&hashicorp.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, hashicorpSink{s}); err != nil {
+	if _, err := hashicorp.NewGlobal(&hashicorp.Config{TimerGranularity: time.Millisecond, FilterDefault: true},
+		hashicorpSink{s}); err != nil {
 		return fmt.Errorf("install raft metrics: %w", err)
 	}
-	if _, err := armon.NewGlobal(&armon.Config{TimerGranularity: time.Millisecond, FilterDefault: true}, armonSink{s}); err != nil {
+	if _, err := armon.NewGlobal(&armon.Config{TimerGranularity: time.Millisecond, FilterDefault: true},
+		armonSink{s}); err != nil {
 		return fmt.Errorf("install log store metrics: %w", err)
 	}
 	return nil

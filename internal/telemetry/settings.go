@@ -54,7 +54,9 @@ func Resolve(file FileSettings, getenv func(string) string) Settings {
 	if sampler.off {
 		s.Traces = ""
 	}
-	s.Sample, s.ParentBased, s.Warnings = sampler.ratio, sampler.parentBased, env.warnings
+	s.Sample = sampler.ratio
+	s.ParentBased = sampler.parentBased
+	s.Warnings = env.warnings
 	return s
 }
 
@@ -110,7 +112,8 @@ func (e *environment) collectorURL(signal, file string) string {
 		e.warn("%s is ignored: it must be an http(s) URL", name)
 		return ""
 	}
-	if protocol := cmp.Or(e.get("OTEL_EXPORTER_OTLP_"+upper+"_PROTOCOL"), e.get("OTEL_EXPORTER_OTLP_PROTOCOL")); strings.EqualFold(protocol, "grpc") {
+	if protocol := cmp.Or(e.get("OTEL_EXPORTER_OTLP_"+upper+"_PROTOCOL"),
+		e.get("OTEL_EXPORTER_OTLP_PROTOCOL")); strings.EqualFold(protocol, "grpc") {
 		e.warn("%s is ignored: its protocol is grpc, and only OTLP over HTTP is supported", name)
 		return ""
 	}

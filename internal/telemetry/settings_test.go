@@ -39,32 +39,50 @@ func TestResolve_collectors(t *testing.T) {
 			variables: "EXPORTER_OTLP_ENDPOINT=https://[::1]/in/",
 			want:      [3]string{"https://[::1]/in/v1/traces", "https://[::1]/in/v1/metrics", "https://[::1]/in/v1/logs"},
 		},
-		"a signal's URL gets no path": {variables: baseVariable + tracesVariable + "http://127.0.0.3", want: [3]string{"http://127.0.0.3/", metrics, logs}},
-		"a signal's path stays":       {variables: tracesVariable + "http://127.0.0.3/in/", want: [3]string{"http://127.0.0.3/in/"}},
-		"empty is unset":              {variables: baseVariable + tracesVariable, want: [3]string{traces, metrics, logs}},
+		"a signal's URL gets no path": {
+			variables: baseVariable + tracesVariable + "http://127.0.0.3", want: [3]string{"http://127.0.0.3/", metrics, logs},
+		},
+		"a signal's path stays": {
+			variables: tracesVariable + "http://127.0.0.3/in/", want: [3]string{"http://127.0.0.3/in/"},
+		},
+		"empty is unset": {variables: baseVariable + tracesVariable, want: [3]string{traces, metrics, logs}},
 		"invalid URL does not fall back": {
-			variables: baseVariable + tracesVariable + "secret@127.0.0.3:4318", want: [3]string{"", metrics, logs}, warning: "TRACES_ENDPOINT is ignored",
+			variables: baseVariable + tracesVariable + "secret@127.0.0.3:4318", want: [3]string{"", metrics, logs},
+			warning: "TRACES_ENDPOINT is ignored",
 		},
-		"none and lists":   {variables: baseVariable + "LOGS_EXPORTER=NONE METRICS_EXPORTER=console,otlp", want: [3]string{traces, metrics}},
-		"another exporter": {variables: baseVariable + "METRICS_EXPORTER=prometheus", want: [3]string{traces, "", logs}, warning: "counts as none"},
-		"grpc":             {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "grpc"},
+		"none and lists": {
+			variables: baseVariable + "LOGS_EXPORTER=NONE METRICS_EXPORTER=console,otlp", want: [3]string{traces, metrics},
+		},
+		"another exporter": {
+			variables: baseVariable + "METRICS_EXPORTER=prometheus", want: [3]string{traces, "", logs},
+			warning: "counts as none",
+		},
+		"grpc": {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "grpc"},
 		"grpc except for logs": {
-			variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc EXPORTER_OTLP_LOGS_PROTOCOL=http/protobuf", want: [3]string{2: logs}, warning: "grpc",
+			variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc EXPORTER_OTLP_LOGS_PROTOCOL=http/protobuf",
+			want:      [3]string{2: logs}, warning: "grpc",
 		},
-		"disabled":           {variables: baseVariable + "SDK_DISABLED=True"},
-		"only true disables": {variables: baseVariable + "SDK_DISABLED=1", want: [3]string{traces, metrics, logs}, warning: "OTEL_SDK_DISABLED is ignored"},
-		"always_off":         {variables: baseVariable + "TRACES_SAMPLER=always_off", want: [3]string{"", metrics, logs}},
+		"disabled": {variables: baseVariable + "SDK_DISABLED=True"},
+		"only true disables": {
+			variables: baseVariable + "SDK_DISABLED=1", want: [3]string{traces, metrics, logs},
+			warning: "OTEL_SDK_DISABLED is ignored",
+		},
+		"always_off": {variables: baseVariable + "TRACES_SAMPLER=always_off", want: [3]string{"", metrics, logs}},
 		"the file wins": {
-			file: file, variables: baseVariable + tracesVariable + "http://127.0.0.3 TRACES_EXPORTER=none", want: [3]string{fileTraces, metrics, logs},
+			file: file, variables: baseVariable + tracesVariable + "http://127.0.0.3 TRACES_EXPORTER=none",
+			want: [3]string{fileTraces, metrics, logs},
 		},
-		"the file wins over disabled": {file: file, variables: baseVariable + "SDK_DISABLED=true", want: [3]string{fileTraces}, warning: "does not stop"},
+		"the file wins over disabled": {
+			file: file, variables: baseVariable + "SDK_DISABLED=true", want: [3]string{fileTraces}, warning: "does not stop",
+		},
 	} {
 		s := Resolve(test.file, fakeEnv(test.variables))
 		if got := [3]string{s.Traces, s.Metrics, s.Logs}; got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 		warnings := strings.Join(s.Warnings, "\n")
-		if len(s.Warnings) > 1 || (warnings == "") != (test.warning == "") || !strings.Contains(warnings, test.warning) || strings.Contains(warnings, "secret") {
+		if len(s.Warnings) > 1 || (warnings == "") != (test.warning == "") ||
+			!strings.Contains(warnings, test.warning) || strings.Contains(warnings, "secret") {
 			t.Errorf("%s: got the warnings %q, want %q", name, warnings, test.warning)
 		}
 	}
@@ -91,7 +109,8 @@ func TestResolve_sampler(t *testing.T) {
 		{file: new(1.0), variables: "TRACES_SAMPLER=always_off", sample: 1},
 	} {
 		s := Resolve(FileSettings{Sample: test.file}, fakeEnv(baseVariable+test.variables))
-		if s.Sample != test.sample || s.ParentBased != test.parentBased || (len(s.Warnings) > 0) != test.warned || s.Traces == "" {
+		if s.Sample != test.sample || s.ParentBased != test.parentBased || (len(s.Warnings) > 0) != test.warned ||
+			s.Traces == "" {
 			t.Errorf("%+v: got %+v", test, s)
 		}
 	}
@@ -123,7 +142,9 @@ func FuzzResolve(f *testing.F) {
 				t.Fatalf("%q is not a valid collector URL: %v", address, err)
 			}
 		}
-		file := FileSettings{Traces: "http://127.0.0.1", Metrics: "http://127.0.0.1", Logs: "http://127.0.0.1", Sample: new(0.5)}
+		file := FileSettings{
+			Traces: "http://127.0.0.1", Metrics: "http://127.0.0.1", Logs: "http://127.0.0.1", Sample: new(0.5),
+		}
 		with, without := Resolve(file, fakeEnv(env)), Resolve(file, nil)
 		if with.Service, with.Warnings = without.Service, nil; !reflect.DeepEqual(with, without) {
 			t.Fatalf("variables changed %+v to %+v", without, with)

@@ -25,7 +25,9 @@ import (
 func openTracing(t *testing.T, sample float64) (*Tracing, func() map[string]spanLine) {
 	t.Helper()
 	file := t.TempDir() + "/spans.jsonl"
-	tracing, err := NewTracing(t.Context(), TraceConfig{File: file, Sample: sample, Source: Source{Service: "domicile", Region: "eu", Node: "n1"}})
+	tracing, err := NewTracing(t.Context(), TraceConfig{
+		File: file, Sample: sample, Source: Source{Service: "domicile", Region: "eu", Node: "n1"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +73,8 @@ func TestTracing_sampled(t *testing.T) {
 	if parent.SpanID != root.SpanContext().SpanID().String() || !root.SpanContext().IsSampled() {
 		t.Errorf("root %+v", parent)
 	}
-	if !got.Error || got.Reason != "conflict" || got.Attributes["count"] != 3.0 || got.Package != "scim" || len(got.Events) != 1 {
+	if !got.Error || got.Reason != "conflict" || got.Attributes["count"] != 3.0 || got.Package != "scim" ||
+		len(got.Events) != 1 {
 		t.Errorf("child %+v", got)
 	}
 	if parent.Kind != "server" || parent.Resource["domicile.region"] != "eu" || parent.Resource["service.name"] != "domicile" {
@@ -113,7 +116,8 @@ func TestTracing_unsampledErrorIsExported(t *testing.T) {
 		got.SpanID != bad.SpanContext().SpanID().String() {
 		t.Errorf("ids %+v", got)
 	}
-	if !got.Error || got.Reason != "no_leader" || got.Attributes["a"] != "start" || got.Attributes["b"] != "late" || len(got.Events) != 1 {
+	if !got.Error || got.Reason != "no_leader" || got.Attributes["a"] != "start" || got.Attributes["b"] != "late" ||
+		len(got.Events) != 1 {
 		t.Errorf("span %+v", got)
 	}
 	if detached := spans["below"]; detached.ParentID != "" || detached.TraceID == got.TraceID {
@@ -280,7 +284,10 @@ func TestTracing_shutdownWithoutCollector(t *testing.T) {
 	_, span := tracing.Tracer("x").Start(t.Context(), "late")
 	span.End()
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { <-requests; cancel() }()
+	go func() {
+		<-requests
+		cancel()
+	}()
 	if err := tracing.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}

@@ -76,7 +76,8 @@ func checkDuplicateKeys(decoder *json.Decoder, text []byte) error {
 			current := stack[len(stack)-1]
 			if name, isString := token.(string); isString && !current.value {
 				if current.names[name] {
-					return fmt.Errorf("has a duplicate key %q at %s; remove one of them", name, formatPosition(text, int(decoder.InputOffset())))
+					return fmt.Errorf("has a duplicate key %q at %s; remove one of them", name,
+						formatPosition(text, int(decoder.InputOffset())))
 				}
 				current.names[name] = true
 			}

@@ -53,7 +53,8 @@ func TestExplainYAML_pointsOutInvisibleCharacters(t *testing.T) {
 		"a: b\nc: caf\xe9":               "broken; line 2 is in another encoding: save the file as UTF-8",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {
-		if err := ExplainYAML([]byte(text), broken); err.Error() != want && (want == "broken" || !strings.HasPrefix(err.Error(), want)) {
+		if err := ExplainYAML([]byte(text), broken); err.Error() != want &&
+			(want == "broken" || !strings.HasPrefix(err.Error(), want)) {
 			t.Errorf("%q: %v, want %s", text, err, want)
 		}
 	}
@@ -68,7 +69,9 @@ func TestSingleLine(t *testing.T) {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}
 	}
-	for text, want := range map[string]string{"a\nb\n": "has 2 lines", "a\u200bb": "has an invisible character (U+200B)", "a\tb": "has a tab", "a\x1bb": "(U+001B)"} {
+	for text, want := range map[string]string{
+		"a\nb\n": "has 2 lines", "a\u200bb": "has an invisible character (U+200B)", "a\tb": "has a tab", "a\x1bb": "(U+001B)",
+	} {
 		if got, err := SingleLine([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q became %q, %v", text, got, err)
 		}

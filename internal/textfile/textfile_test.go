@@ -24,7 +24,8 @@ func encodeUTF16(s string, low, high int) []byte {
 func TestDecode(t *testing.T) {
 	const want = "name: Zoë 😀\r\n"
 	for name, raw := range map[string][]byte{
-		"plain": []byte(want), "UTF-8 with a mark": []byte("\uFEFF" + want), "UTF-16 LE": encodeUTF16(want, 0, 8), "UTF-16 BE": encodeUTF16(want, 8, 0),
+		"plain": []byte(want), "UTF-8 with a mark": []byte("\uFEFF" + want), "UTF-16 LE": encodeUTF16(want, 0, 8),
+		"UTF-16 BE": encodeUTF16(want, 8, 0),
 	} {
 		if got, err := Decode(raw); err != nil || string(got) != want {
 			t.Errorf("%s is read as %q, %v", name, got, err)
@@ -37,7 +38,8 @@ func TestDecode(t *testing.T) {
 		t.Errorf("carriage returns became %q, %v", got, err)
 	}
 	for name, raw := range map[string][]byte{
-		"without a mark": encodeUTF16(want, 0, 8)[2:], "UTF-32": []byte("\xFF\xFE\x00\x00a\x00\x00\x00"), "cut off": []byte("\xFF\xFEa"),
+		"without a mark": encodeUTF16(want, 0, 8)[2:], "UTF-32": []byte("\xFF\xFE\x00\x00a\x00\x00\x00"),
+		"cut off":     []byte("\xFF\xFEa"),
 		"half a pair": []byte("\xFE\xFF\xD8\x00"), "two first halves": []byte("\xFE\xFF\xD8\x00\xD8\x00"),
 	} {
 		if got, err := Decode(raw); err == nil || !strings.Contains(err.Error(), "save it as UTF-8") {

@@ -78,7 +78,8 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	}
 	own.Own, own.Name, own.Wordmark = true, cmp.Or(c.Name, name), c.Name == ""
 	if c.Logo == "" {
-		dot := `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="` + own.Color + `"/></svg>`
+		dot := `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><circle cx="8" cy="8" r="7" fill="` +
+			own.Color + `"/></svg>`
 		own.Mark, own.Logo, own.Icon = "", Logo{}, own.assets.add("icon.svg", []byte(dot))
 	}
 	return own
@@ -87,10 +88,12 @@ func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 // withSettings returns a copy of b with the settings applied. The URLs of any new assets start with root.
 func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	b.assets = newAssets(root)
-	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, unicode.IsControl) {
+	if utf8.RuneCountInString(c.Name) > maxBrandName || strings.TrimSpace(c.Name) != c.Name ||
+		strings.ContainsFunc(c.Name, unicode.IsControl) {
 		return nil, newBrandError("name", "name must be a single line of at most %d characters", maxBrandName)
 	}
-	if u, err := url.Parse(c.Support); c.Support != "" && (err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
+	if u, err := url.Parse(c.Support); c.Support != "" &&
+		(err != nil || !(u.Scheme == "https" && u.Host != "" || u.Scheme == "mailto" && u.Opaque != "")) {
 		return nil, newBrandError("support_url", "%s must be an https or mailto URL", message.Field("support_url"))
 	}
 	b.Name, b.Support = cmp.Or(c.Name, b.Name), cmp.Or(c.Support, b.Support)

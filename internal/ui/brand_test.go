@@ -28,7 +28,9 @@ func TestNewBrand_rejectsInvalidSettings(t *testing.T) {
 // Pages show the configured brand, and its logo and style sheet are served as assets.
 func TestNewBrand_appearsOnPages(t *testing.T) {
 	for _, logo := range []string{newPNG(t, 8), `<?xml version="1.0"?><!-- us --><svg xmlns="http://www.w3.org/2000/svg"/>`} {
-		b, err := NewBrand(BrandSettings{Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo})
+		b, err := NewBrand(BrandSettings{
+			Name: `<b>Acme</b> & "Sons"`, Color: "#7a1fa2", Support: "mailto:help@acme.example", Logo: logo,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,7 +38,10 @@ func TestNewBrand_appearsOnPages(t *testing.T) {
 		if err := New().Render(&out, New().Languages()[0], Message{Frame: Frame{Brand: b}}); err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range []string{`src="` + b.Mark, `href="` + b.Sheet, "&lt;b&gt;Acme&lt;/b&gt; &amp; &#34;Sons&#34;", `href="mailto:help@acme.example"`} {
+		for _, want := range []string{
+			`src="` + b.Mark, `href="` + b.Sheet, "&lt;b&gt;Acme&lt;/b&gt; &amp; &#34;Sons&#34;",
+			`href="mailto:help@acme.example"`,
+		} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("no %s in\n%s", want, out.String())
 			}
@@ -52,7 +57,9 @@ func TestNewBrand_appearsOnPages(t *testing.T) {
 // An organization inherits the region's color and support URL unless it has its own. It inherits the region's name and
 // logo either together or not at all.
 func TestBrand_organizationInheritsFromRegion(t *testing.T) {
-	region, err := NewBrand(BrandSettings{Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: newPNG(t, 8)})
+	region, err := NewBrand(BrandSettings{
+		Name: "Harbour", Color: "#7a1fa2", Support: "https://harbour.example/help", Logo: newPNG(t, 8),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,13 +67,26 @@ func TestBrand_organizationInheritsFromRegion(t *testing.T) {
 		BrandSettings
 		want, unwanted []string
 	}{
-		"color":   {BrandSettings{Color: "#ffcc00"}, []string{"<span>Harbour", region.Mark, "/static/brands/1/brand."}, []string{region.Sheet}},
-		"name":    {BrandSettings{Name: "Dock"}, []string{"<span>Dock", region.Sheet, region.Support}, []string{"Harbour", region.Mark, `class="mark`}},
-		"logo":    {BrandSettings{Logo: newPNG(t, 9)}, []string{`alt="Acme"`, "· Acme</title>"}, []string{"Harbour", region.Mark, "<span>Acme"}},
+		"color": {
+			BrandSettings{Color: "#ffcc00"},
+			[]string{"<span>Harbour", region.Mark, "/static/brands/1/brand."},
+			[]string{region.Sheet},
+		},
+		"name": {
+			BrandSettings{Name: "Dock"},
+			[]string{"<span>Dock", region.Sheet, region.Support},
+			[]string{"Harbour", region.Mark, `class="mark`},
+		},
+		"logo": {
+			BrandSettings{Logo: newPNG(t, 9)},
+			[]string{`alt="Acme"`, "· Acme</title>"},
+			[]string{"Harbour", region.Mark, "<span>Acme"},
+		},
 		"damaged": {BrandSettings{Name: "Dock", Color: "red;}"}, []string{"<span>Harbour"}, []string{"/brands/"}},
 	} {
 		var out strings.Builder
-		if err := New().Render(&out, New().Languages()[0], WithBrand(Message{}, region.ForOrganization("1", "Acme", c.BrandSettings))); err != nil {
+		if err := New().Render(&out, New().Languages()[0],
+			WithBrand(Message{}, region.ForOrganization("1", "Acme", c.BrandSettings))); err != nil {
 			t.Fatal(err)
 		}
 		for i, part := range append(c.want, c.unwanted...) {

@@ -34,7 +34,8 @@ func parseColor(text string) (color, bool) {
 // lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The classes
 // in-light and in-dark are for previews.
 func brandStyleSheet(c color) []byte {
-	light, dark := c.mixToContrast(black, lightBackground, minTextContrast), c.mixToContrast(white, darkBackground, targetContrast)
+	light := c.mixToContrast(black, lightBackground, minTextContrast)
+	dark := c.mixToContrast(white, darkBackground, targetContrast)
 	darkVariables := formatCSSVariables(dark, dark, white, darkBackground)
 	return fmt.Appendf(nil, ":root, .in-light { %s }\n@media (prefers-color-scheme: dark) { :root { %s } }\n.in-dark { %s }\n",
 		formatCSSVariables(light, c, black, white), darkVariables, darkVariables)
@@ -50,7 +51,8 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 	}
 	return fmt.Sprintf("--accent: %s; --accent-deep: %s; --accent-wash: %s; --glow: %[3]s; --on-accent: %s; "+
 		"--button: %s; --button-hover: %s; --button-edge: %s; --on-button: %s;",
-		accent, accent.mix(deeper, 0.25), background.mix(button, 0.1), accent.textColor(), button, hover, edge, button.textColor())
+		accent, accent.mix(deeper, 0.25), background.mix(button, 0.1), accent.textColor(), button, hover, edge,
+		button.textColor())
 }
 
 // mixToContrast mixes just enough of other into c to reach the wanted contrast with background.

@@ -189,7 +189,9 @@ func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	}
 	for _, name := range f.Fields() {
 		now := f.Values(name)
-		before, entered, current := digests.Get(name), hashValues(submitted[name]), hashValues(now)
+		before := digests.Get(name)
+		entered := hashValues(submitted[name])
+		current := hashValues(now)
 		switch {
 		case before == "" || entered == current && entered != before:
 		case entered == before:
@@ -207,7 +209,8 @@ func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 func rewriteForms(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var openDetails []int
-	for parts := splitAtTags(page, "button", "details", "form", "input", "label", "option", "select", "textarea"); len(parts) > 0; {
+	for parts := splitAtTags(page, "button", "details", "form", "input", "label", "option", "select",
+		"textarea"); len(parts) > 0; {
 		next, length := &parts[0], 1
 		switch {
 		case next.tag == "form" && next.getAttr("method") == "post" && (!next.hasAttr("action") || next.hasAttr("data-rows")):
@@ -259,7 +262,8 @@ func (f *Form) parseControls() {
 			list.options = append(list.options, i)
 		case p.kind == html.EndTagToken && p.tag == "select":
 			list = nil
-		case isStart && (p.tag == "input" || p.tag == "select" || p.tag == "textarea") && p.hasAttr("name") && !p.hasAttr("disabled"):
+		case isStart && (p.tag == "input" || p.tag == "select" || p.tag == "textarea") && p.hasAttr("name") &&
+			!p.hasAttr("disabled"):
 			c := &control{name: p.getAttr("name"), kind: p.tag, start: i, end: i, details: slices.Clone(openDetails)}
 			if f.controls = append(f.controls, c); insideLabel {
 				inLabel = append(inLabel, c)

@@ -16,7 +16,8 @@ var translatedString = regexp.MustCompile(`[{(](?:t|bold) "((?:[^"\\]|\\.)*)"`)
 // Every string in the templates, and every label, is translated into every language.
 func TestTexts_areTranslated(t *testing.T) {
 	pages, found := New(), 0
-	for _, file := range append(must(fs.Glob(templates, "templates/*.html")), must(fs.Glob(templates, "templates/console/*.html"))...) {
+	for _, file := range append(must(fs.Glob(templates, "templates/*.html")),
+		must(fs.Glob(templates, "templates/console/*.html"))...) {
 		for _, match := range translatedString.FindAllStringSubmatch(string(must(fs.ReadFile(templates, file))), -1) {
 			found++
 			for _, l := range pages.Languages()[1:] {
@@ -43,11 +44,13 @@ func TestTexts_areTranslated(t *testing.T) {
 // A translation has the same format verbs as the original, in the same order. Named placeholders may appear in any
 // order.
 func TestTranslations_keepPlaceholders(t *testing.T) {
-	values, names := regexp.MustCompile(`%[a-z]`), regexp.MustCompile(`\{[a-z]+\}`)
+	values := regexp.MustCompile(`%[a-z]`)
+	names := regexp.MustCompile(`\{[a-z]+\}`)
 	for _, l := range New().Languages() {
 		for english, forms := range l.texts {
 			for name, text := range forms {
-				if got, want := values.FindAllString(text, -1), values.FindAllString(english, -1); strings.Join(got, "") != strings.Join(want, "") {
+				if got, want := values.FindAllString(text, -1), values.FindAllString(english, -1); strings.Join(got,
+					"") != strings.Join(want, "") {
 					t.Errorf("%s: %q (%s) has the verbs %q, want %q", l.Code, text, name, got, want)
 				}
 				for _, value := range append(names.FindAllString(text, -1), names.FindAllString(english, -1)...) {
@@ -73,11 +76,15 @@ func TestTranslations_haveEnglishPluralForms(t *testing.T) {
 }
 
 func TestLanguage_formatsDatesAndDurations(t *testing.T) {
-	german, english := New().LanguageFor("de", ""), New().LanguageFor("en", "")
+	german := New().LanguageFor("de", "")
+	english := New().LanguageFor("en", "")
 	end := time.Date(2027, 1, 11, 0, 0, 0, 0, time.UTC)
 	for got, want := range map[string]string{
-		english.FormatLastDay(end): "Jan 10, 2027", german.FormatLastDay(end): "10.01.2027", english.FormatDate(end): "Jan 11, 2027",
-		english.FormatDuration(7 * 24 * 3600): "7 days", german.FormatDuration(24 * 3600): "1 Tag", english.FormatDuration(12 * 3600): "12 hours", english.FormatDuration(5400): "90 minutes", english.FormatDuration(61): "61 seconds",
+		english.FormatLastDay(end): "Jan 10, 2027", german.FormatLastDay(end): "10.01.2027",
+		english.FormatDate(end):               "Jan 11, 2027",
+		english.FormatDuration(7 * 24 * 3600): "7 days", german.FormatDuration(24 * 3600): "1 Tag",
+		english.FormatDuration(12 * 3600): "12 hours", english.FormatDuration(5400): "90 minutes",
+		english.FormatDuration(61): "61 seconds",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
@@ -109,23 +116,36 @@ func TestLanguage_Text(t *testing.T) {
 
 // API messages are translated into the user's language, including their arguments.
 func TestLanguage_Translate(t *testing.T) {
-	german, english := New().LanguageFor("de", ""), New().LanguageFor("en", "")
+	german := New().LanguageFor("de", "")
+	english := New().LanguageFor("en", "")
 	for _, test := range []struct {
 		language *Language
 		message  message.Message
 		want     string
 	}{
-		{german, message.New("%d of %d users would lose access", uint32(12345), 20000), "12.345 von 20.000 Personen verlieren Zugriff"},
+		{
+			german, message.New("%d of %d users would lose access", uint32(12345), 20000),
+			"12.345 von 20.000 Personen verlieren Zugriff",
+		},
 		{german, message.New("group %q is empty", `%d "x" <b>`), `Die Gruppe "%d \"x\" <b>" ist leer`},
 		{german, message.New("%v", message.Errorf("group %q is empty", "name")), `Die Gruppe "name" ist leer`},
 		{german, message.New("not translated: %d %%", 1000), "not translated: 1000 %"},
-		{german, message.New("%s must be at most %d characters", message.Field("display_name"), 300), "„Name“ darf höchstens 300 Zeichen haben"},
+		{
+			german, message.New("%s must be at most %d characters", message.Field("display_name"), 300),
+			"„Name“ darf höchstens 300 Zeichen haben",
+		},
 		{german, message.Text(`there is no webhook "x"`), `Webhook "x" gibt es hier nicht`},
 		{german, message.Text(`there is no team "x"`), `Es gibt kein Team "x"`},
 		{german, message.Text("not translated: 100 %"), "not translated: 100 %"},
 		{english, message.New("%s must be in the future", message.Field("expires_at")), "“Expires on” must be in the future"},
-		{english, message.New("%s must be between %d and %d", message.Field("request_rate"), -1, 1000000), "“Requests per second” must be -1 to 1,000,000"},
-		{english, message.New("%s must be later than %s", message.Field("until"), message.Field("since")), "“To” must be later than “From”"},
+		{
+			english, message.New("%s must be between %d and %d", message.Field("request_rate"), -1, 1000000),
+			"“Requests per second” must be -1 to 1,000,000",
+		},
+		{
+			english, message.New("%s must be later than %s", message.Field("until"), message.Field("since")),
+			"“To” must be later than “From”",
+		},
 		{english, message.New("%s %q not found", "role", "x"), `there is no role "x"`},
 		{english, message.New("%d user names conflict: %s", 1, "x"), "1 name collides: x"},
 	} {

@@ -22,7 +22,8 @@ func isCompletePNG(logo Logo) bool {
 	bits := 0 // per pixel
 	for rest := logo.Body[signature:]; len(rest) >= framing; {
 		length := binary.BigEndian.Uint32(rest)
-		if length > uint32(len(rest)-framing) || crc32.ChecksumIEEE(rest[4:8+length]) != binary.BigEndian.Uint32(rest[8+length:]) {
+		if length > uint32(len(rest)-framing) ||
+			crc32.ChecksumIEEE(rest[4:8+length]) != binary.BigEndian.Uint32(rest[8+length:]) {
 			return false
 		}
 		switch kind, data := string(rest[4:8]), rest[8:8+length]; {

@@ -140,7 +140,8 @@ func (n *svgNode) check(inMetadata bool) error {
 		}
 		return n.checkAttributes()
 	case name == "foreignObject" && n.attribute("requiredExtensions") == illustratorNamespace: // Only Illustrator reads this.
-	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace, space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
+	case name == "foreignObject", space == htmlNamespace, space == mathMLNamespace,
+		space == svgNamespace && !inMetadata && !slices.Contains(svgElements, name):
 		return newUnsupportedError(name)
 	case name == "style" && loadsFile(n.Text):
 		return errExternal
@@ -164,7 +165,8 @@ func (n *svgNode) isFigmaEffect() bool {
 	}
 	div := &n.Children[0]
 	style := div.attribute("style")
-	return div.XMLName == xml.Name{Space: htmlNamespace, Local: "div"} && len(div.Children) == 0 && strings.TrimSpace(n.Text+div.Text) == "" &&
+	return div.XMLName == xml.Name{Space: htmlNamespace, Local: "div"} && len(div.Children) == 0 &&
+		strings.TrimSpace(n.Text+div.Text) == "" &&
 		(strings.HasPrefix(style, "backdrop-filter:") || strings.HasPrefix(style, "background:conic-gradient("))
 }
 

@@ -66,7 +66,9 @@ func new16BitPNG(side, rows int) string {
 	_ = compressor.Close()
 	size := binary.BigEndian.AppendUint32(nil, uint32(side))
 	file := []byte("\x89PNG\r\n\x1a\n")
-	for _, chunk := range []string{"IHDR" + string(size) + string(size) + "\x10\x06\x00\x00\x00", "IDAT" + pixels.String(), "IEND"} {
+	for _, chunk := range []string{
+		"IHDR" + string(size) + string(size) + "\x10\x06\x00\x00\x00", "IDAT" + pixels.String(), "IEND",
+	} {
 		file = append(binary.BigEndian.AppendUint32(file, uint32(len(chunk)-4)), chunk...)
 		file = binary.BigEndian.AppendUint32(file, crc32.ChecksumIEEE([]byte(chunk)))
 	}
@@ -91,11 +93,13 @@ func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 		t.Fatal(err)
 	}
 	return map[string]struct{ file, refusal string }{
-		"PNG":                   {newPNG(t, 8), ""},
-		"JPEG":                  {photo.String(), ""},
-		"byte order mark":       {"\ufeff<?xml version=\"1.0\"?>\r\n" + newSVG(""), ""},
-		"Latin-1":               {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + newSVG("<title>M\xfcller</title>"), ""},
-		"Illustrator":           {`<!DOCTYPE svg [<!ENTITY ns_svg "http://www.w3.org/2000/svg">]><svg xmlns="&ns_svg;"><style>.a{fill:red}</style></svg>`, ""},
+		"PNG":             {newPNG(t, 8), ""},
+		"JPEG":            {photo.String(), ""},
+		"byte order mark": {"\ufeff<?xml version=\"1.0\"?>\r\n" + newSVG(""), ""},
+		"Latin-1":         {"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?>" + newSVG("<title>M\xfcller</title>"), ""},
+		"Illustrator": {
+			`<!DOCTYPE svg [<!ENTITY ns_svg "http://www.w3.org/2000/svg">]><svg xmlns="&ns_svg;"><style>.a{fill:red}</style></svg>`, "",
+		},
 		"internal references":   {newSVG(`<use xlink:href="#a"/><image href="data:image/png;base64,AAAA"/>`), ""},
 		"Inkscape":              {inkscapeLogo, ""},
 		"Illustrator, editable": {illustratorLogo, ""},
@@ -112,14 +116,18 @@ func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 		"animated link":         {newSVG(`<image><set attributeName="href" to="a.png"/></image>`), "another file"},
 		"animated xlink":        {newSVG(`<a><animate attributeName="xlink:href" values="a"/></a>`), "another file"},
 		"animated handler":      {newSVG(`<set attributeName="onclick" to="run()"/>`), "script"},
-		"foreignObject":         {newSVG(`<foreignObject><div xmlns="` + htmlNamespace + `">Hello</div></foreignObject>`), "foreignObject"},
-		"empty foreignObject":   {newSVG(`<foreignObject/>`), "foreignObject"},
-		"not quite Figma":       {strings.Replace(figmaLogo, "></div>", "><p>Hello</p></div>", 1), "foreignObject"},
-		"Figma with a url":      {strings.Replace(figmaLogo, "url(#blur)", "url(a.svg)", 1), "another file"},
-		"HTML in metadata":      {newSVG(`<metadata><iframe xmlns="` + htmlNamespace + `" src="a"/></metadata>`), "iframe"},
-		"unknown element":       {newSVG(`<handler/>`), "handler"},
-		"default attribute":     {`<!DOCTYPE svg [<!ATTLIST svg onload CDATA "run()">]>` + newSVG(""), "DOCTYPE"},
-		"entity twice":          {`<!DOCTYPE svg [<!ENTITY a "a.png"><!ENTITY a "#a">]>` + newSVG(`<use href="&a;"/>`), "DOCTYPE"},
+		"foreignObject": {
+			newSVG(`<foreignObject><div xmlns="` + htmlNamespace + `">Hello</div></foreignObject>`), "foreignObject",
+		},
+		"empty foreignObject": {newSVG(`<foreignObject/>`), "foreignObject"},
+		"not quite Figma":     {strings.Replace(figmaLogo, "></div>", "><p>Hello</p></div>", 1), "foreignObject"},
+		"Figma with a url":    {strings.Replace(figmaLogo, "url(#blur)", "url(a.svg)", 1), "another file"},
+		"HTML in metadata":    {newSVG(`<metadata><iframe xmlns="` + htmlNamespace + `" src="a"/></metadata>`), "iframe"},
+		"unknown element":     {newSVG(`<handler/>`), "handler"},
+		"default attribute":   {`<!DOCTYPE svg [<!ATTLIST svg onload CDATA "run()">]>` + newSVG(""), "DOCTYPE"},
+		"entity twice": {
+			`<!DOCTYPE svg [<!ENTITY a "a.png"><!ENTITY a "#a">]>` + newSVG(`<use href="&a;"/>`), "DOCTYPE",
+		},
 		"half a JPEG":           {photo.String()[:photo.Len()-3], "damaged"},
 		"PNG without its end":   {strings.TrimSuffix(newPNG(t, 8), "\x82"), "damaged"},
 		"PNG with a wrong byte": {strings.Replace(newPNG(t, 8), "IDATx", "IDATy", 1), "damaged"},

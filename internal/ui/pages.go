@@ -89,7 +89,8 @@ func readPages() *Pages {
 func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	functions := template.FuncMap{
 		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
-		"fill": l.TextWithArgs, "bold": l.Bold, "label": l.Label, "minute": l.FormatTime, "lastday": l.FormatLastDay, "span": l.FormatDuration, "setting": l.FormatSetting,
+		"fill": l.TextWithArgs, "bold": l.Bold, "label": l.Label, "minute": l.FormatTime, "lastday": l.FormatLastDay,
+		"span": l.FormatDuration, "setting": l.FormatSetting,
 		"language": func() *Language { return l }, "languages": p.Languages,
 	}
 	for name, function := range templateFuncs {
@@ -175,7 +176,8 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 		if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
-		console.Content = template.HTML(console.completeForms(l, console.removeForbiddenLinks(body.Bytes()))) // already escaped by the template
+		// already escaped by the template
+		console.Content = template.HTML(console.completeForms(l, console.removeForbiddenLinks(body.Bytes())))
 		body, page = bytes.Buffer{}, console
 	}
 	if err := tmpl.ExecuteTemplate(&body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {

@@ -24,30 +24,60 @@ func samplePages() map[string]Page {
 			Applications: []Destination{{evil, "Invoices & <more>", "https://app.example/"}, {evil, evil, evil}},
 		},
 		"account": Account{
-			Frame: frame, Sessions: []Session{{ID: evil, Browser: evil, Address: evil}, {Current: true}}, Notice: evil, Keys: true, Sent: true,
+			Frame: frame, Sessions: []Session{{ID: evil, Browser: evil, Address: evil}, {Current: true}}, Notice: evil,
+			Keys: true, Sent: true,
 			Phone: &Phone{Number: evil, Own: evil, MayChange: true},
 		},
-		"another account":         Message{Frame: frame, Another: evil, Login: true, ReturnTo: evil, Back: evil},
-		"sign out":                SignOut{Frame: frame, Name: evil},
-		"message":                 Message{Frame: frame, Tone: ToneTrouble, Heading: evil, Text: evil, Advice: evil, Reference: evil, Retry: evil, Action: evil},
-		"typed":                   Message{Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}}},
-		"calm":                    Message{Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login"},
-		"leave":                   LeaveApplication{Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}}},
-		"who":                     ChooseAccount{Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil},
-		"who, other organization": ChooseAccount{Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil},
-		"connect":                 Connect{Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil},
-		"bare":                    Login{},
+		"another account": Message{Frame: frame, Another: evil, Login: true, ReturnTo: evil, Back: evil},
+		"sign out":        SignOut{Frame: frame, Name: evil},
+		"message": Message{
+			Frame: frame, Tone: ToneTrouble, Heading: evil, Text: evil, Advice: evil, Reference: evil, Retry: evil,
+			Action: evil,
+		},
+		"typed": Message{
+			Frame: frame, Action: evil, Link: "/login", Typed: url.Values{evil: {evil}, "client_secret": {evil}},
+		},
+		"calm": Message{
+			Frame: frame, Tone: ToneCalm, Heading: evil, Text: evil, Action: evil, Link: "/login",
+		},
+		"leave": LeaveApplication{
+			Frame: frame, Name: evil, Application: evil, Action: evil, Hidden: []Field{{evil, evil}},
+		},
+		"who": ChooseAccount{
+			Frame: frame, Application: evil, Expected: evil, Person: evil, Own: evil, Switch: evil, Stay: evil, Back: evil,
+		},
+		"who, other organization": ChooseAccount{
+			Frame: frame, Application: evil, Organization: evil, Person: evil, Own: evil, Switch: evil, Back: evil,
+		},
+		"connect": Connect{
+			Frame: frame, Client: evil, Organization: evil, Host: evil, Hidden: []Field{{evil, evil}}, Notice: evil,
+		},
+		"bare": Login{},
 
-		"local":                   LocalSignIn{Frame: frame, Action: "/login/local", Options: evil, Organization: evil, ReturnTo: evil, Notice: evil},
-		"emergency":               LocalSignIn{Frame: frame, Action: "/login/emergency", Emergency: true, ReturnTo: evil, Notice: evil},
-		"code":                    MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil},
-		"address code":            MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil, Address: true},
-		"revert email change":     RevertEmailChange{Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil},
-		"set up":                  SetUp{Frame: frame, Action: "/login/setup/x", Organization: evil, Email: evil, Options: evil, Passkeys: 2, Codes: true, Notice: evil},
+		"local": LocalSignIn{
+			Frame: frame, Action: "/login/local", Options: evil, Organization: evil, ReturnTo: evil, Notice: evil,
+		},
+		"emergency": LocalSignIn{
+			Frame: frame, Action: "/login/emergency", Emergency: true, ReturnTo: evil, Notice: evil,
+		},
+		"code":         MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil},
+		"address code": MailedCode{Frame: frame, Action: evil, Back: evil, Notice: evil, Address: true},
+		"revert email change": RevertEmailChange{
+			Frame: frame, Organization: evil, Before: evil, Present: evil, Action: evil,
+		},
+		"set up": SetUp{
+			Frame: frame, Action: "/login/setup/x", Organization: evil, Email: evil, Options: evil, Passkeys: 2,
+			Codes: true, Notice: evil,
+		},
 		"set up without passkeys": SetUp{Frame: frame, Organization: evil, Email: evil, Codes: true},
-		"codes":                   RecoveryCodes{Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, Where: evil, Next: evil, Link: "/", Action: evil},
-		"keys":                    Keys{Frame: frame, Email: evil, Passkeys: []Passkey{{evil, evil, evil, evil}, {}}, Action: "/account/keys", Options: evil, Codes: true, Left: 1, Fresh: true, Notice: evil, Root: true},
-		"old keys":                Keys{Frame: frame, Email: evil, Passkeys: []Passkey{{}}, Codes: true, Again: evil},
+		"codes": RecoveryCodes{
+			Frame: frame, Passkey: evil, Email: evil, Codes: []string{evil}, Where: evil, Next: evil, Link: "/", Action: evil,
+		},
+		"keys": Keys{
+			Frame: frame, Email: evil, Passkeys: []Passkey{{evil, evil, evil, evil}, {}}, Action: "/account/keys",
+			Options: evil, Codes: true, Left: 1, Fresh: true, Notice: evil, Root: true,
+		},
+		"old keys": Keys{Frame: frame, Email: evil, Passkeys: []Passkey{{}}, Codes: true, Again: evil},
 	}
 }
 
@@ -96,7 +126,9 @@ func TestRender(t *testing.T) {
 // The recovery codes can be downloaded without a script or a request to the server, even if the values contain special
 // characters.
 func TestRecoveryCodes_downloadAsDataURL(t *testing.T) {
-	codes := RecoveryCodes{Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, Where: "https://eu.example/login/emergency"}
+	codes := RecoveryCodes{
+		Email: `o"#%@acme.example`, Codes: []string{"AAAA-BBBB", "CCCC-DDDD"}, Where: "https://eu.example/login/emergency",
+	}
 	var out bytes.Buffer
 	if err := New().Render(&out, New().Languages()[0], codes); err != nil {
 		t.Fatal(err)

@@ -82,18 +82,19 @@ type Message struct {
 	Tone      Tone
 	Heading   string
 	Text      string
-	Values    []any      // arguments, if Text is a format
-	Advice    string     // suggested next step, if any
-	Reference string     // reference code to give to an administrator, if any
-	Action    string     // button label; empty for no button
-	Retry     string     // ID of the connection that the button signs in with; if empty, the button opens Link
-	Send      string     // path that the button posts an empty form to, if any
-	Another   string     // ID of the connection for choosing another account; empty if not offered
-	Login     bool       // force reauthentication, because the identity provider ignored the request to choose an account
-	ReturnTo  string     // URL to open after that sign-in, if any
-	Link      string     // path on this origin, or the URL of an application
-	Back      string     // path back to the application that requested the sign-in, if any
-	Typed     url.Values // values of a rejected form; if set, a button resubmits them to this page's URL, and Link opens in a new tab
+	Values    []any  // arguments, if Text is a format
+	Advice    string // suggested next step, if any
+	Reference string // reference code to give to an administrator, if any
+	Action    string // button label; empty for no button
+	Retry     string // ID of the connection that the button signs in with; if empty, the button opens Link
+	Send      string // path that the button posts an empty form to, if any
+	Another   string // ID of the connection for choosing another account; empty if not offered
+	Login     bool   // force reauthentication, because the identity provider ignored the request to choose an account
+	ReturnTo  string // URL to open after that sign-in, if any
+	Link      string // path on this origin, or the URL of an application
+	Back      string // path back to the application that requested the sign-in, if any
+	// values of a rejected form; if set, a button resubmits them to this page's URL, and Link opens in a new tab
+	Typed url.Values
 }
 
 func (Login) template() string   { return "login.html" }

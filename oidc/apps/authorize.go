@@ -55,7 +55,8 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {
 		return AuthorizeResult{}, authErr
 	}
-	id, redirect := directory.ApplicationID(values.Get("client_id")), values.Get("redirect_uri")
+	id := directory.ApplicationID(values.Get("client_id"))
+	redirect := values.Get("redirect_uri")
 	view, err := s.lookupRegistration(ctx, id, redirect)
 	if err != nil {
 		return AuthorizeResult{}, err
@@ -83,7 +84,9 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 // returns err, to be shown to the user.
 func (s *Service) unavailableError(q *request, err error) error {
 	if q.Silent {
-		return s.redirectError(q, authserver.NewError(authserver.CodeUnavailable, "the service is temporarily unavailable and no session was ended; try again shortly"))
+		return s.redirectError(q,
+			authserver.NewError(authserver.CodeUnavailable,
+				"the service is temporarily unavailable and no session was ended; try again shortly"))
 	}
 	return err
 }
@@ -230,7 +233,8 @@ func (s *Service) reauthenticate(q *request, session *directory.Session, target 
 // prompt=none.
 func (s *Service) requireSignIn(q *request, target SignInTarget) (AuthorizeResult, error) {
 	if q.Silent {
-		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or did not sign in recently enough"))
+		return AuthorizeResult{}, s.redirectError(q,
+			authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or did not sign in recently enough"))
 	}
 	sealed, err := s.sealRequest(q)
 	return AuthorizeResult{Request: sealed, Target: target}, err
@@ -243,7 +247,8 @@ func (s *Service) sealRequest(q *request) (string, error) {
 		return "", err
 	}
 	if len(sealed) > maxPendingSize {
-		return "", s.redirectError(q, authserver.NewError(authserver.CodeInvalidRequest, "the request is too large; use a shorter state parameter"))
+		return "", s.redirectError(q,
+			authserver.NewError(authserver.CodeInvalidRequest, "the request is too large; use a shorter state parameter"))
 	}
 	return sealed, nil
 }
@@ -256,8 +261,13 @@ const maxPendingSize = maxSealed - 300
 func (s *Service) issueCode(q *request, principal Principal) (string, error) {
 	sum := sha256.Sum256([]byte(q.Redirect))
 	text, err := sealJSON(s.codes, authCode{
-		ID: s.NewID(), Session: principal.Session.Hash[:], Redirect: sum[:], Challenge: q.Challenge, Nonce: q.Nonce, Scopes: q.Scopes,
-		Expires: s.fromNow(CodeLifetime),
+		ID:        s.NewID(),
+		Session:   principal.Session.Hash[:],
+		Redirect:  sum[:],
+		Challenge: q.Challenge,
+		Nonce:     q.Nonce,
+		Scopes:    q.Scopes,
+		Expires:   s.fromNow(CodeLifetime),
 	}, string(q.Application))
 	if err != nil {
 		return "", err

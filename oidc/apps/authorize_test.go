@@ -43,7 +43,8 @@ func TestAuthorize(t *testing.T) {
 	if err != nil || !strings.HasPrefix(next.Location, callback+"&") {
 		t.Fatalf("%+v, %v", next, err)
 	}
-	if query := parseQuery(t, next.Location); query.Get("state") != "a state & more" || query.Get("iss") != issuer || query.Get("tenant") != "1" {
+	if query := parseQuery(t, next.Location); query.Get("state") != "a state & more" || query.Get("iss") != issuer ||
+		query.Get("tenant") != "1" {
 		t.Errorf("unexpected authorization response %s", next.Location)
 	}
 }
@@ -53,11 +54,15 @@ func TestAuthorize_rejectsUnregisteredRedirectURIs(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	for _, uri := range []string{
-		"", "https://billing.example/callback", callback + "&x=1", callback + "#", callback + "/", "https://billing.example/callback?tenant=2",
-		"https://billing.example/callback?TENANT=1", "HTTPS://billing.example/callback?tenant=1", "https://billing.example:443/callback?tenant=1",
-		"https://billing.example/a/../callback?tenant=1", "https://billing.example/%63allback?tenant=1", "https://evil.example/",
+		"", "https://billing.example/callback", callback + "&x=1", callback + "#", callback + "/",
+		"https://billing.example/callback?tenant=2",
+		"https://billing.example/callback?TENANT=1", "HTTPS://billing.example/callback?tenant=1",
+		"https://billing.example:443/callback?tenant=1",
+		"https://billing.example/a/../callback?tenant=1", "https://billing.example/%63allback?tenant=1",
+		"https://evil.example/",
 		"https://billing.example@evil.example/callback?tenant=1", "https://billing.example.evil.example/callback?tenant=1",
-		"//billing.example/callback?tenant=1", "javascript:alert(1)", callback + "\r\nX: y", callback + " ", " " + callback, spaRedirectURI,
+		"//billing.example/callback?tenant=1", "javascript:alert(1)", callback + "\r\nX: y", callback + " ",
+		" " + callback, spaRedirectURI,
 		"https://billing.example\\@evil.example/callback?tenant=1",
 	} {
 		_, err := h.Authorize(t.Context(), cookie, authorizeParams("redirect_uri", uri))
@@ -81,10 +86,12 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 		code  authserver.Code
 		pairs []string
 	}{
-		"no PKCE":               {authserver.CodeInvalidRequest, []string{"code_challenge", "", "code_challenge_method", ""}},
-		"no challenge":          {authserver.CodeInvalidRequest, []string{"code_challenge", ""}},
-		"no method":             {authserver.CodeInvalidRequest, []string{"code_challenge_method", ""}},
-		"plain":                 {authserver.CodeInvalidRequest, []string{"code_challenge", verifier, "code_challenge_method", "plain"}},
+		"no PKCE":      {authserver.CodeInvalidRequest, []string{"code_challenge", "", "code_challenge_method", ""}},
+		"no challenge": {authserver.CodeInvalidRequest, []string{"code_challenge", ""}},
+		"no method":    {authserver.CodeInvalidRequest, []string{"code_challenge_method", ""}},
+		"plain": {
+			authserver.CodeInvalidRequest, []string{"code_challenge", verifier, "code_challenge_method", "plain"},
+		},
 		"challenge too short":   {authserver.CodeInvalidRequest, []string{"code_challenge", s256[:42]}},
 		"challenge not base64":  {authserver.CodeInvalidRequest, []string{"code_challenge", strings.Repeat("=", 43)}},
 		"implicit":              {authserver.CodeUnsupportedResponse, []string{"response_type", "id_token"}},
@@ -104,7 +111,10 @@ func TestAuthorize_redirectsErrorsToApplication(t *testing.T) {
 		"nonce too long":        {authserver.CodeInvalidRequest, []string{"nonce", strings.Repeat("n", 301)}},
 		"foreign hint":          {authserver.CodeInvalidRequest, []string{"id_token_hint", "a.b.c"}},
 		"huge hint":             {authserver.CodeInvalidRequest, []string{"id_token_hint", strings.Repeat("h", 1<<20)}},
-		"hint for another user": {authserver.CodeLoginRequired, []string{"prompt", "none", "id_token_hint", h.obtainTokens(h.signIn(addOtherUser(h), time.Time{})).ID.Reveal()}},
+		"hint for another user": {
+			authserver.CodeLoginRequired,
+			[]string{"prompt", "none", "id_token_hint", h.obtainTokens(h.signIn(addOtherUser(h), time.Time{})).ID.Reveal()},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Authorize(t.Context(), cookie, authorizeParams(test.pairs...))
@@ -144,14 +154,20 @@ func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 
 	cookie := h.signIn(rosa, time.Time{})
 	for name, sealed := range map[string]string{
-		"empty": "", "garbage": "garbage", "changed": next.Request[:len(next.Request)-8] + "AAAAAAAA", "a code": h.mustAuthorize(cookie),
+		"empty": "", "garbage": "garbage", "changed": next.Request[:len(next.Request)-8] + "AAAAAAAA",
+		"a code":              h.mustAuthorize(cookie),
 		"from another region": sealRequestWithOtherKey(t), "huge": strings.Repeat("A", 1<<20),
 	} {
 		if _, err := h.Resume(t.Context(), cookie, sealed); !errors.Is(err, apps.ErrRequest) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{"https://billing.example/other"}}})
+	h.putApplication(&command.PutApplication{
+		ID: billing,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Billing", RedirectURIs: []string{"https://billing.example/other"},
+		},
+	})
 	_, err = h.Resume(t.Context(), cookie, next.Request) // the redirect URI is no longer registered
 	wantOAuthError(t, err, authserver.CodeInvalidRequest, false)
 }
@@ -310,7 +326,8 @@ func TestAuthorize_isUnavailableWhenPartitioned(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	h.SetUnavailable(true)
 	for _, prompt := range []string{"", "none"} {
-		if _, err := h.Authorize(t.Context(), cookie, authorizeParams("prompt", prompt)); directory.KindOf(err) != directory.KindUnavailable {
+		if _, err := h.Authorize(t.Context(), cookie,
+			authorizeParams("prompt", prompt)); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("prompt %q: %v", prompt, err)
 		}
 	}
@@ -336,7 +353,8 @@ func FuzzAuthorize(f *testing.F) {
 			t.Fatal(err)
 		}
 		target, _, _ := strings.Cut(authErr.Redirect, "?")
-		if target != "" && target != "https://billing.example/callback" && target != "https://billing.example/other" && target != spaRedirectURI {
+		if target != "" && target != "https://billing.example/callback" && target != "https://billing.example/other" &&
+			target != spaRedirectURI {
 			t.Errorf("sent to %s", authErr.Redirect)
 		}
 		if strings.ContainsAny(authErr.Redirect, "\r\n \"<>") {

@@ -79,7 +79,8 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 	case status/100 == 2:
 		return nil
 	case status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests:
-		return directory.Errorf(directory.KindInvalid, "", "application %s responded to a logout request with status %d", message.Application, status)
+		return directory.Errorf(directory.KindInvalid, "",
+			"application %s responded to a logout request with status %d", message.Application, status)
 	}
 	return fmt.Errorf("application %s responded to a logout request with status %d", message.Application, resp.StatusCode)
 }

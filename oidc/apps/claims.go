@@ -45,31 +45,36 @@ const (
 // OpenID Connect Core §5.1, Back-Channel Logout §2.1 (sid) and IPSIE (session_expiry). The organization, role and team
 // claims are specific to Domicile.
 type Claims struct {
-	Subject             directory.ResourceID `json:"sub"`
-	Name                string               `json:"name,omitempty"`
-	UserName            string               `json:"preferred_username,omitempty"`
-	ReferenceID         string               `json:"reference_id,omitempty"`
-	GivenName           json.RawMessage      `json:"given_name,omitempty"`
-	FamilyName          json.RawMessage      `json:"family_name,omitempty"`
-	Locale              json.RawMessage      `json:"locale,omitempty"`
-	Zone                json.RawMessage      `json:"zoneinfo,omitempty"`
-	Attributes          directory.Attributes `json:"attributes,omitempty"`           // only the attributes configured for the application
-	AttributesTruncated bool                 `json:"attributes_truncated,omitempty"` // the UserInfo endpoint returns the full set
-	Email               string               `json:"email,omitempty"`
-	EmailVerified       *bool                `json:"email_verified,omitempty"`        // the address is in one of the organization's domains
-	Phone               string               `json:"phone_number,omitempty"`          // in ITU-T E.164 format
-	PhoneVerified       *bool                `json:"phone_number_verified,omitempty"` // the user entered a verification code sent to the number
-	Organization        claimOrganization    `json:"organization"`
-	Role                directory.RoleID     `json:"organization_role"`
-	Roles               []directory.RoleID   `json:"organization_roles,omitempty"` // additional region-defined roles
-	Teams               []claimTeam          `json:"teams"`
-	TeamsTruncated      bool                 `json:"teams_truncated,omitempty"` // the user has more teams than are listed
-	TeamsURL            string               `json:"teams_endpoint,omitempty"`  // where to fetch the remaining teams with the access token
-	Session             directory.SessionID  `json:"sid"`
-	AuthTime            int64                `json:"auth_time"` // Unix seconds, like all timestamps here
-	Methods             []string             `json:"amr,omitempty"`
-	Context             string               `json:"acr,omitempty"`
-	SessionExpiry       int64                `json:"session_expiry"`
+	Subject     directory.ResourceID `json:"sub"`
+	Name        string               `json:"name,omitempty"`
+	UserName    string               `json:"preferred_username,omitempty"`
+	ReferenceID string               `json:"reference_id,omitempty"`
+	GivenName   json.RawMessage      `json:"given_name,omitempty"`
+	FamilyName  json.RawMessage      `json:"family_name,omitempty"`
+	Locale      json.RawMessage      `json:"locale,omitempty"`
+	Zone        json.RawMessage      `json:"zoneinfo,omitempty"`
+	// only the attributes configured for the application
+	Attributes directory.Attributes `json:"attributes,omitempty"`
+	// the UserInfo endpoint returns the full set
+	AttributesTruncated bool   `json:"attributes_truncated,omitempty"`
+	Email               string `json:"email,omitempty"`
+	// the address is in one of the organization's domains
+	EmailVerified *bool  `json:"email_verified,omitempty"`
+	Phone         string `json:"phone_number,omitempty"` // in ITU-T E.164 format
+	// the user entered a verification code sent to the number
+	PhoneVerified  *bool              `json:"phone_number_verified,omitempty"`
+	Organization   claimOrganization  `json:"organization"`
+	Role           directory.RoleID   `json:"organization_role"`
+	Roles          []directory.RoleID `json:"organization_roles,omitempty"` // additional region-defined roles
+	Teams          []claimTeam        `json:"teams"`
+	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
+	// where to fetch the remaining teams with the access token
+	TeamsURL      string              `json:"teams_endpoint,omitempty"`
+	Session       directory.SessionID `json:"sid"`
+	AuthTime      int64               `json:"auth_time"` // Unix seconds, like all timestamps here
+	Methods       []string            `json:"amr,omitempty"`
+	Context       string              `json:"acr,omitempty"`
+	SessionExpiry int64               `json:"session_expiry"`
 }
 
 type claimOrganization struct {
@@ -105,15 +110,22 @@ type idToken struct {
 }
 
 // buildClaims returns the claims that an application receives for the given scopes, with at most teamLimit teams.
-func (s *Service) buildClaims(o *state.Organization, principal Principal, a *directory.Application, scopes []string, teamLimit int) Claims {
+func (s *Service) buildClaims(
+	o *state.Organization, principal Principal, a *directory.Application, scopes []string, teamLimit int,
+) Claims {
 	access := o.Access(principal.User, s.now())
 	c := Claims{
-		Subject:      principal.User.ID,
-		ReferenceID:  o.ReferenceID(directory.ReferenceUser, string(principal.User.ID)),
-		Attributes:   principal.Organization.Disclose(principal.User, a.Attributes),
-		Organization: organizationClaim(principal),
-		Role:         access.Role, Roles: access.Roles, Session: principal.Session.ID, AuthTime: unixSeconds(authTime(principal.Session)),
-		Methods: principal.Session.Methods, Context: principal.Session.Context, SessionExpiry: unixSeconds(principal.Session.Expires),
+		Subject:       principal.User.ID,
+		ReferenceID:   o.ReferenceID(directory.ReferenceUser, string(principal.User.ID)),
+		Attributes:    principal.Organization.Disclose(principal.User, a.Attributes),
+		Organization:  organizationClaim(principal),
+		Role:          access.Role,
+		Roles:         access.Roles,
+		Session:       principal.Session.ID,
+		AuthTime:      unixSeconds(authTime(principal.Session)),
+		Methods:       principal.Session.Methods,
+		Context:       principal.Session.Context,
+		SessionExpiry: unixSeconds(principal.Session.Expires),
 	}
 	c.Teams = teamClaims(&access, teamLimit)
 	for i, team := range c.Teams {
@@ -123,7 +135,8 @@ func (s *Service) buildClaims(o *state.Organization, principal Principal, a *dir
 		c.TeamsTruncated, c.TeamsURL = true, s.Region.URL+PathUserinfo
 	}
 	if slices.Contains(scopes, scopeProfile) {
-		c.Name, c.UserName = cmp.Or(principal.User.DisplayName, principal.User.UserName), principal.User.UserName
+		c.Name = cmp.Or(principal.User.DisplayName, principal.User.UserName)
+		c.UserName = principal.User.UserName
 		p := principal.Organization.Disclose(principal.User, directory.ProfileAttributes)
 		c.GivenName, c.FamilyName, c.Locale, c.Zone = p["given_name"], p["family_name"], p["locale"], p["zoneinfo"]
 	}
@@ -156,7 +169,12 @@ func (c Claims) trimForIDToken() Claims {
 // organizationClaim returns the organization claim. It includes the phone policy only for SCIM-provisioned users,
 // because other users manage their own phone number.
 func organizationClaim(principal Principal) claimOrganization {
-	c := claimOrganization{ID: principal.Organization.ID, Slug: principal.Organization.Slug, Name: principal.Organization.Name, ReferenceID: principal.Organization.ReferenceID}
+	c := claimOrganization{
+		ID:          principal.Organization.ID,
+		Slug:        principal.Organization.Slug,
+		Name:        principal.Organization.Name,
+		ReferenceID: principal.Organization.ReferenceID,
+	}
 	if principal.User.Source == directory.SourceSCIM {
 		phone := claimPhone(principal.Organization.Phone)
 		c.Phone = &phone

@@ -29,7 +29,8 @@ const (
 // Headers lists the identity headers.
 func Headers() []string {
 	return []string{
-		HeaderUser, HeaderEmail, HeaderName, HeaderOrganization, HeaderRole, HeaderTeams, HeaderSession, HeaderPhone, HeaderPhoneVerified,
+		HeaderUser, HeaderEmail, HeaderName, HeaderOrganization, HeaderRole, HeaderTeams, HeaderSession, HeaderPhone,
+		HeaderPhoneVerified,
 	}
 }
 

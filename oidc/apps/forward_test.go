@@ -62,7 +62,8 @@ func TestVerify(t *testing.T) {
 // region's URL.
 func TestMetadata(t *testing.T) {
 	m := newHarness(t).Metadata()
-	if m.Issuer != issuer || m.TokenEndpoint != issuer+"/token" || m.UserinfoEndpoint != issuer+"/userinfo" || m.KeysURI != issuer+"/jwks" {
+	if m.Issuer != issuer || m.TokenEndpoint != issuer+"/token" || m.UserinfoEndpoint != issuer+"/userinfo" ||
+		m.KeysURI != issuer+"/jwks" {
 		t.Errorf("for applications: %+v", m)
 	}
 	const page = "https://login.eu.example.com/oidc"
@@ -114,7 +115,9 @@ func TestIsAllowedReturnURL(t *testing.T) {
 
 // FuzzReturnsTo checks that a browser would resolve every accepted URL to an allowed origin.
 func FuzzReturnsTo(f *testing.F) {
-	for _, address := range []string{"https://billing.example/x", "https://billing.example:443", "https://a@billing.example/", "http://[::1]/"} {
+	for _, address := range []string{
+		"https://billing.example/x", "https://billing.example:443", "https://a@billing.example/", "http://[::1]/",
+	} {
 		f.Add(address)
 	}
 	h := newHarness(f)

@@ -57,8 +57,9 @@ func newHarness(t testing.TB) *harness {
 		Profile: directory.ProfileInterop, BreakGlass: []string{"fire@acme.example"},
 	}})
 	h.MustApply(acme, &command.PutConnection{
-		ID: connection, Issuer: idp, ClientID: "client", ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-		Enabled: true,
+		ID: connection, Issuer: idp, ClientID: "client",
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		Enabled:            true,
 	})
 	h.addUser(rosa, "rosa@acme.example", "rosa@other.example")
 	h.addSigningKey()
@@ -70,7 +71,8 @@ func newHarness(t testing.TB) *harness {
 // newNode returns another Service for the same region.
 func (h *harness) newNode(ring *seal.Keyring) *apps.Service {
 	return apps.New(apps.Deps{
-		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve, Touch: h.touch,
+		Proposer: h, Viewer: h, Keyring: ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve,
+		Touch:  h.touch,
 		HTTP:   http.DefaultClient,
 		Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://Login.eu.example.com:443/login"},
 	})
@@ -104,7 +106,8 @@ func (h *harness) Now() time.Time { return h.Ledger.Now() }
 func (h *harness) addUser(id directory.ResourceID, emails ...string) {
 	h.t.Helper()
 	h.MustApply(acme, &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: string(id), UserNameKey: string(id), DisplayName: "Rosa Díaz, 100%", Emails: emails, Attributes: "{}",
+		Active: true, UserName: string(id), UserNameKey: string(id), DisplayName: "Rosa Díaz, 100%", Emails: emails,
+		Attributes: "{}",
 	}})
 }
 
@@ -119,17 +122,22 @@ func (h *harness) deactivate(id directory.ResourceID) {
 
 func (h *harness) addGroup(id directory.ResourceID, name string, members ...directory.ResourceID) {
 	h.t.Helper()
-	h.MustApply(acme, &command.CreateGroup{ID: id, Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{
-		DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: "{}",
-	}})
+	h.MustApply(acme, &command.CreateGroup{
+		ID: id, Source: directory.SourceSCIM, Members: members,
+		GroupFields: command.GroupFields{
+			DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: "{}",
+		},
+	})
 }
 
 func (h *harness) registerApplication(id directory.ApplicationID, hash directory.Hash, uris ...string) {
 	h.t.Helper()
 	h.putApplication(&command.PutApplication{
-		ID:                id,
-		SecretHash:        hash,
-		ApplicationFields: directory.ApplicationFields{Name: "The " + string(id), RedirectURIs: uris, LogoutURIs: []string{postLogoutURI}},
+		ID:         id,
+		SecretHash: hash,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "The " + string(id), RedirectURIs: uris, LogoutURIs: []string{postLogoutURI},
+		},
 	})
 }
 
@@ -190,7 +198,8 @@ func (h *harness) signIn(id directory.ResourceID, authed time.Time) string {
 		ID: directory.SessionID(seal.NewID()), Hash: seal.HashToken(cookie), User: id, Connection: connection,
 		ConnectionVersion: conn.Version, Transaction: seal.HashToken(seal.NewID()),
 		TransactionExpiry: directory.Time(h.Now().Add(time.Hour).UnixMicro()),
-		Lifetime:          (12 * time.Hour).Microseconds(), Issuer: idp, Subject: "subject of " + string(id), Context: "urn:acr",
+		Lifetime:          (12 * time.Hour).Microseconds(), Issuer: idp, Subject: "subject of " + string(id),
+		Context:        "urn:acr",
 		SessionDetails: command.SessionDetails{Methods: []string{"pwd", "mfa"}},
 	}
 	if !authed.IsZero() {
@@ -225,7 +234,8 @@ func (h *harness) session(cookie string) *directory.Session {
 // overrides. An empty value removes the parameter.
 func authorizeParams(pairs ...string) url.Values {
 	values := url.Values{
-		"response_type": {"code"}, "client_id": {string(billing)}, "redirect_uri": {callback}, "scope": {"openid profile email"},
+		"response_type": {"code"}, "client_id": {string(billing)}, "redirect_uri": {callback},
+		"scope": {"openid profile email"},
 		"state": {"a state & more"}, "nonce": {"the nonce"}, "code_challenge": {s256}, "code_challenge_method": {"S256"},
 	}
 	return overrideParams(values, pairs...)

@@ -97,7 +97,9 @@ func signJWT(key crypto.Signer, algorithm, kid, typ string, claims any) (string,
 		return "", err
 	}
 	options := new(jose.SignerOptions).WithType(jose.ContentType(typ)).WithHeader(jose.HeaderKey("kid"), kid)
-	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(algorithm), Key: cryptosigner.Opaque(deterministicSigner{key})}, options)
+	signer, err := jose.NewSigner(jose.SigningKey{
+		Algorithm: jose.SignatureAlgorithm(algorithm), Key: cryptosigner.Opaque(deterministicSigner{key}),
+	}, options)
 	if err != nil {
 		return "", err
 	}

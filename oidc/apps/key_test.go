@@ -36,7 +36,8 @@ func TestToken_usesRS256WhenConfigured(t *testing.T) {
 	before := h.obtainTokens(cookie).ID.Reveal()
 	address, posts := startLogoutReceiver(t, http.StatusOK)
 	h.updateApplication(billing, func(a *directory.ApplicationFields) { a.Algorithm, a.BackChannelURI = "RS256", address })
-	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 2 || string(set.Keys[0]) != ec.Public || !strings.Contains(string(set.Keys[1]), rsa) {
+	if set, err := h.KeySet(t.Context()); err != nil || len(set.Keys) != 2 || string(set.Keys[0]) != ec.Public ||
+		!strings.Contains(string(set.Keys[1]), rsa) {
 		t.Fatalf("keys %s, %v", set.Keys, err)
 	}
 	after := h.obtainTokens(cookie).ID.Reveal()
@@ -48,7 +49,8 @@ func TestToken_usesRS256WhenConfigured(t *testing.T) {
 			t.Errorf("a token signed by %s was not accepted as a hint: %+v, %v", h.algorithmAndKeyID(hint), res, err)
 		}
 	}
-	if err := h.DeliverLogout(t.Context(), &directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
+	if err := h.DeliverLogout(t.Context(),
+		&directory.Message{Application: billing, Subject: "rosa", Detail: "sid"}); err != nil {
 		t.Fatal(err)
 	}
 	if got := h.algorithmAndKeyID(strings.TrimPrefix(posts()[0], "logout_token=")); got != "RS256 "+rsa {
@@ -73,7 +75,8 @@ func TestMetadata_listsSupportedFeatures(t *testing.T) {
 		want = append(want, name)
 	}
 	m := h.Metadata()
-	if !slices.Equal(slices.Sorted(slices.Values(m.Claims)), slices.Sorted(slices.Values(want))) || !slices.Contains(m.Claims, "teams_endpoint") {
+	if !slices.Equal(slices.Sorted(slices.Values(m.Claims)), slices.Sorted(slices.Values(want))) ||
+		!slices.Contains(m.Claims, "teams_endpoint") {
 		t.Errorf("claims %v, want %v", m.Claims, want)
 	}
 	got, _ := json.Marshal([][]string{m.Algorithms, m.GrantTypes, m.Scopes})

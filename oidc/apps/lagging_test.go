@@ -32,7 +32,8 @@ func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 	cookie := h.signIn(rosa, h.Now())
 	node := apps.New(apps.Deps{
 		Proposer: h, Viewer: lagging, Keyring: h.ring, Identity: identity(), NewID: seal.NewID, Now: h.Now, Resolve: h.resolve,
-		HTTP: http.DefaultClient, Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://login.eu.example.com/login"},
+		HTTP:   http.DefaultClient,
+		Region: directory.Region{ID: "eu", URL: "https://eu.example.com", LoginURL: "https://login.eu.example.com/login"},
 	})
 	for name, pairs := range map[string][]string{
 		"login":   {"prompt", "login"},
@@ -43,7 +44,8 @@ func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 			t.Errorf("%s: %+v, %v: want a sign-in", name, next, err)
 		}
 		h.Advance(time.Second)
-		if resumed, err := node.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil || resumed.Location == "" {
+		if resumed, err := node.Resume(t.Context(), h.signIn(rosa, h.Now()), next.Request); err != nil ||
+			resumed.Location == "" {
 			t.Errorf("%s: after the sign-in, got %+v, %v; want a redirect to the application", name, resumed, err)
 		}
 	}

@@ -15,11 +15,12 @@ import (
 
 // expectedUser is the part of an authorization request that describes which user the application expects.
 type expectedUser struct {
-	Hint         string                   `json:"hint,omitempty"`    // login_hint
-	Organization directory.OrganizationID `json:"org,omitempty"`     // only users of this organization satisfy the request
-	Domain       string                   `json:"domain,omitempty"`  // set if the organization was identified by domain; selects the connection
-	Unknown      bool                     `json:"unknown,omitempty"` // the requested organization is not in this region
-	movedSlug    string                   // slug of an organization that moved away; needed only for the first redirect
+	Hint         string                   `json:"hint,omitempty"` // login_hint
+	Organization directory.OrganizationID `json:"org,omitempty"`  // only users of this organization satisfy the request
+	// set if the organization was identified by domain; selects the connection
+	Domain    string `json:"domain,omitempty"`
+	Unknown   bool   `json:"unknown,omitempty"` // the requested organization is not in this region
+	movedSlug string // slug of an organization that moved away; needed only for the first redirect
 }
 
 // SignInTarget describes where a sign-in starts. The zero value is the page that prompts for an email address.
@@ -42,7 +43,8 @@ type AccountChoice struct {
 // parseExpectedUser parses the login_hint and organization parameters. It may fail with KindUnavailable.
 func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (expectedUser, error) {
 	var e expectedUser
-	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint { // a longer hint cannot match any user
+	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint {
+		// a longer hint cannot match any user
 		e.Hint = hint
 		if address, err := text.ParseEmail(hint); err == nil {
 			e.Hint = address
@@ -121,9 +123,13 @@ func (s *Service) promptAccountChoice(q *request, view *state.View, principal Pr
 	if o, ok := view.Organization(q.Organization); ok && q.isOtherOrganization(principal) {
 		choice.Organization = o.Record().Name
 	}
-	if !q.isOtherOrganization(principal) && principal.denialReason() == "" && (q.Subject == "" || q.Subject == principal.User.ID) {
+	if !q.isOtherOrganization(principal) && principal.denialReason() == "" &&
+		(q.Subject == "" || q.Subject == principal.User.ID) {
 		stay := *q
-		stay.Subject, stay.Hint, stay.Unknown, stay.SwitchUser = principal.User.ID, "", false, false
+		stay.Subject = principal.User.ID
+		stay.Hint = ""
+		stay.Unknown = false
+		stay.SwitchUser = false
 		var err error
 		if choice.ContinueRequest, err = s.sealRequest(&stay); err != nil {
 			return AuthorizeResult{}, err
@@ -155,8 +161,10 @@ func (q *request) signInTarget(view *state.View) SignInTarget {
 		if e.Organization != "" {
 			target.Organization, target.Local = record.Slug, true
 		}
-	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || q.SelectAccount): // an email address is needed to select the connection
-	case q.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain): // possibly a guest without an account at the IdP
+	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || q.SelectAccount):
+		// an email address is needed to select the connection
+	case q.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain):
+		// possibly a guest without an account at the IdP
 		target.Organization = record.Slug
 	default:
 		target.Connection = connection.ID

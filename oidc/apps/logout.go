@@ -74,7 +74,8 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	id := directory.ApplicationID(values.Get("client_id"))
 	switch {
 	case verified && id != "" && id != hint.Audience:
-		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest, "client_id is not the application of id_token_hint")
+		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest,
+			"client_id is not the application of id_token_hint")
 	case verified:
 		id = hint.Audience
 	}
@@ -98,7 +99,8 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	}
 	// ID tokens appear in URLs and logs, so merely following a link that contains one must not end a session.
 	res.NeedsConfirmation = true
-	if principal.Session == nil || principal.Session.Organization != other.Organization || principal.Session.User != other.User {
+	if principal.Session == nil || principal.Session.Organization != other.Organization ||
+		principal.Session.User != other.User {
 		res.OtherSession, res.DisplayName = true, ""
 	}
 	sealed, err := sealJSON(s.logouts, logoutTarget{other.ID, res.OtherSession}, fieldSession)
@@ -116,7 +118,8 @@ func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.
 	}
 	var target logoutTarget
 	if openJSON(s.logouts, values.Get(fieldSession), fieldSession, &target) != nil {
-		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest, "the sign-out form is invalid; sign out again")
+		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest,
+			"the sign-out form is invalid; sign out again")
 	}
 	res.OtherSession = target.OtherSession
 	other, err := s.findLiveSession(ctx, target.Session)
@@ -146,19 +149,23 @@ func (s *Service) findLiveSession(ctx context.Context, id directory.SessionID) (
 }
 
 // setPostLogoutRedirect validates post_logout_redirect_uri and fills in the application and redirect fields of res.
-func (s *Service) setPostLogoutRedirect(view *state.View, id directory.ApplicationID, values url.Values, res *LogoutResult) *authserver.Error {
+func (s *Service) setPostLogoutRedirect(
+	view *state.View, id directory.ApplicationID, values url.Values, res *LogoutResult,
+) *authserver.Error {
 	res.Parameters = make(url.Values)
 	application, known := view.Application(id)
 	if known {
 		res.Application = application.Name
 		res.Parameters.Set("client_id", string(id))
 	}
-	redirect, stateParam := values.Get("post_logout_redirect_uri"), values.Get("state")
+	redirect := values.Get("post_logout_redirect_uri")
+	stateParam := values.Get("state")
 	if redirect == "" {
 		return nil
 	}
 	if !known || !application.IsRegisteredURI(application.LogoutURIs, redirect) {
-		return authserver.NewError(authserver.CodeInvalidRequest, "post_logout_redirect_uri is not registered for this application")
+		return authserver.NewError(authserver.CodeInvalidRequest,
+			"post_logout_redirect_uri is not registered for this application")
 	}
 	target := postLogoutRedirect{Application: id, Redirect: redirect, Expires: s.fromNow(RequestLifetime)}
 	res.Parameters.Set("post_logout_redirect_uri", redirect)

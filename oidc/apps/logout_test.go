@@ -27,9 +27,11 @@ func TestLogout(t *testing.T) {
 	h.Advance(time.Hour)
 	address, posts := startLogoutReceiver(t, http.StatusOK)
 	h.putApplication(&command.PutApplication{
-		ID:                billing,
-		SecretHash:        seal.HashToken(secret),
-		ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI}, BackChannelURI: address},
+		ID:         billing,
+		SecretHash: seal.HashToken(secret),
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI}, BackChannelURI: address,
+		},
 	})
 	message := &directory.Message{Application: billing, Subject: string(rosa), Detail: string(h.session(cookie).ID)}
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
@@ -42,24 +44,35 @@ func TestLogout(t *testing.T) {
 		wantConfirmation bool
 		location         string
 	}{
-		"hint":                   {cookie, url.Values{"id_token_hint": {hint}}, false, ""},
-		"hint and address":       {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
-		"state":                  {cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}, "state": {"a&b"}}, false, postLogoutURI + "?state=a%26b"},
+		"hint": {cookie, url.Values{"id_token_hint": {hint}}, false, ""},
+		"hint and address": {
+			cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI,
+		},
+		"state": {
+			cookie, url.Values{"id_token_hint": {hint}, "post_logout_redirect_uri": {postLogoutURI}, "state": {"a&b"}},
+			false, postLogoutURI + "?state=a%26b",
+		},
 		"state alone":            {cookie, url.Values{"id_token_hint": {hint}, "state": {"x"}}, false, ""},
 		"hint for other session": {h.signIn(rosa, time.Time{}), url.Values{"id_token_hint": {hint}}, true, ""},
 		"hint for other user":    {cookie, url.Values{"id_token_hint": {foreign}}, true, ""},
 		"a logout token":         {cookie, url.Values{"id_token_hint": {logoutToken}}, true, ""},
 		"changed":                {cookie, url.Values{"id_token_hint": {hint[:len(hint)-4] + "AAAA"}}, true, ""},
 		"nothing":                {cookie, url.Values{}, true, ""},
-		"client and address":     {cookie, url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, true, postLogoutURI},
-		"no user signed in":      {"", url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI},
+		"client and address": {
+			cookie, url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, true,
+			postLogoutURI,
+		},
+		"no user signed in": {
+			"", url.Values{"client_id": {string(billing)}, "post_logout_redirect_uri": {postLogoutURI}}, false, postLogoutURI,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			res, err := h.Logout(t.Context(), test.cookie, test.values)
 			if err != nil || res.NeedsConfirmation != test.wantConfirmation || res.Location != test.location {
 				t.Errorf("%+v, %v", res, err)
 			}
-			if location := h.newNode(h.ring).ResumeLogout(t.Context(), res.SealedLocation); location != test.location || (res.SealedLocation == "") != (test.location == "") {
+			if location := h.newNode(h.ring).ResumeLogout(t.Context(), res.SealedLocation); location != test.location ||
+				(res.SealedLocation == "") != (test.location == "") {
 				t.Errorf("redirect after the IdP logout = %q", location)
 			}
 			if !res.NeedsConfirmation {
@@ -107,11 +120,13 @@ func TestResumeLogout(t *testing.T) {
 		return res
 	}
 	res := logout(strings.Repeat("%", 2000))
-	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != res.Location || len(res.SealedLocation) > 4096-300 {
+	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != res.Location ||
+		len(res.SealedLocation) > 4096-300 {
 		t.Errorf("a sealed value of %d bytes redirects to %q", len(res.SealedLocation), location)
 	}
 	for name, sealed := range map[string]string{
-		"nothing": "", "garbage": "garbage", "changed": res.SealedLocation[:len(res.SealedLocation)-4] + "AAAA", "a request": sealRequestWithOtherKey(t),
+		"nothing": "", "garbage": "garbage", "changed": res.SealedLocation[:len(res.SealedLocation)-4] + "AAAA",
+		"a request": sealRequestWithOtherKey(t),
 	} {
 		if location := h.ResumeLogout(t.Context(), sealed); location != "" {
 			t.Errorf("%s leads to %q", name, location)
@@ -126,7 +141,12 @@ func TestResumeLogout(t *testing.T) {
 		t.Errorf("partitioned node: got redirect %q, want none", location)
 	}
 	h.SetUnavailable(false)
-	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI + "/"}}})
+	h.putApplication(&command.PutApplication{
+		ID: billing,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Billing", RedirectURIs: []string{callback}, LogoutURIs: []string{postLogoutURI + "/"},
+		},
+	})
 	if location := h.ResumeLogout(t.Context(), res.SealedLocation); location != "" {
 		t.Errorf("unregistered URI: got redirect %q, want none", location)
 	}
@@ -150,7 +170,10 @@ func startLogoutReceiver(t *testing.T, status int) (address string, posts func()
 		w.WriteHeader(status)
 	}))
 	t.Cleanup(server.Close)
-	return server.URL, func() []string { server.Close(); return bodies }
+	return server.URL, func() []string {
+		server.Close()
+		return bodies
+	}
 }
 
 // Applications that take part in a session are notified when it ends. Each delivery uses a new logout token.
@@ -158,9 +181,11 @@ func TestDeliverLogout(t *testing.T) {
 	h := newHarness(t)
 	address, posts := startLogoutReceiver(t, http.StatusNoContent)
 	h.putApplication(&command.PutApplication{
-		ID:                billing,
-		SecretHash:        seal.HashToken(secret),
-		ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address},
+		ID:         billing,
+		SecretHash: seal.HashToken(secret),
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address,
+		},
 	})
 	cookie := h.signIn(rosa, time.Time{})
 	session := h.session(cookie)
@@ -185,8 +210,10 @@ func TestDeliverLogout(t *testing.T) {
 		form, _ := url.ParseQuery(body)
 		typ, claims := h.verifyJWT(form.Get("logout_token"))
 		events, _ := json.Marshal(claims["events"])
-		if typ != "logout+jwt" || claims["iss"] != issuer || claims["aud"] != string(billing) || claims["sub"] != string(rosa) ||
-			claims["sid"] != string(session.ID) || string(events) != `{"http://schemas.openid.net/event/backchannel-logout":{}}` ||
+		if typ != "logout+jwt" || claims["iss"] != issuer || claims["aud"] != string(billing) ||
+			claims["sub"] != string(rosa) ||
+			claims["sid"] != string(session.ID) ||
+			string(events) != `{"http://schemas.openid.net/event/backchannel-logout":{}}` ||
 			claims["exp"].(float64)-claims["iat"].(float64) != 120 || claims["nonce"] != nil || seen[claims["jti"]] {
 			t.Errorf("%s %v", typ, claims)
 		}
@@ -201,20 +228,35 @@ func TestDeliverLogout(t *testing.T) {
 // URI, needs no delivery.
 func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 	h := newHarness(t)
-	message := &directory.Message{Kind: directory.MessageLogout, Organization: acme, Application: billing, Subject: "rosa", Detail: "sid"}
+	message := &directory.Message{
+		Kind: directory.MessageLogout, Organization: acme, Application: billing, Subject: "rosa", Detail: "sid",
+	}
 	if err := h.DeliverLogout(t.Context(), message); err != nil {
 		t.Errorf("without a back-channel logout URI: %v", err)
 	}
-	for status, rejected := range map[int]bool{302: false, 400: true, 401: true, 404: true, 408: false, 429: false, 500: false, 503: false} {
+	for status, rejected := range map[int]bool{
+		302: false, 400: true, 401: true, 404: true, 408: false, 429: false, 500: false, 503: false,
+	} {
 		address, _ := startLogoutReceiver(t, status)
-		h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
-		if err := h.DeliverLogout(t.Context(), message); err == nil || (directory.KindOf(err) == directory.KindInvalid) != rejected {
+		h.putApplication(&command.PutApplication{
+			ID: billing,
+			ApplicationFields: directory.ApplicationFields{
+				Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address,
+			},
+		})
+		if err := h.DeliverLogout(t.Context(), message); err == nil ||
+			(directory.KindOf(err) == directory.KindInvalid) != rejected {
 			t.Errorf("%d: %v, want a rejection of this logout only: %v", status, err, rejected)
 		}
 	}
 	address, posts := startLogoutReceiver(t, http.StatusOK)
 	posts() // closes the server
-	h.putApplication(&command.PutApplication{ID: billing, ApplicationFields: directory.ApplicationFields{Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address}})
+	h.putApplication(&command.PutApplication{
+		ID: billing,
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Billing", RedirectURIs: []string{callback}, BackChannelURI: address,
+		},
+	})
 	if err := h.DeliverLogout(t.Context(), message); err == nil {
 		t.Error("delivery to a closed server succeeded")
 	}

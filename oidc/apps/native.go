@@ -20,7 +20,8 @@ func (s *Service) UsesOtherSchemes(ctx context.Context, schemes []string) bool {
 		return uri != "" && !slices.Contains(schemes, strings.ToLower(uri[:strings.IndexByte(uri, ':')+1]))
 	}
 	for a := range view.Applications() {
-		if slices.ContainsFunc(a.RedirectURIs, hasOtherScheme) || slices.ContainsFunc(a.LogoutURIs, hasOtherScheme) || hasOtherScheme(a.InitiateURI) {
+		if slices.ContainsFunc(a.RedirectURIs, hasOtherScheme) || slices.ContainsFunc(a.LogoutURIs, hasOtherScheme) ||
+			hasOtherScheme(a.InitiateURI) {
 			return true
 		}
 	}

@@ -32,7 +32,8 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 		return err
 	}
 	if application.IsPublic() {
-		return authserver.NewError(authserver.CodeUnauthorizedClient, "only applications with a client secret can set reference IDs")
+		return authserver.NewError(authserver.CodeUnauthorizedClient,
+			"only applications with a client secret can set reference IDs")
 	}
 	t, valid := s.openAccessToken(r.Form.Get("access_token"))
 	var principal Principal
@@ -40,9 +41,12 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 		principal, _, valid = s.sessionPrincipal(view, directory.Hash(t.Session))
 	}
 	if !valid || t.Application != application.ID {
-		return authserver.NewError(authserver.CodeInvalidGrant, "access_token is invalid: it has expired, was issued to another client, or its session has ended")
+		return authserver.NewError(authserver.CodeInvalidGrant,
+			"access_token is invalid: it has expired, was issued to another client, or its session has ended")
 	}
-	reference := directory.Reference{Kind: directory.ReferenceUser, ID: string(principal.User.ID), Value: r.Form.Get("reference_id")}
+	reference := directory.Reference{
+		Kind: directory.ReferenceUser, ID: string(principal.User.ID), Value: r.Form.Get("reference_id"),
+	}
 	if reference.Value == "" || !utf8.ValidString(reference.Value) {
 		return authserver.NewError(authserver.CodeInvalidRequest, "reference_id is required and must be valid UTF-8")
 	}
@@ -51,7 +55,9 @@ func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err
 		Payload: &command.PutReferences{References: []directory.Reference{reference}, OnlyFirst: true},
 	})
 	err = cmp.Or(err, result.Err())
-	if ledgerErr, ok := errors.AsType[*directory.Error](err); ok && (ledgerErr.Kind == directory.KindInvalid || ledgerErr.Kind == directory.KindConflict || ledgerErr.Kind == directory.KindNotFound) {
+	if ledgerErr, ok := errors.AsType[*directory.Error](err); ok &&
+		(ledgerErr.Kind == directory.KindInvalid || ledgerErr.Kind == directory.KindConflict ||
+			ledgerErr.Kind == directory.KindNotFound) {
 		return authserver.NewError(authserver.CodeInvalidRequest, "%s", ledgerErr.Detail)
 	}
 	return err

@@ -26,7 +26,8 @@ func TestSetReferenceID(t *testing.T) {
 	h := newHarness(t)
 	h.addUser("alan", "alan@acme.example")
 	h.registerApplication("other", seal.HashToken(secret), callback)
-	rosaToken, alanToken := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal(), h.obtainTokens(h.signIn("alan", time.Time{})).Access.Reveal()
+	rosaToken := h.obtainTokens(h.signIn(rosa, time.Time{})).Access.Reveal()
+	alanToken := h.obtainTokens(h.signIn("alan", time.Time{})).Access.Reveal()
 	for _, c := range []struct {
 		client, secret, token, id string
 		want                      authserver.Code
@@ -46,15 +47,21 @@ func TestSetReferenceID(t *testing.T) {
 		err := h.SetReferenceID(t.Context(), authserver.Request{Form: url.Values{
 			"client_id": {c.client}, "client_secret": {c.secret}, "access_token": {c.token}, "reference_id": {c.id},
 		}})
-		if refusal, _ := errors.AsType[*authserver.Error](err); (err == nil) != (c.want == "") || err != nil && (refusal == nil || refusal.Code != c.want) {
+		if refusal, _ := errors.AsType[*authserver.Error](err); (err == nil) != (c.want == "") ||
+			err != nil && (refusal == nil || refusal.Code != c.want) {
 			t.Errorf("%s sets %q: %v, want %q", c.client, c.id, err, c.want)
 		}
 	}
 	h.addGroup("staff", "Staff", rosa)
-	h.MustApply(acme, &command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceTeam, ID: string(directory.AutomaticTeam(acme, "staff")), Value: "t7"}}})
+	h.MustApply(acme, &command.PutReferences{
+		References: []directory.Reference{
+			{Kind: directory.ReferenceTeam, ID: string(directory.AutomaticTeam(acme, "staff")), Value: "t7"},
+		},
+	})
 	h.editAcmeFields(func(f *command.OrganizationFields) { f.ReferenceID = "c1" })
 	claims, err := h.Userinfo(t.Context(), rosaToken)
-	if err != nil || claims.ReferenceID != "42" || claims.Organization.ReferenceID != "c1" || claims.Teams[0].ReferenceID != "t7" {
+	if err != nil || claims.ReferenceID != "42" || claims.Organization.ReferenceID != "c1" ||
+		claims.Teams[0].ReferenceID != "t7" {
 		t.Errorf("%+v, %v", claims, err)
 	}
 }
@@ -87,11 +94,15 @@ func TestToken_attributes(t *testing.T) {
 	}
 	check("openid", `{}`)
 	check("openid profile", `{"given_name":"Rosa","family_name":"Díaz","locale":"es-MX","zoneinfo":"America/Lima"}`)
-	h.putApplication(&command.PutApplication{ID: billing, SecretHash: seal.HashToken(secret), ApplicationFields: directory.ApplicationFields{
-		Name: "Billing", RedirectURIs: []string{callback}, Attributes: []string{"title", "custom"},
-	}})
+	h.putApplication(&command.PutApplication{
+		ID: billing, SecretHash: seal.HashToken(secret),
+		ApplicationFields: directory.ApplicationFields{
+			Name: "Billing", RedirectURIs: []string{callback}, Attributes: []string{"title", "custom"},
+		},
+	})
 	access := check("openid", `{"attributes":{"title":"Chief"},"attributes_truncated":true}`)
-	if claims, err := h.Userinfo(t.Context(), access); err != nil || string(claims.Attributes["urn:acme:hr:bio"]) != `"`+long+`"` || claims.AttributesTruncated {
+	if claims, err := h.Userinfo(t.Context(), access); err != nil ||
+		string(claims.Attributes["urn:acme:hr:bio"]) != `"`+long+`"` || claims.AttributesTruncated {
 		t.Errorf("userinfo has %s, %v", claims.Attributes, err)
 	}
 	h.editAcmeFields(func(f *command.OrganizationFields) {

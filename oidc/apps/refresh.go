@@ -29,14 +29,18 @@ func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (se
 // refresh handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A confidential client keeps its
 // refresh token, which is useless without the client secret, so no ledger write is needed. A public client's refresh
 // token is rotated.
-func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
+func (s *Service) refresh(
+	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
+) (Tokens, error) {
 	var t refreshToken
 	if !a.RefreshTokens {
 		// Use invalid_grant rather than unauthorized_client, because it causes client libraries to start a new sign-in.
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "this application is not registered for refresh tokens")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
+			"this application is not registered for refresh tokens")
 	}
 	if err := openJSON(s.refreshes, r.Form.Get("refresh_token"), string(a.ID), &t); err != nil {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is invalid or was issued to another client")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
+			"the refresh token is invalid or was issued to another client")
 	}
 	scopes, err := validateRefreshScopes(t.Scopes, r.Form.Get("scope"))
 	if err != nil {
@@ -65,17 +69,22 @@ func (s *Service) refresh(ctx context.Context, view *state.View, a *directory.Ap
 
 // rotateRefreshToken consumes a refresh token and returns the time of its first use. The whole token response is
 // derived from that time, so a retried request gets an identical response from any node.
-func (s *Service) rotateRefreshToken(ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken) (directory.Time, error) {
+func (s *Service) rotateRefreshToken(
+	ctx context.Context, a *directory.Application, session *directory.Session, t refreshToken,
+) (directory.Time, error) {
 	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is no longer valid")
 	if _, ok := session.Chain(a.ID, t.Chain); !ok {
 		return 0, errRevoked // no ledger write, however often the token is presented
 	}
-	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{Session: session.Hash, Application: a.ID, Chain: t.Chain, Turn: t.Turn})
+	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{
+		Session: session.Hash, Application: a.ID, Chain: t.Chain, Turn: t.Turn,
+	})
 	switch kind := directory.KindOf(err); {
 	case kind == directory.KindUnauthenticated || kind == directory.KindNotFound || kind == directory.KindMoved:
 		return 0, errRevoked
 	case err == nil && result.Modified == 0:
-		return 0, authserver.NewError(authserver.CodeInvalidGrant, "the refresh token has already been used; all later refresh tokens have been revoked")
+		return 0, authserver.NewError(authserver.CodeInvalidGrant,
+			"the refresh token has already been used; all later refresh tokens have been revoked")
 	}
 	return result.Modified, err
 }
@@ -94,7 +103,8 @@ func validateRefreshScopes(granted []string, scopeParam string) ([]string, error
 		case scope == scopeOffline || slices.Contains(granted, scope):
 			scopes = append(scopes, scope)
 		default:
-			return nil, authserver.NewError(authserver.CodeInvalidScope, "scope %s was not granted in the original authorization request", scope)
+			return nil, authserver.NewError(authserver.CodeInvalidScope,
+				"scope %s was not granted in the original authorization request", scope)
 		}
 	}
 	return scopes, nil

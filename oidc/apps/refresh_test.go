@@ -89,8 +89,10 @@ func TestRefresh_confidential(t *testing.T) {
 		if claims["nonce"] != nil || claims["iat"] != float64(h.Now().Unix()) || len(claims["teams"].([]any)) != 1 {
 			t.Errorf("claims %v", claims)
 		}
-		if _, err := h.Userinfo(t.Context(), tokens.Access.Reveal()); err != nil || tokens.Expires != 120 || tokens.Refresh.Reveal() != first.Refresh.Reveal() {
-			t.Errorf("expires in %d s, userinfo error: %v; want 120 s, no error and an unchanged refresh token", tokens.Expires, err)
+		if _, err := h.Userinfo(t.Context(), tokens.Access.Reveal()); err != nil || tokens.Expires != 120 ||
+			tokens.Refresh.Reveal() != first.Refresh.Reveal() {
+			t.Errorf("expires in %d s, userinfo error: %v; want 120 s, no error and an unchanged refresh token",
+				tokens.Expires, err)
 		}
 	}
 	seq := h.FSM.View().Seq()
@@ -104,7 +106,8 @@ func TestRefresh_confidential(t *testing.T) {
 func TestRefresh_rotates(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
-	first, otherTab := h.firstRefreshToken(spa, cookie), h.firstRefreshToken(spa, cookie)
+	first := h.firstRefreshToken(spa, cookie)
+	otherTab := h.firstRefreshToken(spa, cookie)
 	h.Advance(10 * time.Minute)
 	second := h.mustRefresh(spa, first)
 	third := h.mustRefresh(spa, second.Refresh)
@@ -119,7 +122,8 @@ func TestRefresh_rotates(t *testing.T) {
 	h.Service = h.newNode(h.ring)
 	h.Advance(59 * time.Second)
 	if retried := h.mustRefresh(spa, first); tokenStrings(retried) != tokenStrings(second) || retried.Expires != 61 {
-		t.Errorf("retried refresh expires in %d s and returned\n%q, want\n%q", retried.Expires, tokenStrings(retried), tokenStrings(second))
+		t.Errorf("retried refresh expires in %d s and returned\n%q, want\n%q", retried.Expires, tokenStrings(retried),
+			tokenStrings(second))
 	}
 	fourth := h.mustRefresh(spa, third.Refresh)
 
@@ -146,7 +150,9 @@ func TestRefresh_concurrent(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if slices.ContainsFunc(responses[:], func(other apps.Tokens) bool { return tokenStrings(other) != tokenStrings(responses[0]) }) {
+	if slices.ContainsFunc(responses[:], func(other apps.Tokens) bool {
+		return tokenStrings(other) != tokenStrings(responses[0])
+	}) {
 		t.Error("concurrent refreshes returned different tokens")
 	}
 	h.Advance(time.Hour)
@@ -177,7 +183,9 @@ func TestRefresh_unavailable(t *testing.T) {
 func (h *harness) resetAcmePolicy(change func(*command.OrganizationFields)) {
 	h.t.Helper()
 	o, _ := h.FSM.View().Organization(acme)
-	fields := command.OrganizationFields{Slug: "acme", Name: "Acme", Domains: o.Record().Domains, RootEmail: "root@acme.example", Profile: o.Record().Profile}
+	fields := command.OrganizationFields{
+		Slug: "acme", Name: "Acme", Domains: o.Record().Domains, RootEmail: "root@acme.example", Profile: o.Record().Profile,
+	}
 	change(&fields)
 	h.MustApply(acme, &command.UpdateOrganization{ExpectVersion: o.Record().Version, OrganizationFields: fields})
 }
@@ -202,7 +210,8 @@ func TestRefresh_endsWithTheSession(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newRefreshHarness(t)
 			cookie := h.signIn(rosa, h.Now())
-			confidential, used := h.firstRefreshToken(billing, cookie), h.firstRefreshToken(spa, cookie)
+			confidential := h.firstRefreshToken(billing, cookie)
+			used := h.firstRefreshToken(spa, cookie)
 			next := h.mustRefresh(spa, used).Refresh
 			end(h, cookie)
 			h.wantRefreshRejected(t, billing, confidential)
@@ -217,7 +226,8 @@ func TestRefresh_idle(t *testing.T) {
 	for _, id := range []directory.ApplicationID{billing, spa} {
 		h := newRefreshHarness(t)
 		h.MustApply(acme, &command.OpenLocalSession{
-			ID: "session", Hash: seal.HashToken("cookie"), Email: "root@acme.example", User: "root", Challenge: seal.HashToken("challenge"),
+			ID: "session", Hash: seal.HashToken("cookie"), Email: "root@acme.example", User: "root",
+			Challenge:       seal.HashToken("challenge"),
 			ChallengeExpiry: directory.Time(h.Now().Add(time.Hour).UnixMicro()), Lifetime: (12 * time.Hour).Microseconds(),
 			SessionDetails: command.SessionDetails{Idle: directory.Time((30 * time.Minute).Microseconds())},
 		})
@@ -235,19 +245,26 @@ func TestRefresh_idle(t *testing.T) {
 func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
-	confidential, public := h.obtainTokens(cookie), h.firstRefreshToken(spa, cookie)
+	confidential := h.obtainTokens(cookie)
+	public := h.firstRefreshToken(spa, cookie)
 	for name, c := range map[string]struct {
 		want    authserver.Code
 		request authserver.Request
 	}{
-		"none":               {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.Secret{})},
-		"cut":                {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.NewSecret(public.Reveal()[:100]))},
-		"long":               {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.NewSecret(strings.Repeat("A", 60_000)))},
-		"of another client":  {authserver.CodeInvalidGrant, newRefreshRequest(spa, confidential.Refresh)},
-		"an access token":    {authserver.CodeInvalidGrant, newRefreshRequest(billing, confidential.Access)},
-		"a code":             {authserver.CodeInvalidGrant, newRefreshRequest(billing, seal.NewSecret(h.mustAuthorize(cookie)))},
-		"without the secret": {authserver.CodeInvalidClient, newRefreshRequest(billing, confidential.Refresh, "client_secret", "")},
-		"more scopes":        {authserver.CodeInvalidScope, newRefreshRequest(spa, public, "scope", "openid phone")},
+		"none": {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.Secret{})},
+		"cut":  {authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.NewSecret(public.Reveal()[:100]))},
+		"long": {
+			authserver.CodeInvalidGrant, newRefreshRequest(spa, seal.NewSecret(strings.Repeat("A", 60_000))),
+		},
+		"of another client": {authserver.CodeInvalidGrant, newRefreshRequest(spa, confidential.Refresh)},
+		"an access token":   {authserver.CodeInvalidGrant, newRefreshRequest(billing, confidential.Access)},
+		"a code": {
+			authserver.CodeInvalidGrant, newRefreshRequest(billing, seal.NewSecret(h.mustAuthorize(cookie))),
+		},
+		"without the secret": {
+			authserver.CodeInvalidClient, newRefreshRequest(billing, confidential.Refresh, "client_secret", ""),
+		},
+		"more scopes": {authserver.CodeInvalidScope, newRefreshRequest(spa, public, "scope", "openid phone")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Token(t.Context(), c.request)
@@ -272,8 +289,10 @@ func TestRefresh_scopes(t *testing.T) {
 	for _, enabled := range []bool{false, true} {
 		h.updateApplication(billing, func(a *directory.ApplicationFields) { a.RefreshTokens = enabled })
 		var err error
-		tokens, err = h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", "openid email offline_access", "prompt", "consent")))
-		if err != nil || (tokens.Refresh.Reveal() != "") != enabled || slices.Contains(tokens.Scopes, "offline_access") != enabled {
+		tokens, err = h.Token(t.Context(),
+			codeGrantRequest(h.mustAuthorize(cookie, "scope", "openid email offline_access", "prompt", "consent")))
+		if err != nil || (tokens.Refresh.Reveal() != "") != enabled ||
+			slices.Contains(tokens.Scopes, "offline_access") != enabled {
 			t.Fatalf("refresh tokens enabled %t: scopes %v, %v", enabled, tokens.Scopes, err)
 		}
 	}
@@ -290,7 +309,8 @@ func TestRefresh_scopes(t *testing.T) {
 func TestRefresh_bounded(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
-	used, evicted := h.firstRefreshToken(spa, cookie), h.firstRefreshToken(spa, cookie)
+	used := h.firstRefreshToken(spa, cookie)
+	evicted := h.firstRefreshToken(spa, cookie)
 	for range 2 * directory.MaxRefreshChains {
 		used = h.mustRefresh(spa, used).Refresh
 		h.firstRefreshToken(spa, cookie)

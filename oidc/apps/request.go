@@ -41,12 +41,14 @@ type request struct {
 	ForceLogin    bool                    `json:"again,omitempty"`  // prompt=login or its equivalent, max_age=0
 	SelectAccount bool                    `json:"choose,omitempty"` // prompt=select_account
 	MaxAge        int64                   `json:"age,omitempty"`    // max_age in seconds; 0 means no limit
-	Subject       directory.ResourceID    `json:"sub,omitempty"`    // subject of id_token_hint; only this user satisfies the request
-	Received      directory.Time          `json:"iat"`              // when the request was first received
-	Seq           uint64                  `json:"seq"`              // ledger seq at that time; later sessions count as new
-	Expires       directory.Time          `json:"exp"`              // after this time, the application may have forgotten the request
-	SwitchUser    bool                    `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
-	resumed       bool                    // resumed after a sign-in or another page
+	// subject of id_token_hint; only this user satisfies the request
+	Subject  directory.ResourceID `json:"sub,omitempty"`
+	Received directory.Time       `json:"iat"` // when the request was first received
+	Seq      uint64               `json:"seq"` // ledger seq at that time; later sessions count as new
+	// after this time, the application may have forgotten the request
+	Expires    directory.Time `json:"exp"`
+	SwitchUser bool           `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
+	resumed    bool           // resumed after a sign-in or another page
 	expectedUser
 }
 
@@ -77,7 +79,8 @@ func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *
 		return q, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
 	}
 	for _, authErr := range []*authserver.Error{
-		q.validateParams(values), q.parseScopes(values.Get("scope")), q.parsePrompt(values.Get("prompt")), q.parseMaxAge(values),
+		q.validateParams(values), q.parseScopes(values.Get("scope")), q.parsePrompt(values.Get("prompt")),
+		q.parseMaxAge(values),
 	} {
 		if authErr != nil {
 			return q, authErr
@@ -112,7 +115,8 @@ func (q *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge with code_challenge_method S256 is required")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(q.Challenge); err != nil || len(raw) != challengeSize {
-		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
+		return authserver.NewError(authserver.CodeInvalidRequest,
+			"code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
 	}
 	return nil
 }

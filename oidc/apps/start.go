@@ -33,8 +33,12 @@ func (s *Service) Links(ctx context.Context) ([]Link, error) {
 	for application := range view.Applications() {
 		if startURL := s.applicationURL(application); startURL != "" {
 			links = append(links, Link{
-				Application: application.ID, Name: application.Name, Description: application.Description, URL: startURL, Registered: application.InitiateURI != "",
-				Default: application.Default,
+				Application: application.ID,
+				Name:        application.Name,
+				Description: application.Description,
+				URL:         startURL,
+				Registered:  application.InitiateURI != "",
+				Default:     application.Default,
 			})
 		}
 	}

@@ -64,14 +64,18 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 	case grantRefresh:
 		return s.refresh(ctx, view, application, &r)
 	}
-	return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode, grantRefresh)
+	return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s or %s", grantCode,
+		grantRefresh)
 }
 
 // redeemCode handles the authorization_code grant (RFC 6749 §4.1.3).
-func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request) (Tokens, error) {
+func (s *Service) redeemCode(
+	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
+) (Tokens, error) {
 	var c authCode
 	if err := openJSON(s.codes, r.Form.Get("code"), string(a.ID), &c); err != nil || s.now() >= c.Expires {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code is invalid, has expired, or was issued to another client")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
+			"the authorization code is invalid, has expired, or was issued to another client")
 	}
 	if authErr := verifyCodeBinding(r, &c); authErr != nil {
 		return Tokens{}, authErr
@@ -84,7 +88,9 @@ func (s *Service) redeemCode(ctx context.Context, view *state.View, a *directory
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
 	}
 	// Create the tokens before consuming the code, so that an internal failure does not invalidate it.
-	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal})
+	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{
+		scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal,
+	})
 	if err != nil {
 		return Tokens{}, err
 	}
@@ -112,14 +118,17 @@ func verifyCodeBinding(r *authserver.Request, c *authCode) *authserver.Error {
 	verifier := sha256.Sum256([]byte(r.Form.Get("code_verifier")))
 	challenge := base64.RawURLEncoding.EncodeToString(verifier[:])
 	if subtle.ConstantTimeCompare([]byte(challenge), []byte(c.Challenge)) != 1 {
-		return authserver.NewError(authserver.CodeInvalidGrant, "code_verifier does not match the code_challenge of the authorization request")
+		return authserver.NewError(authserver.CodeInvalidGrant,
+			"code_verifier does not match the code_challenge of the authorization request")
 	}
 	return nil
 }
 
 // joinSession consumes the code and registers the application to be notified when the session ends. It returns the seq
 // of the command.
-func (s *Service) joinSession(ctx context.Context, a *directory.Application, session *directory.Session, c *authCode) (uint64, error) {
+func (s *Service) joinSession(
+	ctx context.Context, a *directory.Application, session *directory.Session, c *authCode,
+) (uint64, error) {
 	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
 		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
 		Code: sha256.Sum256([]byte("application code " + c.ID)), Chain: a.RefreshTokens && a.IsPublic(),
@@ -134,8 +143,12 @@ func (s *Service) joinSession(ctx context.Context, a *directory.Application, ses
 }
 
 // proposeAsApplication proposes a session command with the application as the actor.
-func (s *Service) proposeAsApplication(ctx context.Context, a *directory.Application, session *directory.Session, p command.Payload) (command.Result, error) {
-	result, err := s.Proposer.Propose(ctx, command.Command{Organization: session.Organization, Actor: "application:" + string(a.ID), Payload: p})
+func (s *Service) proposeAsApplication(
+	ctx context.Context, a *directory.Application, session *directory.Session, p command.Payload,
+) (command.Result, error) {
+	result, err := s.Proposer.Propose(ctx, command.Command{
+		Organization: session.Organization, Actor: "application:" + string(a.ID), Payload: p,
+	})
 	return result, cmp.Or(err, result.Err())
 }
 
@@ -148,9 +161,13 @@ type tokenParams struct {
 }
 
 // mintTokens creates the access token and the ID token.
-func (s *Service) mintTokens(view *state.View, o *state.Organization, principal Principal, a *directory.Application, t tokenParams) (Tokens, error) {
+func (s *Service) mintTokens(
+	view *state.View, o *state.Organization, principal Principal, a *directory.Application, t tokenParams,
+) (Tokens, error) {
 	expires := min(t.issued+directory.Time(TokenLifetime.Microseconds()), principal.Session.Expires)
-	text, err := sealJSONWith(t.seal, accessToken{Session: principal.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires}, "")
+	text, err := sealJSONWith(t.seal, accessToken{
+		Session: principal.Session.Hash[:], Application: a.ID, Scopes: t.scopes, Expires: expires,
+	}, "")
 	if err != nil {
 		return Tokens{}, err
 	}

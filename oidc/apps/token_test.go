@@ -47,12 +47,14 @@ func TestToken(t *testing.T) {
 		return map[string]any{"id": string(directory.AutomaticTeam(acme, id)), "name": name, "role": "member"}
 	}
 	want := map[string]any{
-		"iss": issuer, "aud": string(billing), "sub": string(rosa), "nonce": "the nonce", "at_hash": accessTokenHash(tokens.Access.Reveal()),
-		"sid": string(session.ID), "auth_time": float64(authTime.Unix()), "amr": []any{"pwd", "mfa"}, "acr": "urn:acr",
+		"iss": issuer, "aud": string(billing), "sub": string(rosa), "nonce": "the nonce",
+		"at_hash": accessTokenHash(tokens.Access.Reveal()),
+		"sid":     string(session.ID), "auth_time": float64(authTime.Unix()), "amr": []any{"pwd", "mfa"}, "acr": "urn:acr",
 		"session_expiry": float64(int64(session.Expires) / 1_000_000),
 		"name":           "Rosa Díaz, 100%", "preferred_username": "rosa", "email": "rosa@acme.example", "email_verified": true,
 		"organization": map[string]any{
-			"id": "acme", "slug": "acme", "name": "Acme", "phone_policy": map[string]any{"may_change": false, "must_confirm": false},
+			"id": "acme", "slug": "acme", "name": "Acme",
+			"phone_policy": map[string]any{"may_change": false, "must_confirm": false},
 		},
 		"organization_role": "member", "teams": []any{team("g2", "Administrators"), team("g1", "Engineering")},
 	}
@@ -89,20 +91,26 @@ func TestToken_claims(t *testing.T) {
 	if claims := idToken(h.signIn("guest", time.Time{}), "openid email"); claims["email_verified"] != false {
 		t.Errorf("address outside the organization's domains: %v", claims)
 	}
-	h.MustApply(acme, &command.CreateUser{ID: "claimed", Source: directory.SourceJIT, EmailUnverified: true, UserFields: command.UserFields{
-		Active: true, UserName: "claimed", UserNameKey: "claimed", Emails: []string{"claimed@acme.example"}, Attributes: "{}",
-	}})
+	h.MustApply(acme, &command.CreateUser{
+		ID: "claimed", Source: directory.SourceJIT, EmailUnverified: true,
+		UserFields: command.UserFields{
+			Active: true, UserName: "claimed", UserNameKey: "claimed", Emails: []string{"claimed@acme.example"},
+			Attributes: "{}",
+		},
+	})
 	if claims := idToken(h.signIn("claimed", time.Time{}), "openid email"); claims["email_verified"] != false {
 		t.Errorf("an address that was imported as unverified: %v", claims)
 	}
 	claimed := h.signIn("claimed", time.Time{})
-	if info, err := h.Userinfo(t.Context(), h.obtainTokens(claimed).Access.Reveal()); err != nil || info.EmailVerified == nil || *info.EmailVerified {
+	if info, err := h.Userinfo(t.Context(), h.obtainTokens(claimed).Access.Reveal()); err != nil ||
+		info.EmailVerified == nil || *info.EmailVerified {
 		t.Errorf("userinfo of an unverified address: %+v, %v", info, err)
 	}
 	if identity, err := h.Verify(t.Context(), claimed); err != nil || identity.User != "claimed" || identity.Email != "" {
 		t.Errorf("a proxy gets an unverified address: %+v, %v", identity, err)
 	}
-	if claims := idToken(h.signInLocally("root@acme.example"), "openid"); claims["organization_role"] != "owner" || claims["sub"] != "root" {
+	if claims := idToken(h.signInLocally("root@acme.example"), "openid"); claims["organization_role"] != "owner" ||
+		claims["sub"] != "root" {
 		t.Errorf("the root user: %v", claims)
 	}
 }
@@ -114,12 +122,16 @@ func TestToken_phonePolicy(t *testing.T) {
 	tokens := h.obtainTokens(cookie)
 	o, _ := h.FSM.View().Organization(acme)
 	organization := o.Record()
-	h.MustApply(acme, &command.UpdateOrganization{ExpectVersion: organization.Version, OrganizationFields: command.OrganizationFields{
-		Slug: organization.Slug, Name: organization.Name, Domains: organization.Domains, RootEmail: "root@acme.example",
-		Profile: organization.Profile, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
-	}})
+	h.MustApply(acme, &command.UpdateOrganization{
+		ExpectVersion: organization.Version,
+		OrganizationFields: command.OrganizationFields{
+			Slug: organization.Slug, Name: organization.Name, Domains: organization.Domains, RootEmail: "root@acme.example",
+			Profile: organization.Profile, Phone: directory.PhonePolicy{MayChange: true, MustConfirm: true},
+		},
+	})
 	info, err := h.Userinfo(t.Context(), tokens.Access.Reveal())
-	if err != nil || info.Organization.Phone == nil || !info.Organization.Phone.MayChange || !info.Organization.Phone.MustConfirm {
+	if err != nil || info.Organization.Phone == nil || !info.Organization.Phone.MayChange ||
+		!info.Organization.Phone.MustConfirm {
 		t.Errorf("userinfo %+v, %v", info.Organization, err)
 	}
 	policy := func(cookie string) any {
@@ -168,7 +180,8 @@ func TestToken_replay(t *testing.T) {
 			_, err := nodes[i%len(nodes)].Token(t.Context(), codeGrantRequest(code))
 			if err == nil {
 				redeemed.Add(1)
-			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant { // the error is not wrapped
+			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant {
+				// the error is not wrapped
 				rejected.Add(1)
 			}
 		})
@@ -177,7 +190,9 @@ func TestToken_replay(t *testing.T) {
 	if redeemed.Load() != 1 || rejected.Load() != 29 {
 		t.Errorf("redeemed %d times, rejected %d times", redeemed.Load(), rejected.Load())
 	}
-	for _, variant := range []string{code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_"} {
+	for _, variant := range []string{
+		code, code + "\n", code[:10] + "\r\n" + code[10:], code + "=", " " + code, code[:len(code)-1] + "_",
+	} {
 		_, err := h.Token(t.Context(), codeGrantRequest(variant))
 		wantOAuthError(t, err, authserver.CodeInvalidGrant, false)
 	}
@@ -198,31 +213,45 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 		authorization string
 		pairs         []string
 	}{
-		"no verifier":                          {authserver.CodeInvalidGrant, "", []string{"code_verifier", ""}},
-		"other verifier":                       {authserver.CodeInvalidGrant, "", []string{"code_verifier", strings.Repeat("v", 43)}},
-		"challenge as verifier":                {authserver.CodeInvalidGrant, "", []string{"code_verifier", s256}},
-		"no redirect_uri":                      {authserver.CodeInvalidGrant, "", []string{"redirect_uri", ""}},
-		"other redirect_uri":                   {authserver.CodeInvalidGrant, "", []string{"redirect_uri", "https://billing.example/other"}},
-		"no code":                              {authserver.CodeInvalidGrant, "", []string{"code", ""}},
-		"access token as code":                 {authserver.CodeInvalidGrant, "", []string{"code", tokens.Access.Reveal()}},
-		"huge code":                            {authserver.CodeInvalidGrant, "", []string{"code", strings.Repeat("A", 60_000)}},
-		"other client":                         {authserver.CodeInvalidGrant, "", []string{"client_id", string(spa), "client_secret", ""}},
-		"no grant":                             {authserver.CodeUnsupportedGrant, "", []string{"grant_type", ""}},
-		"password":                             {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "password"}},
-		"client credentials":                   {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "client_credentials"}},
-		"wrong secret":                         {authserver.CodeInvalidClient, "", []string{"client_secret", "wrong"}},
-		"no secret":                            {authserver.CodeInvalidClient, "", []string{"client_secret", ""}},
-		"no client":                            {authserver.CodeInvalidClient, "", noForm},
-		"unknown client":                       {authserver.CodeInvalidClient, "", []string{"client_id", "nobody"}},
-		"public client with a secret":          {authserver.CodeInvalidClient, "", []string{"client_id", string(spa)}},
-		"basic, wrong secret":                  {authserver.CodeInvalidClient, basic(string(billing), "wrong"), noForm},
-		"basic, no secret":                     {authserver.CodeInvalidClient, basic(string(billing), ""), noForm},
-		"basic, garbage":                       {authserver.CodeInvalidClient, "Basic !", noForm},
-		"bearer":                               {authserver.CodeInvalidClient, "Bearer " + secret, noForm},
-		"secret in both header and form":       {authserver.CodeInvalidRequest, basic(string(billing), "x"), nil},
-		"client IDs in header and form differ": {authserver.CodeInvalidRequest, basic(string(billing), "x"), []string{"client_id", string(spa), "client_secret", ""}},
-		"hash instead of secret":               {authserver.CodeInvalidClient, "", []string{"client_secret", fmt.Sprintf("%x", seal.HashToken(secret))}},
-		"secret with a trailing NUL":           {authserver.CodeInvalidClient, "", []string{"client_secret", secret + "\x00"}},
+		"no verifier": {authserver.CodeInvalidGrant, "", []string{"code_verifier", ""}},
+		"other verifier": {
+			authserver.CodeInvalidGrant, "", []string{"code_verifier", strings.Repeat("v", 43)},
+		},
+		"challenge as verifier": {authserver.CodeInvalidGrant, "", []string{"code_verifier", s256}},
+		"no redirect_uri":       {authserver.CodeInvalidGrant, "", []string{"redirect_uri", ""}},
+		"other redirect_uri": {
+			authserver.CodeInvalidGrant, "", []string{"redirect_uri", "https://billing.example/other"},
+		},
+		"no code":              {authserver.CodeInvalidGrant, "", []string{"code", ""}},
+		"access token as code": {authserver.CodeInvalidGrant, "", []string{"code", tokens.Access.Reveal()}},
+		"huge code": {
+			authserver.CodeInvalidGrant, "", []string{"code", strings.Repeat("A", 60_000)},
+		},
+		"other client": {
+			authserver.CodeInvalidGrant, "", []string{"client_id", string(spa), "client_secret", ""},
+		},
+		"no grant": {authserver.CodeUnsupportedGrant, "", []string{"grant_type", ""}},
+		"password": {authserver.CodeUnsupportedGrant, "", []string{"grant_type", "password"}},
+		"client credentials": {
+			authserver.CodeUnsupportedGrant, "", []string{"grant_type", "client_credentials"},
+		},
+		"wrong secret":                   {authserver.CodeInvalidClient, "", []string{"client_secret", "wrong"}},
+		"no secret":                      {authserver.CodeInvalidClient, "", []string{"client_secret", ""}},
+		"no client":                      {authserver.CodeInvalidClient, "", noForm},
+		"unknown client":                 {authserver.CodeInvalidClient, "", []string{"client_id", "nobody"}},
+		"public client with a secret":    {authserver.CodeInvalidClient, "", []string{"client_id", string(spa)}},
+		"basic, wrong secret":            {authserver.CodeInvalidClient, basic(string(billing), "wrong"), noForm},
+		"basic, no secret":               {authserver.CodeInvalidClient, basic(string(billing), ""), noForm},
+		"basic, garbage":                 {authserver.CodeInvalidClient, "Basic !", noForm},
+		"bearer":                         {authserver.CodeInvalidClient, "Bearer " + secret, noForm},
+		"secret in both header and form": {authserver.CodeInvalidRequest, basic(string(billing), "x"), nil},
+		"client IDs in header and form differ": {
+			authserver.CodeInvalidRequest, basic(string(billing), "x"), []string{"client_id", string(spa), "client_secret", ""},
+		},
+		"hash instead of secret": {
+			authserver.CodeInvalidClient, "", []string{"client_secret", fmt.Sprintf("%x", seal.HashToken(secret))},
+		},
+		"secret with a trailing NUL": {authserver.CodeInvalidClient, "", []string{"client_secret", secret + "\x00"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			request := codeGrantRequest(code, test.pairs...)
@@ -268,7 +297,8 @@ func TestToken_rotatedSecret(t *testing.T) {
 	cookie := h.signIn(rosa, time.Time{})
 	try := func(secret string, valid bool) {
 		t.Helper()
-		if _, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie), "client_secret", secret)); (err == nil) != valid {
+		if _, err := h.Token(t.Context(),
+			codeGrantRequest(h.mustAuthorize(cookie), "client_secret", secret)); (err == nil) != valid {
 			t.Errorf("%s: %v", secret, err)
 		}
 	}
@@ -350,8 +380,9 @@ func TestUserinfo(t *testing.T) {
 		t.Errorf("%+v, %v", claims, err)
 	}
 	for name, token := range map[string]string{
-		"none": "", "garbage": "garbage", "a code": h.mustAuthorize(cookie), "the cookie": cookie, "changed": access[:len(access)-8] + "AAAAAAAA",
-		"huge": strings.Repeat("A", 1<<20), "an ID token": h.obtainTokens(cookie).ID.Reveal(),
+		"none": "", "garbage": "garbage", "a code": h.mustAuthorize(cookie), "the cookie": cookie,
+		"changed": access[:len(access)-8] + "AAAAAAAA",
+		"huge":    strings.Repeat("A", 1<<20), "an ID token": h.obtainTokens(cookie).ID.Reveal(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Userinfo(t.Context(), token)

@@ -62,7 +62,8 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	if !s.queue.tryAcquire() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	s.sendInBackground(ctx, s.confirmAddressEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)), challengeLifetime)
+	s.sendInBackground(ctx, s.confirmAddressEmail(root.account.organization, &c, cmp.Or(p.Language, s.deps.Language)),
+		challengeLifetime)
 	return cookie, nil
 }
 
@@ -88,7 +89,9 @@ func (s *Service) ConfirmAddressChange(ctx context.Context, p Caller, browser Br
 	return change, s.logRefusal(ctx, "confirm an address", refusal)
 }
 
-func (s *Service) confirmAddressChange(ctx context.Context, p Caller, browser *Browser, input string) (AddressChange, *Refusal) {
+func (s *Service) confirmAddressChange(
+	ctx context.Context, p Caller, browser *Browser, input string,
+) (AddressChange, *Refusal) {
 	root, refusal := s.freshRootAccount(ctx, p)
 	if refusal != nil {
 		return AddressChange{}, refusal

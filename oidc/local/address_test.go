@@ -50,7 +50,8 @@ func (h *harness) changeRootAddress(root Caller, to string) {
 	if err != nil {
 		h.Fatal(err)
 	}
-	if change, err := h.ConfirmAddressChange(h.Context(), root, newBrowser(cookie), h.takeCode(to)); err != nil || change.Email != to {
+	if change, err := h.ConfirmAddressChange(h.Context(), root, newBrowser(cookie), h.takeCode(to)); err != nil ||
+		change.Email != to {
 		h.Fatalf("%+v, %v", change, err)
 	}
 }
@@ -70,20 +71,24 @@ func TestAddressChange_requiresEmailedCode(t *testing.T) {
 		input   string
 		want    Reason
 	}{
-		"another code":              {newBrowser(cookie), wrongCode(code, 0), ReasonCodeWrong},
-		"no code":                   {newBrowser(cookie), "12", ReasonForm},
-		"another browser":           {newBrowser(), code, ReasonChallengeMissing},
-		"tampered challenge cookie": {newBrowser(Cookie{Name: cookie.Name, Value: "x" + cookie.Value[1:]}), code, ReasonChallengeInvalid},
+		"another code":    {newBrowser(cookie), wrongCode(code, 0), ReasonCodeWrong},
+		"no code":         {newBrowser(cookie), "12", ReasonForm},
+		"another browser": {newBrowser(), code, ReasonChallengeMissing},
+		"tampered challenge cookie": {
+			newBrowser(Cookie{Name: cookie.Name, Value: "x" + cookie.Value[1:]}), code, ReasonChallengeInvalid,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.ConfirmAddressChange(t.Context(), root, c.browser, c.input)
 			h.wantRefusal(err, c.want)
 		})
 	}
-	if _, err := h.CheckCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}), code); err == nil {
+	if _, err := h.CheckCode(t.Context(), newBrowser(Cookie{Name: h.cookieName(purposeCode), Value: cookie.Value}),
+		code); err == nil {
 		t.Error("the confirmation code was accepted as a sign-in code")
 	}
-	if change, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err != nil || change.Email != sharedAddress {
+	if change, err := h.ConfirmAddressChange(t.Context(), root, newBrowser(cookie), code); err != nil ||
+		change.Email != sharedAddress {
 		t.Fatalf("%+v, %v", change, err)
 	}
 	renamed := h.signIn(key)
@@ -112,8 +117,9 @@ func TestAddressChange_requiresFreshRootSessionAndFreeAddress(t *testing.T) {
 	h.wantRefusal(err, ReasonNotLocal)
 
 	for input, want := range map[string]Reason{
-		"": ReasonForm, "acme.example": ReasonForm, strings.Repeat("x", 400) + "@acme.example": ReasonForm, "\u0456t@acme.example": ReasonForm,
-		rootAddress: ReasonAddressTaken, breakGlassAddress: ReasonAddressTaken, staffAddress: ReasonAddressTaken,
+		"": ReasonForm, "acme.example": ReasonForm, strings.Repeat("x", 400) + "@acme.example": ReasonForm,
+		"\u0456t@acme.example": ReasonForm,
+		rootAddress:            ReasonAddressTaken, breakGlassAddress: ReasonAddressTaken, staffAddress: ReasonAddressTaken,
 	} {
 		_, err := h.RequestAddressChange(t.Context(), root, input)
 		h.wantRefusal(err, want)
@@ -192,7 +198,8 @@ func TestUndoAddressChange(t *testing.T) {
 			t.Fatal(err)
 		}
 		emails := h.takeEmails()
-		if len(emails) != 1 || emails[0].To != rootAddress || !strings.Contains(emails[0].String(), "changed its address: "+sharedAddress) {
+		if len(emails) != 1 || emails[0].To != rootAddress ||
+			!strings.Contains(emails[0].String(), "changed its address: "+sharedAddress) {
 			t.Fatalf("unexpected emails: %v", emails)
 		}
 		_, token, _ := strings.Cut(emails[0].String(), origin+UndoAddressPath)
@@ -201,7 +208,8 @@ func TestUndoAddressChange(t *testing.T) {
 	}
 	token, second := link(), link() // an email may be sent twice
 	for name, bad := range map[string]string{
-		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20), "an enrollment link": h.enrollmentToken(sharedAddress),
+		"none": "", "cut": token[:20], "too long": strings.Repeat("x", 1<<20),
+		"an enrollment link": h.enrollmentToken(sharedAddress),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.UndoAddressChange(t.Context(), bad)
@@ -211,7 +219,8 @@ func TestUndoAddressChange(t *testing.T) {
 	_, err := h.newService("us", "https://us.example.com/login").UndoAddressChange(t.Context(), token)
 	h.wantRefusal(err, ReasonUndoLink)
 
-	if change, err := h.PreviewAddressUndo(t.Context(), token); err != nil || change.Previous != rootAddress || change.Current != sharedAddress {
+	if change, err := h.PreviewAddressUndo(t.Context(), token); err != nil || change.Previous != rootAddress ||
+		change.Current != sharedAddress {
 		t.Errorf("%+v, %v", change, err)
 	}
 	h.signIn(key) // the preview changed nothing

@@ -26,7 +26,8 @@ func (s *Service) CheckRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 }
 
 func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cookie, *Refusal) {
-	email, code := normalizeEmail(req.Email), normalizeRecoveryCode(req.Code)
+	email := normalizeEmail(req.Email)
+	code := normalizeRecoveryCode(req.Code)
 	if email == "" || code == "" {
 		return Cookie{}, refuse(ReasonForm, nil)
 	}
@@ -131,13 +132,16 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 			rank = 1
 		case o.SignedInSinceChange(user):
 			rank = 4
-		case acct.invitation == nil: // An import, a conversion or an address change can create such a user without their consent.
+		case acct.invitation == nil:
+			// An import, a conversion or an address change can create such a user without their consent.
 			rank = 3
 		default:
 			rank = 2
 		}
 		if rank > bestRank || rank == bestRank && user.Created >= newest {
-			found, bestRank, newest = o, rank, user.Created
+			found = o
+			bestRank = rank
+			newest = user.Created
 		}
 	}
 	return found, found != nil
@@ -152,7 +156,9 @@ func findOrganization(view *state.View, slug, email string) (*state.Organization
 
 // issueCode adds a one-time code to the challenge and emails it. If the address has reached its email limit, issueCode
 // sends nothing and turns the challenge into a decoy.
-func (s *Service) issueCode(ctx context.Context, c *challenge, acct *account, browser *Browser, network string) (Cookie, *Refusal) {
+func (s *Service) issueCode(
+	ctx context.Context, c *challenge, acct *account, browser *Browser, network string,
+) (Cookie, *Refusal) {
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
@@ -244,7 +250,9 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 
 // openSessionWithCode opens the session after the challenge's code has been verified. The kind of account may have
 // changed since the challenge was created, so the current kind determines which steps are required.
-func (s *Service) openSessionWithCode(ctx context.Context, view *state.View, c *challenge, browser *Browser) (*SignedIn, *Refusal) {
+func (s *Service) openSessionWithCode(
+	ctx context.Context, view *state.View, c *challenge, browser *Browser,
+) (*SignedIn, *Refusal) {
 	o, ok := view.Organization(c.Organization)
 	if !ok {
 		return nil, refuse(ReasonNotAllowed, nil)
@@ -256,12 +264,14 @@ func (s *Service) openSessionWithCode(ctx context.Context, view *state.View, c *
 	proof := authProof{methods: methodsCode}
 	switch {
 	case len(c.FirstFactor.Recovery) == len(proof.recovery):
-		proof.recovery, proof.methods = directory.Hash(c.FirstFactor.Recovery), methodsRecovery
+		proof.recovery = directory.Hash(c.FirstFactor.Recovery)
+		proof.methods = methodsRecovery
 	case len(c.FirstFactor.Passkey) > 0:
 		if proof.passkey, ok = firstFactorPasskey(o, c); !ok {
 			return nil, refuse(ReasonPasskeyUnknown, nil)
 		}
-		proof.signCount, proof.methods = c.FirstFactor.SignCount, methodsPasskeyAndCode
+		proof.signCount = c.FirstFactor.SignCount
+		proof.methods = methodsPasskeyAndCode
 	case acct.kind != directory.AccountInvited:
 		return nil, refuse(ReasonNotAllowed, nil) // an emailed code alone is not enough
 	}

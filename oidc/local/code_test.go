@@ -26,7 +26,8 @@ func TestRecovery_root(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%+v, %v", result, err)
 	}
-	if session := h.session(&result); session.Kind != directory.SessionLocal || !slices.Equal(session.Methods, methodsRecovery) {
+	if session := h.session(&result); session.Kind != directory.SessionLocal ||
+		!slices.Equal(session.Methods, methodsRecovery) {
 		t.Errorf("session %+v", session)
 	}
 	// The recovery code has been consumed. Submitting it again gets the same response, but no email is sent.
@@ -109,7 +110,9 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 		"subdomain": func() (Cookie, error) {
 			return h.CheckRecovery(t.Context(), RecoveryRequest{Email: "root@mail.acme.example", Code: codes[1].Reveal()})
 		},
-		"email code for the root user": func() (Cookie, error) { return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: rootAddress}) },
+		"email code for the root user": func() (Cookie, error) {
+			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: rootAddress})
+		},
 		"email code for a break-glass address": func() (Cookie, error) {
 			return h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: breakGlassAddress, Organization: "acme"})
 		},
@@ -146,7 +149,9 @@ func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 
 func TestEmailCode_signsInInvitedUser(t *testing.T) {
 	h := newHarness(t)
-	for _, request := range []EmailCodeRequest{{Email: guestAddress, Organization: "acme"}, {Email: "Staff@Acme.Example"}, {Email: guestAddress}} {
+	for _, request := range []EmailCodeRequest{
+		{Email: guestAddress, Organization: "acme"}, {Email: "Staff@Acme.Example"}, {Email: guestAddress},
+	} {
 		cookie, err := h.RequestEmailCode(t.Context(), request)
 		if err != nil {
 			t.Fatal(err)
@@ -156,7 +161,8 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if session := h.session(&result); session.User != directory.ResourceID(email) || session.Kind != directory.SessionLocal {
+		if session := h.session(&result); session.User != directory.ResourceID(email) ||
+			session.Kind != directory.SessionLocal {
 			t.Errorf("session %+v", session)
 		}
 	}
@@ -252,10 +258,14 @@ func TestEmailCode_newInvitationDoesNotDivertUser(t *testing.T) {
 // An organization can create a user for any address without a pending invitation. That must not divert the address's
 // sign-ins either.
 func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
-	fields := command.UserFields{Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}"}
+	fields := command.UserFields{
+		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}",
+	}
 	for name, claim := range map[string]func(*harness){
 		"import": func(h *harness) {
-			h.MustApply(globex, &command.Import{Steps: []command.Payload{&command.CreateUser{ID: "new", Source: directory.SourceInvited, UserFields: fields}}})
+			h.MustApply(globex, &command.Import{
+				Steps: []command.Payload{&command.CreateUser{ID: "new", Source: directory.SourceInvited, UserFields: fields}},
+			})
 		},
 		"change of address": func(h *harness) {
 			h.invite(globex, "helper@elsewhere.example")
@@ -367,7 +377,9 @@ func TestEmails_limitedPerNetwork(t *testing.T) {
 		network        string
 		requests, want int
 	}{
-		{"192.0.2.1", 3 * maxEmailsTotal, maxEmailsPerNetwork}, {"198.51.100.7", maxEmailsTotal, maxEmailsTotal - maxEmailsPerNetwork}, {"203.0.113.9", 1, 0},
+		{"192.0.2.1", 3 * maxEmailsTotal, maxEmailsPerNetwork},
+		{"198.51.100.7", maxEmailsTotal, maxEmailsTotal - maxEmailsPerNetwork},
+		{"203.0.113.9", 1, 0},
 	} {
 		for range tc.requests {
 			h.mustRequestCode(staffAddress, "", tc.network)
@@ -429,7 +441,10 @@ func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
 
 func TestForms_malformed(t *testing.T) {
 	h := newHarness(t)
-	for _, email := range []string{"", "acme", "a@b", "x@evil.com@corp.com", "a@evil.com,b@corp.com", "x＠acme.example\x00", strings.Repeat("a", 250) + "@acme.example"} {
+	for _, email := range []string{
+		"", "acme", "a@b", "x@evil.com@corp.com", "a@evil.com,b@corp.com", "x＠acme.example\x00",
+		strings.Repeat("a", 250) + "@acme.example",
+	} {
 		_, err := h.CheckRecovery(t.Context(), RecoveryRequest{Email: email, Code: strings.Repeat("A", 20)})
 		h.wantRefusal(err, ReasonForm)
 		_, err = h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email})
@@ -471,7 +486,9 @@ func TestRecoveryCodes(t *testing.T) {
 
 // FuzzChallenge checks that a challenge cookie is accepted only with the exact value that was sealed for it.
 func FuzzChallenge(f *testing.F) {
-	s, err := New(Deps{Keyring: seal.GenerateKeyring(), Identity: testIdentity(), Region: directory.Region{LoginURL: origin + "/login"}})
+	s, err := New(Deps{
+		Keyring: seal.GenerateKeyring(), Identity: testIdentity(), Region: directory.Region{LoginURL: origin + "/login"},
+	})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -45,7 +45,10 @@ func (s *Service) listCredentials(ctx context.Context, p Caller) (Credentials, *
 		return Credentials{}, refusal
 	}
 	list := Credentials{
-		Email: owner.account.email, Root: owner.account.kind == directory.AccountRoot, CanHaveCodes: owner.account.usesRecoveryCodes(), Fresh: s.isFresh(p.Session),
+		Email:        owner.account.email,
+		Root:         owner.account.kind == directory.AccountRoot,
+		CanHaveCodes: owner.account.usesRecoveryCodes(),
+		Fresh:        s.isFresh(p.Session),
 	}
 	if creds, ok := owner.organization.Credentials(owner.account.email); ok {
 		list.Passkeys, list.RemainingCodes = creds.Passkeys, len(creds.Recovery)
@@ -88,7 +91,8 @@ func (s *Service) removePasskey(ctx context.Context, p Caller, id string) *Refus
 	if refusal != nil {
 		return refusal
 	}
-	_, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID), &command.DeletePasskey{Email: owner.account.email, ID: id})
+	_, err := s.propose(ctx, owner.account.organization.ID, owner.account.actor(p.Session.ID),
+		&command.DeletePasskey{Email: owner.account.email, ID: id})
 	if err != nil && directory.KindOf(err) != directory.KindNotFound {
 		return refuse(ledgerReason(err), err)
 	}
@@ -110,9 +114,10 @@ func (s *Service) regenerateRecoveryCodes(ctx context.Context, p Caller) (Enroll
 	if !owner.account.usesRecoveryCodes() {
 		return EnrollResult{}, refuse(ReasonNotLocal, nil)
 	}
-	result, err := s.replaceRecoveryCodes(ctx, owner.account.actor(p.Session.ID), owner.account.organization.ID, &command.PutRecovery{
-		Email: owner.account.email, Handle: userHandle(owner.organization, owner.account.email),
-	})
+	result, err := s.replaceRecoveryCodes(ctx, owner.account.actor(p.Session.ID), owner.account.organization.ID,
+		&command.PutRecovery{
+			Email: owner.account.email, Handle: userHandle(owner.organization, owner.account.email),
+		})
 	if err != nil {
 		return EnrollResult{}, refuse(ledgerReason(err), err)
 	}

@@ -41,7 +41,8 @@ func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.
 // expired. It returns "" if this region did not issue the token.
 func (s *Service) OrganizationOf(token string) directory.OrganizationID {
 	var l link // an undoLink has the same JSON field for the organization
-	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil && s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l) != nil {
+	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil &&
+		s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l) != nil {
 		return ""
 	}
 	return l.Organization
@@ -49,7 +50,10 @@ func (s *Service) OrganizationOf(token string) directory.OrganizationID {
 
 // ErrTooManyEmails is returned when an address has already been sent five enrollment emails within 15 minutes.
 var ErrTooManyEmails error = &directory.Error{
-	Kind: directory.KindTooLarge, Field: "email", Detail: "too many emails were sent to this address; try again in 15 minutes", RetryAfter: 15 * time.Minute,
+	Kind:       directory.KindTooLarge,
+	Field:      "email",
+	Detail:     "too many emails were sent to this address; try again in 15 minutes",
+	RetryAfter: 15 * time.Minute,
 }
 
 // Operations returns the API operations that the service implements.
@@ -122,7 +126,8 @@ type enrollment struct {
 // openEnrollmentLink decrypts the token of an enrollment link and checks that the link is still valid.
 func (s *Service) openEnrollmentLink(ctx context.Context, token string) (*enrollment, *Refusal) {
 	var l link
-	if err := s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l); err != nil || l.Format != enrollmentLinkFormat {
+	if err := s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l); err != nil ||
+		l.Format != enrollmentLinkFormat {
 		return nil, refuse(ReasonLink, err)
 	}
 	view, refusal := s.confirmedView(ctx)
@@ -171,7 +176,12 @@ func (s *Service) BeginEnrollment(ctx context.Context, token string) (Enrollment
 	if refusal != nil {
 		return EnrollmentPage{}, s.logRefusal(ctx, "set up", refusal)
 	}
-	page := EnrollmentPage{Organization: e.account.organization.Name, Email: e.account.email, CanHaveCodes: e.account.usesRecoveryCodes(), AllowsEmailCode: e.account.kind == directory.AccountInvited}
+	page := EnrollmentPage{
+		Organization:    e.account.organization.Name,
+		Email:           e.account.email,
+		CanHaveCodes:    e.account.usesRecoveryCodes(),
+		AllowsEmailCode: e.account.kind == directory.AccountInvited,
+	}
 	if credentials, ok := e.organization.Credentials(e.account.email); ok {
 		page.Passkeys = len(credentials.Passkeys)
 	}
@@ -196,7 +206,9 @@ func (s *Service) EnrollPasskey(ctx context.Context, token string, browser Brows
 	return result, s.logRefusal(ctx, "set up", refusal)
 }
 
-func (s *Service) enrollPasskey(ctx context.Context, token string, browser *Browser, reg Registration) (EnrollResult, *Refusal) {
+func (s *Service) enrollPasskey(
+	ctx context.Context, token string, browser *Browser, reg Registration,
+) (EnrollResult, *Refusal) {
 	e, refusal := s.openEnrollmentLink(ctx, token)
 	if refusal != nil {
 		return EnrollResult{}, refusal
@@ -210,14 +222,16 @@ func (s *Service) enrollPasskey(ctx context.Context, token string, browser *Brow
 		return EnrollResult{}, refuse(linkReason(err), err)
 	}
 	result := EnrollResult{Email: e.account.email, Passkey: put.Name, ClearCookie: s.cookieName(purposeRegister)}
-	if creds, ok := e.organization.Credentials(e.account.email); e.account.usesRecoveryCodes() && (!ok || len(creds.Recovery) == 0) {
+	if creds, ok := e.organization.Credentials(e.account.email); e.account.usesRecoveryCodes() &&
+		(!ok || len(creds.Recovery) == 0) {
 		codes, err := s.replaceRecoveryCodes(ctx, directory.ActorSetupLink, e.Organization, &command.PutRecovery{
 			Setup: e.rotateLink(), Email: put.Email, Handle: put.Handle,
 		})
 		if err != nil {
 			return EnrollResult{}, refuse(linkReason(err), err)
 		}
-		result.Recovery, result.RecoveryURL = codes.Recovery, codes.RecoveryURL
+		result.Recovery = codes.Recovery
+		result.RecoveryURL = codes.RecoveryURL
 	}
 	return s.addNextLink(e, result)
 }
@@ -284,7 +298,9 @@ func linkReason(err error) Reason {
 }
 
 // replaceRecoveryCodes generates new recovery codes, stores their hashes with put, and returns the codes.
-func (s *Service) replaceRecoveryCodes(ctx context.Context, actor string, org directory.OrganizationID, put *command.PutRecovery) (EnrollResult, error) {
+func (s *Service) replaceRecoveryCodes(
+	ctx context.Context, actor string, org directory.OrganizationID, put *command.PutRecovery,
+) (EnrollResult, error) {
 	codes, hashes := newRecoveryCodes()
 	put.Hashes = hashes
 	_, err := s.propose(ctx, org, actor, put)

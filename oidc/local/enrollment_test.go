@@ -14,7 +14,8 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	token := h.enrollmentToken(breakGlassAddress)
 	page, err := h.BeginEnrollment(t.Context(), token)
-	if err != nil || page.Organization != "Acme" || page.Email != breakGlassAddress || !page.CanHaveCodes || page.Passkeys != 0 {
+	if err != nil || page.Organization != "Acme" || page.Email != breakGlassAddress || !page.CanHaveCodes ||
+		page.Passkeys != 0 {
 		t.Fatalf("%+v, %v", page, err)
 	}
 	if _, err := h.BeginEnrollment(t.Context(), token); err != nil {
@@ -34,7 +35,9 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	next, err := h.EnrollPasskey(t.Context(), result.NextToken, newBrowser(page.Prompt.Cookie), Registration{Response: h.createPasskey(key, page.Prompt), Name: " Blue\x00 key "})
+	next, err := h.EnrollPasskey(t.Context(), result.NextToken, newBrowser(page.Prompt.Cookie), Registration{
+		Response: h.createPasskey(key, page.Prompt), Name: " Blue\x00 key ",
+	})
 	if err != nil || len(next.Recovery) != 0 || next.Passkey != "Blue key" {
 		t.Fatalf("%+v, %v", next, err)
 	}
@@ -128,7 +131,9 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, bad := range []string{"", "x", token[:len(token)-1], token + "A", strings.Repeat("A", maxLinkBytes+1), page.Prompt.Cookie.Value} {
+	for _, bad := range []string{
+		"", "x", token[:len(token)-1], token + "A", strings.Repeat("A", maxLinkBytes+1), page.Prompt.Cookie.Value,
+	} {
 		_, err := h.BeginEnrollment(t.Context(), bad)
 		h.wantRefusal(err, ReasonLink)
 	}
@@ -171,8 +176,9 @@ func TestEnrollment_rejectsInvalidInput(t *testing.T) {
 func TestMailSetup(t *testing.T) {
 	h := newHarness(t)
 	for address, want := range map[string]directory.Kind{
-		rootAddress: 0, "Guest@Contractor.ORG": 0, "nobody@acme.example": directory.KindInvalid, "spare@mail.acme.example": directory.KindInvalid,
-		"": directory.KindInvalid, "root@globex.example": directory.KindInvalid,
+		rootAddress: 0, "Guest@Contractor.ORG": 0, "nobody@acme.example": directory.KindInvalid,
+		"spare@mail.acme.example": directory.KindInvalid,
+		"":                        directory.KindInvalid, "root@globex.example": directory.KindInvalid,
 	} {
 		if err := h.sendEnrollmentEmail(t.Context(), acme, address, "operator"); directory.KindOf(err) != want {
 			t.Errorf("%q: %v", address, err)
@@ -189,7 +195,8 @@ func TestMailSetup(t *testing.T) {
 			}
 		}
 	}
-	if err := h.sendEnrollmentEmail(t.Context(), "nowhere", rootAddress, "operator"); directory.KindOf(err) != directory.KindNotFound {
+	if err := h.sendEnrollmentEmail(t.Context(), "nowhere", rootAddress,
+		"operator"); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("no organization: %v", err)
 	}
 	for range maxEmailsPerNetwork - 1 {
@@ -199,11 +206,13 @@ func TestMailSetup(t *testing.T) {
 		t.Errorf("too many: %v", err)
 	}
 	h.deps.Mail = nil
-	if err := h.sendEnrollmentEmail(t.Context(), acme, guestAddress, "operator"); directory.KindOf(err) != directory.KindUnavailable {
+	if err := h.sendEnrollmentEmail(t.Context(), acme, guestAddress,
+		"operator"); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("without a mail server: %v", err)
 	}
 	h.SetUnavailable(true)
-	if err := h.sendEnrollmentEmail(t.Context(), acme, guestAddress, "operator"); directory.KindOf(err) != directory.KindUnavailable {
+	if err := h.sendEnrollmentEmail(t.Context(), acme, guestAddress,
+		"operator"); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("cut off: %v", err)
 	}
 }
@@ -227,11 +236,14 @@ func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
 	}
 	root := h.caller(step.SignedIn)
 	keys, err := h.ListCredentials(t.Context(), root)
-	if err != nil || !keys.Fresh || len(keys.Passkeys) != 1 || keys.RemainingCodes != 10 || !keys.CanHaveCodes || keys.Email != rootAddress {
+	if err != nil || !keys.Fresh || len(keys.Passkeys) != 1 || keys.RemainingCodes != 10 || !keys.CanHaveCodes ||
+		keys.Email != rootAddress {
 		t.Fatalf("%+v, %v", keys, err)
 	}
 	second := newAuthenticator()
-	added, err := h.AddPasskey(t.Context(), root, newBrowser(keys.Prompt.Cookie), Registration{Response: h.createPasskey(second, keys.Prompt), Name: "second"})
+	added, err := h.AddPasskey(t.Context(), root, newBrowser(keys.Prompt.Cookie), Registration{
+		Response: h.createPasskey(second, keys.Prompt), Name: "second",
+	})
 	if err != nil || added.Passkey != "second" {
 		t.Fatal(err)
 	}
@@ -253,7 +265,8 @@ func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
 	}
 
 	h.Advance(maxSignInAge)
-	if keys, err = h.ListCredentials(t.Context(), root); err != nil || keys.Fresh || len(keys.Prompt.Options) != 0 || len(keys.Passkeys) != 1 {
+	if keys, err = h.ListCredentials(t.Context(), root); err != nil || keys.Fresh || len(keys.Prompt.Options) != 0 ||
+		len(keys.Passkeys) != 1 {
 		t.Errorf("%+v, %v", keys, err)
 	}
 	_, err = h.AddPasskey(t.Context(), root, Browser{}, Registration{})
@@ -266,7 +279,9 @@ func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
 // Users can manage only their own credentials. Access is refused for a break-glass session, for a session from an
 // identity provider, and for a session that predates a change of the root user's address.
 func TestCredentials_managedOnlyByTheirOwner(t *testing.T) {
-	h, breakGlass, key := newHarness(t), newAuthenticator(), newAuthenticator()
+	h := newHarness(t)
+	breakGlass := newAuthenticator()
+	key := newAuthenticator()
 	h.enroll(breakGlassAddress, breakGlass)
 	h.enroll(rootAddress, key)
 	browser, response := h.signChallenge(breakGlass)

@@ -48,11 +48,13 @@ func newHarness(t *testing.T) *harness {
 	h := &harness{T: t, Ledger: fsmtest.New(t, testIdentity(), command.MaxLevel), ring: seal.GenerateKeyring()}
 	h.Stop(time.Now())
 	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, RootEmail: rootAddress, Profile: directory.ProfileInterop,
+		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, RootEmail: rootAddress,
+		Profile:    directory.ProfileInterop,
 		BreakGlass: []string{breakGlassAddress},
 	}})
 	h.MustApply(globex, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: "globex", Name: "Globex", Domains: []string{"globex.example"}, RootEmail: "root@globex.example", Profile: directory.ProfileInterop,
+		Slug: "globex", Name: "Globex", Domains: []string{"globex.example"}, RootEmail: "root@globex.example",
+		Profile: directory.ProfileInterop,
 	}})
 	h.invite(acme, guestAddress)
 	h.invite(acme, staffAddress)
@@ -109,9 +111,13 @@ func (h *harness) takeCode(to string) string {
 
 func (h *harness) invite(org directory.OrganizationID, email string) {
 	h.Helper()
-	h.MustApply(org, &command.CreateUser{ID: directory.ResourceID(email), Source: directory.SourceInvited, UserFields: command.UserFields{
-		Active: true, UserName: email, UserNameKey: directory.Fold(email), DisplayName: email, Emails: []string{email}, Attributes: "{}",
-	}})
+	h.MustApply(org, &command.CreateUser{
+		ID: directory.ResourceID(email), Source: directory.SourceInvited,
+		UserFields: command.UserFields{
+			Active: true, UserName: email, UserNameKey: directory.Fold(email), DisplayName: email, Emails: []string{email},
+			Attributes: "{}",
+		},
+	})
 }
 
 // updateAcme applies edit to the settings of the acme organization.
@@ -136,7 +142,8 @@ func (h *harness) addConnection() {
 }
 
 func (h *harness) sendEnrollmentEmail(ctx context.Context, org directory.OrganizationID, address, actor string) error {
-	_, err := h.MailSetup(ctx, api.Call{Caller: api.Caller{Actor: actor}, Organization: string(org)}, api.SetupMail{Email: address})
+	_, err := h.MailSetup(ctx, api.Call{Caller: api.Caller{Actor: actor}, Organization: string(org)},
+		api.SetupMail{Email: address})
 	return err
 }
 
@@ -170,7 +177,8 @@ func (h *harness) enroll(address string, key *localtest.Authenticator) EnrollRes
 	if err != nil {
 		h.Fatal(err)
 	}
-	result, err := h.EnrollPasskey(h.Context(), token, newBrowser(page.Prompt.Cookie), Registration{Response: h.createPasskey(key, page.Prompt)})
+	result, err := h.EnrollPasskey(h.Context(), token, newBrowser(page.Prompt.Cookie),
+		Registration{Response: h.createPasskey(key, page.Prompt)})
 	if err != nil {
 		h.Fatal(err)
 	}

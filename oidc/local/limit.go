@@ -35,13 +35,15 @@ func (s *Service) allowEmail(ctx context.Context, network string, key ...string)
 // allowAttempt counts an attempt to enter the challenge's code and reports whether the attempt is allowed. It must be
 // called before the code is checked.
 func (s *Service) allowAttempt(ctx context.Context, c *challenge) (bool, *Refusal) {
-	return s.countAttempt(ctx, c.Decoy, time.Unix(c.Expires, 0).Add(clockSkewMargin), attemptCounter{maxAttempts, []string{"try", c.ID}})
+	return s.countAttempt(ctx, c.Decoy, time.Unix(c.Expires, 0).Add(clockSkewMargin),
+		attemptCounter{maxAttempts, []string{"try", c.ID}})
 }
 
 // simulateCount proposes a command that has no effect, so that the response takes as long for an unknown address as for
 // a known one.
 func (s *Service) simulateCount(ctx context.Context) *Refusal {
-	_, refusal := s.countAttempt(ctx, true, s.deps.Now().Add(emailWindow), attemptCounter{maxEmailsPerNetwork, []string{"nothing"}})
+	_, refusal := s.countAttempt(ctx, true, s.deps.Now().Add(emailWindow),
+		attemptCounter{maxEmailsPerNetwork, []string{"nothing"}})
 	return refusal
 }
 

@@ -29,7 +29,8 @@ func (s *Service) signInCodeEmail(acct *account, c *challenge, l *ui.Language) m
 }
 
 func codeValidityText(l *ui.Language) string {
-	return l.Text("The code expires in %d minutes. You can use it once, in the browser where you requested it.", int(challengeLifetime.Minutes()))
+	return l.Text("The code expires in %d minutes. You can use it once, in the browser where you requested it.",
+		int(challengeLifetime.Minutes()))
 }
 
 // formatCode returns the code in two groups of digits, for readability.
@@ -61,8 +62,10 @@ func (s *Service) addressChangedEmail(org *directory.Organization, move director
 		},
 		Facts:  []mail.Fact{{Title: l.Text("Since"), Text: l.FormatTime(move.At.UTC())}},
 		Button: mail.Button{Title: l.Text("It wasn’t me: undo the change"), URL: link},
-		After:  []string{l.Text("Undoing the change restores your address and deletes all of the account’s sessions, passkeys and recovery codes. The operator of the service or another owner can then send you a new enrollment link.")},
-		Why:    l.Text("You received this email because this account previously used your address."),
+		After: []string{
+			l.Text("Undoing the change restores your address and deletes all of the account’s sessions, passkeys and recovery codes. The operator of the service or another owner can then send you a new enrollment link."),
+		},
+		Why: l.Text("You received this email because this account previously used your address."),
 	}
 }
 
@@ -79,11 +82,17 @@ func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	}
 	switch {
 	case acct.kind == directory.AccountRoot:
-		msg.Text = []string{l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name)}
-		msg.After = append(msg.After, l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
+		msg.Text = []string{
+			l.Text("This is the address of the root account of %s. The root account signs in with a passkey, not through the identity provider.", name),
+		}
+		msg.After = append(msg.After,
+			l.Text("Save this web address in case you lose the passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.kind == directory.AccountBreakGlass:
-		msg.Text = []string{l.Text("You can use this address to repair single sign-on for %s if its identity provider fails. Set up a passkey now so that you are prepared.", name)}
-		msg.After = append(msg.After, l.Text("Save this web address for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
+		msg.Text = []string{
+			l.Text("You can use this address to repair single sign-on for %s if its identity provider fails. Set up a passkey now so that you are prepared.", name),
+		}
+		msg.After = append(msg.After,
+			l.Text("Save this web address for break-glass sign-in: %s", s.origin+EmergencyPath+acct.brandQuery()))
 	case acct.invitation != nil:
 		acct.addInvitation(&msg)
 		msg.Button.Title = l.Text("Accept the invitation")
@@ -108,7 +117,9 @@ func (s *Service) ssoInvitationEmail(acct *account) mail.Message {
 	l := s.deps.Language
 	msg := mail.Message{
 		ID: "invitation." + seal.NewID(), To: acct.email, Organization: acct.organization.ID, Language: l, Name: acct.name,
-		Button: mail.Button{Title: l.Text("Sign in with your work account"), URL: s.deps.Region.LoginURL + "/" + acct.organization.Slug},
+		Button: mail.Button{
+			Title: l.Text("Sign in with your work account"), URL: s.deps.Region.LoginURL + "/" + acct.organization.Slug,
+		},
 	}
 	acct.addInvitation(&msg)
 	return msg
@@ -137,7 +148,8 @@ const maxTeams = 10
 // invitationFacts returns the role, teams and expiration time to list in an invitation.
 func (a *account) invitationFacts(l *ui.Language) []mail.Fact {
 	roles := map[directory.RoleID]string{
-		directory.RoleOwner: l.Text("Owner"), directory.RoleAdministrator: l.Text("Administrator"), directory.RoleMember: l.Text("Member"),
+		directory.RoleOwner: l.Text("Owner"), directory.RoleAdministrator: l.Text("Administrator"),
+		directory.RoleMember: l.Text("Member"),
 	}
 	role, teams := directory.RoleMember, []string(nil)
 	user, _ := a.orgState.User(a.user)

@@ -23,7 +23,8 @@ func TestEnrollmentEmail_linksToSSOWhenRequired(t *testing.T) {
 		t.Fatal(err)
 	}
 	emails := h.takeEmails()
-	if len(emails) != 1 || emails[0].Button.URL != h.deps.Region.LoginURL+"/acme" || emails[0].Subject != "You are invited to Acme" {
+	if len(emails) != 1 || emails[0].Button.URL != h.deps.Region.LoginURL+"/acme" ||
+		emails[0].Subject != "You are invited to Acme" {
 		t.Errorf("unexpected emails: %+v", emails)
 	}
 }
@@ -45,8 +46,14 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 		address := strings.ReplaceAll(c.actor, ":", ".") + "@partner.example"
 		_, err := h.Propose(t.Context(), command.Command{Organization: acme, Actor: c.actor, Payload: &command.CreateUser{
 			ID: directory.ResourceID(address), Source: directory.SourceInvited,
-			UserFields: command.UserFields{Active: true, UserName: address, UserNameKey: address, DisplayName: c.name, Emails: []string{address}, Attributes: "{}"},
-			Invitation: command.Invitation{Expires: end, Grants: []command.Grant{{Team: "t1", Role: directory.RoleAdministrator}, {Role: directory.RoleOwner}}},
+			UserFields: command.UserFields{
+				Active: true, UserName: address, UserNameKey: address, DisplayName: c.name, Emails: []string{address},
+				Attributes: "{}",
+			},
+			Invitation: command.Invitation{
+				Expires: end,
+				Grants:  []command.Grant{{Team: "t1", Role: directory.RoleAdministrator}, {Role: directory.RoleOwner}},
+			},
 		}})
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +63,11 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 		}
 		msg := h.takeEmails()[0]
 		body := msg.String()
-		for _, want := range []string{c.text, "Role: Owner\n", "Teams: Engines (Administrator)\n", "Valid until: " + end.UTC().Format("Jan 2, 2006, 3:04 PM UTC"), "Accept the invitation:\n    " + origin + EnrollmentPath} {
+		for _, want := range []string{
+			c.text, "Role: Owner\n", "Teams: Engines (Administrator)\n",
+			"Valid until: " + end.UTC().Format("Jan 2, 2006, 3:04 PM UTC"),
+			"Accept the invitation:\n    " + origin + EnrollmentPath,
+		} {
 			if !strings.Contains(body, want) {
 				t.Errorf("%s: no %q in\n%s", c.actor, want, body)
 			}
@@ -71,12 +82,16 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 // The email uses the language of the browser that requested the code, and has the code in its subject.
 func TestCodeEmail_usesBrowserLanguage(t *testing.T) {
 	h := newHarness(t)
-	for accept, want := range map[string]string{"de": " ist Ihr Code für Acme", "en": " is your code for Acme", "": " is your code for Acme"} {
+	for accept, want := range map[string]string{
+		"de": " ist Ihr Code für Acme", "en": " is your code for Acme", "": " is your code for Acme",
+	} {
 		v := newBrowser()
 		if accept != "" {
 			v.Language = ui.New().LanguageFor(accept, "")
 		}
-		if _, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme", Browser: v}); err != nil {
+		if _, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{
+			Email: guestAddress, Organization: "acme", Browser: v,
+		}); err != nil {
 			t.Fatal(err)
 		}
 		if msg := h.takeEmails()[0]; msg.Subject != msg.Code+want || len(msg.Code) != 9 {

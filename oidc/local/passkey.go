@@ -130,7 +130,8 @@ func (s *Service) checkPasskey(ctx context.Context, browser *Browser, response [
 // completePasskeyStep continues a sign-in after the assertion has been verified. It emails a code for a break-glass
 // account, and opens the session for any other account.
 func (s *Service) completePasskeyStep(
-	ctx context.Context, view *state.View, c *challenge, browser *Browser, credentials *directory.Credentials, used *webauthn.Credential,
+	ctx context.Context, view *state.View, c *challenge, browser *Browser, credentials *directory.Credentials,
+	used *webauthn.Credential,
 ) (Step, *Refusal) {
 	o, ok := view.Organization(credentials.Organization)
 	if !ok {
@@ -154,7 +155,9 @@ func (s *Service) completePasskeyStep(
 
 // verifyAssertion verifies that one of the region's passkeys signed the challenge (WebAuthn §7.2). If the passkey is
 // known, its owner's credentials are returned even when verification fails.
-func (s *Service) verifyAssertion(view *state.View, c *challenge, response []byte) (*directory.Credentials, *webauthn.Credential, *Refusal) {
+func (s *Service) verifyAssertion(
+	view *state.View, c *challenge, response []byte,
+) (*directory.Credentials, *webauthn.Credential, *Refusal) {
 	if s.relyingParty == nil || len(response) > maxResponse {
 		return nil, nil, refuse(ReasonPasskey, nil)
 	}
@@ -232,18 +235,24 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Promp
 	for _, credential := range user.WebAuthnCredentials() {
 		exclude = append(exclude, credential.Descriptor())
 	}
-	creation, session, err := s.relyingParty.BeginRegistration(user, webauthn.WithExclusions(exclude), webauthn.WithCredentialParameters(credentialParameters()))
+	creation, session, err := s.relyingParty.BeginRegistration(user, webauthn.WithExclusions(exclude),
+		webauthn.WithCredentialParameters(credentialParameters()))
 	if err != nil {
 		return Prompt{}, refuse(ReasonInternal, err)
 	}
 	c := s.newChallenge()
-	c.WebAuthnChallenge, c.UserHandle, c.Organization, c.Email = session.Challenge, user.handle, acct.organization.ID, acct.email
+	c.WebAuthnChallenge = session.Challenge
+	c.UserHandle = user.handle
+	c.Organization = acct.organization.ID
+	c.Email = acct.email
 	return s.newPrompt(purposeRegister, &c, creation.Response)
 }
 
 // finishRegistration verifies the browser's response to beginRegistration (WebAuthn §7.1) and returns the command that
 // stores the passkey. The challenge must belong to the same account.
-func (s *Service) finishRegistration(browser *Browser, o *state.Organization, acct *account, reg Registration) (*command.PutPasskey, *Refusal) {
+func (s *Service) finishRegistration(
+	browser *Browser, o *state.Organization, acct *account, reg Registration,
+) (*command.PutPasskey, *Refusal) {
 	c, refusal := s.openChallenge(purposeRegister, browser)
 	if refusal != nil {
 		return nil, refusal
@@ -262,14 +271,21 @@ func (s *Service) finishRegistration(browser *Browser, o *state.Organization, ac
 		return nil, refuse(ReasonPasskey, err)
 	}
 	credential, err := s.relyingParty.CreateCredential(webauthnUser{handle: c.UserHandle}, webauthn.SessionData{
-		Challenge: c.WebAuthnChallenge, UserID: []byte(c.UserHandle), UserVerification: protocol.VerificationRequired, CredParams: credentialParameters(),
+		Challenge:        c.WebAuthnChallenge,
+		UserID:           []byte(c.UserHandle),
+		UserVerification: protocol.VerificationRequired,
+		CredParams:       credentialParameters(),
 	}, parsed)
 	if err != nil {
 		return nil, refuse(ReasonPasskey, err)
 	}
 	return &command.PutPasskey{Email: acct.email, Handle: c.UserHandle, Passkey: directory.Passkey{
-		ID: string(credential.ID), PublicKey: string(credential.PublicKey), SignCount: credential.Authenticator.SignCount,
-		Flags: uint8(credential.Flags.ProtocolValue()), AAGUID: authenticatorModel(credential.Authenticator.AAGUID), Name: s.passkeyName(reg.Name, cmp.Or(browser.Language, s.deps.Language)),
+		ID:        string(credential.ID),
+		PublicKey: string(credential.PublicKey),
+		SignCount: credential.Authenticator.SignCount,
+		Flags:     uint8(credential.Flags.ProtocolValue()),
+		AAGUID:    authenticatorModel(credential.Authenticator.AAGUID),
+		Name:      s.passkeyName(reg.Name, cmp.Or(browser.Language, s.deps.Language)),
 	}}, nil
 }
 

@@ -62,7 +62,8 @@ func TestPasskey_invited(t *testing.T) {
 func TestPasskey_breakGlass(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.updateAcme(func(f *command.OrganizationFields) {
-		f.SignIn.SessionLifetime, f.SignIn.SessionIdle = 48*3600_000_000, 3600_000_000
+		f.SignIn.SessionLifetime = 48 * 3600_000_000
+		f.SignIn.SessionIdle = 3600_000_000
 	})
 	h.enroll(breakGlassAddress, key)
 	browser, response := h.signChallenge(key)
@@ -76,7 +77,8 @@ func TestPasskey_breakGlass(t *testing.T) {
 		t.Fatal(err)
 	}
 	session := h.session(&result)
-	if session.Kind != directory.SessionBreakGlass || session.Email != breakGlassAddress || session.Expires-session.Created != directory.BreakGlassLifetime ||
+	if session.Kind != directory.SessionBreakGlass || session.Email != breakGlassAddress ||
+		session.Expires-session.Created != directory.BreakGlassLifetime ||
 		session.Idle != 0 || result.MaxAge != time.Hour || result.ClearCookie != "__Host-domicile_code" {
 		t.Errorf("session %+v of %+v", session, result)
 	}
@@ -172,7 +174,9 @@ func TestPasskey_cloned(t *testing.T) {
 // The kind of account is checked at sign-in, not when the passkey was registered.
 func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h := newHarness(t)
-	guest, staff, breakGlass := newAuthenticator(), newAuthenticator(), newAuthenticator()
+	guest := newAuthenticator()
+	staff := newAuthenticator()
+	breakGlass := newAuthenticator()
 	h.enroll(guestAddress, guest)
 	h.enroll(staffAddress, staff)
 	h.enroll(breakGlassAddress, breakGlass)

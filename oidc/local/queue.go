@@ -63,7 +63,8 @@ func (s *Service) canSendEmail() bool {
 // refuseEmail logs and counts an email that cannot be sent now, and returns the refusal for the user who requested it.
 func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
-	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email: no mail server is configured, or the queue is full", slog.Int("waiting", len(s.queue.slots)))
+	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email: no mail server is configured, or the queue is full",
+		slog.Int("waiting", len(s.queue.slots)))
 	return refuse(ReasonEmailUnavailable, nil)
 }
 

@@ -28,8 +28,13 @@ func (h *harness) startMailServer(sink *mailtest.Sink) {
 	}
 	server, done := sink.Server(), make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
-	h.Cleanup(func() { _, _ = server.Close(), listener.Close(); <-done })
-	sender, err := mail.New(mail.Config{Server: listener.Addr().String(), Security: mail.None, From: "no-reply@eu.example.com", Now: h.Now})
+	h.Cleanup(func() {
+		_, _ = server.Close(), listener.Close()
+		<-done
+	})
+	sender, err := mail.New(mail.Config{
+		Server: listener.Addr().String(), Security: mail.None, From: "no-reply@eu.example.com", Now: h.Now,
+	})
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -66,9 +71,11 @@ func TestCodeEmail_retriesTemporaryFailures(t *testing.T) {
 	h.queue.wg.Wait()
 	emails := sink.Messages()
 	if len(emails) != 1 || attempts.Load() != 4 || unknown.Load() != 1 {
-		t.Fatalf("got %d emails after %d attempts, and %d attempts for the unknown recipient", len(emails), attempts.Load(), unknown.Load())
+		t.Fatalf("got %d emails after %d attempts, and %d attempts for the unknown recipient", len(emails),
+			attempts.Load(), unknown.Load())
 	}
-	if _, err := h.CheckCode(t.Context(), newBrowser(cookie), emailCodePattern.FindStringSubmatch(emails[0].Body)[1]); err != nil {
+	if _, err := h.CheckCode(t.Context(), newBrowser(cookie),
+		emailCodePattern.FindStringSubmatch(emails[0].Body)[1]); err != nil {
 		t.Errorf("the code does not work: %v", err)
 	}
 }
@@ -84,7 +91,10 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 				attempts := 0
 				s := &Service{queue: newEmailQueue(), deps: Deps{
 					Logger: discardLogger(), Metrics: NewMetrics(prometheus.NewRegistry()),
-					Mail: func(context.Context, mail.Message) error { attempts++; return errors.New("come back later") },
+					Mail: func(context.Context, mail.Message) error {
+						attempts++
+						return errors.New("come back later")
+					},
 				}}
 				start := time.Now()
 				s.queue.tryAcquire()
@@ -110,7 +120,10 @@ func TestCode_queueFull(t *testing.T) {
 	var once sync.Once
 	unblock := make(chan struct{})
 	deliver := h.deps.Mail
-	h.deps.Mail = func(ctx context.Context, msg mail.Message) error { <-unblock; return deliver(ctx, msg) }
+	h.deps.Mail = func(ctx context.Context, msg mail.Message) error {
+		<-unblock
+		return deliver(ctx, msg)
+	}
 	defer once.Do(func() { close(unblock) })
 	for range 2 {
 		if _, err := h.requestAcmeCode(guestAddress); err != nil {
@@ -156,7 +169,8 @@ func TestMailSetup_slowMailServer(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	err := h.sendEnrollmentEmail(ctx, acme, guestAddress, "operator")
-	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindUnavailable || dirErr.Detail == "" {
+	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Kind != directory.KindUnavailable ||
+		dirErr.Detail == "" {
 		t.Errorf("got %v, want KindUnavailable with a detail message", err)
 	}
 	close(unblock)

@@ -19,7 +19,8 @@ const (
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	ReasonTooManyAttempts  Reason = "too_many_tries" // for one challenge; displayed as a wrong code, and the user can start over
+	// for one challenge; displayed as a wrong code, and the user can start over
+	ReasonTooManyAttempts  Reason = "too_many_tries"
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"
 	ReasonPasskeyUnknown   Reason = "passkey_unknown"

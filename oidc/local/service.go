@@ -108,7 +108,9 @@ func (s *Service) confirmedView(ctx context.Context) (*state.View, *Refusal) {
 }
 
 // propose submits a command to the ledger. It returns an error if the proposal fails or the ledger rejects the command.
-func (s *Service) propose(ctx context.Context, org directory.OrganizationID, actor string, p command.Payload) (command.Result, error) {
+func (s *Service) propose(
+	ctx context.Context, org directory.OrganizationID, actor string, p command.Payload,
+) (command.Result, error) {
 	result, err := s.deps.Proposer.Propose(ctx, command.Command{Organization: org, Actor: actor, Payload: p})
 	if err == nil {
 		err = result.Err()

@@ -38,7 +38,9 @@ var (
 
 // openSession opens a session with a single command, which also consumes the challenge and records the use of the
 // recovery code or passkey.
-func (s *Service) openSession(ctx context.Context, acct *account, c *challenge, browser *Browser, proof authProof) (*SignedIn, *Refusal) {
+func (s *Service) openSession(
+	ctx context.Context, acct *account, c *challenge, browser *Browser, proof authProof,
+) (*SignedIn, *Refusal) {
 	policy := acct.organization.SignIn
 	lifetime, idle := policy.Lifetime(), policy.SessionIdle
 	if acct.kind == directory.AccountBreakGlass {
@@ -61,7 +63,9 @@ func (s *Service) openSession(ctx context.Context, acct *account, c *challenge, 
 		Passkey:         proof.passkey,
 		SignCount:       proof.signCount,
 		Lifetime:        int64(lifetime),
-		SessionDetails:  command.SessionDetails{Idle: idle, Methods: proof.methods, Agent: browser.Agent, Address: browser.Address},
+		SessionDetails: command.SessionDetails{
+			Idle: idle, Methods: proof.methods, Agent: browser.Agent, Address: browser.Address,
+		},
 	})
 	if err != nil {
 		return nil, refuse(ledgerReason(err), err)

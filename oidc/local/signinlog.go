@@ -15,7 +15,9 @@ const (
 
 // recordFailure adds a failed step to an organization's sign-in log if the address has an account there. Unknown
 // addresses leave no entry. The only timing difference between the two cases is adding a row in memory.
-func (s *Service) recordFailure(ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser) {
+func (s *Service) recordFailure(
+	ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser,
+) {
 	if s.deps.Record == nil || refusal.Reason.Class() == ClassForm {
 		return
 	}
@@ -28,7 +30,11 @@ func (s *Service) recordFailure(ctx context.Context, organization directory.Orga
 		return
 	}
 	row := directory.SignIn{
-		Method: directory.SignInLocal, Reason: string(refusal.Reason), Reference: refusal.Reference, Agent: browser.Agent, Address: browser.Address,
+		Method:    directory.SignInLocal,
+		Reason:    string(refusal.Reason),
+		Reference: refusal.Reference,
+		Agent:     browser.Agent,
+		Address:   browser.Address,
 	}
 	kind, user := o.AccountKind(email)
 	switch kind {

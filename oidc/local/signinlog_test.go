@@ -53,7 +53,9 @@ func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
 	}
 	requestCode := func(email, organization string) Cookie {
 		t.Helper()
-		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email, Organization: organization, Browser: newBrowser()})
+		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{
+			Email: email, Organization: organization, Browser: newBrowser(),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -113,7 +115,8 @@ func TestSignInLog_recordsFailuresOfKnownAddresses(t *testing.T) {
 	other, _ := h.signChallenge(key)
 	_, err := h.CheckPasskey(t.Context(), other, response)
 	refusal, _ := err.(*Refusal)
-	wantRows("another browser's passkey", "acme break_glass "+string(refusal.Reason)+" "+breakGlassAddress+" "+refusal.Reference)
+	wantRows("another browser's passkey",
+		"acme break_glass "+string(refusal.Reason)+" "+breakGlassAddress+" "+refusal.Reference)
 
 	h.SetUnavailable(true)
 	submitCode(cookie, "12345678")

@@ -15,7 +15,8 @@ import (
 func TestBrowser(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /ask", func(w http.ResponseWriter, _ *http.Request) {
-		io.WriteString(w, `<form action="/asked?a=1&amp;b=2" method="post"><input type="hidden" name="csrf" value="&lt;t&gt;"><input name="email"></form>`)
+		io.WriteString(w,
+			`<form action="/asked?a=1&amp;b=2" method="post"><input type="hidden" name="csrf" value="&lt;t&gt;"><input name="email"></form>`)
 	})
 	mux.HandleFunc("POST /asked", func(w http.ResponseWriter, r *http.Request) {
 		http.SetCookie(w, &http.Cookie{Name: "__Host-tx", Value: "1", Path: "/", Secure: true, HttpOnly: true})
@@ -26,8 +27,12 @@ func TestBrowser(t *testing.T) {
 		c, err := r.Cookie("__Host-tx")
 		fmt.Fprintf(w, "%s %s %v %v", r.PostFormValue("email"), r.PostFormValue("csrf"), c, err)
 	})
-	mux.HandleFunc("GET /later", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/ask", http.StatusSeeOther) })
-	mux.HandleFunc("GET /circle", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/circle", http.StatusSeeOther) })
+	mux.HandleFunc("GET /later", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, "/ask", http.StatusSeeOther)
+	})
+	mux.HandleFunc("GET /circle", func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, "/circle", http.StatusSeeOther)
+	})
 	mux.HandleFunc("GET /plain", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "no form") })
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)

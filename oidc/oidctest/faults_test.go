@@ -132,7 +132,10 @@ func TestClaimFaults(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, payload = splitToken(t, clean)
-			for _, want := range []string{`"iss":"` + p.Issuer() + `"`, `"sub":"sub-ada"`, `"aud":"app"`, `"nonce":"n"`, `"iat":1800000000`, `"email_verified":true`} {
+			for _, want := range []string{
+				`"iss":"` + p.Issuer() + `"`, `"sub":"sub-ada"`, `"aud":"app"`, `"nonce":"n"`, `"iat":1800000000`,
+				`"email_verified":true`,
+			} {
 				if !strings.Contains(payload, want) {
 					t.Errorf("a one-time fault affected the next token: %s", payload)
 				}
@@ -146,7 +149,9 @@ func TestSignatureFaults(t *testing.T) {
 	p := startProvider(t, oidctest.Config{Users: []oidctest.User{ada}})
 	verifier := func() *oidc.IDTokenVerifier {
 		keys := oidc.NewRemoteKeySet(t.Context(), p.Issuer()+"/keys")
-		return oidc.NewVerifier(p.Issuer(), keys, &oidc.Config{ClientID: "app", SupportedSigningAlgs: []string{"ES256", "RS256", "PS256"}})
+		return oidc.NewVerifier(p.Issuer(), keys, &oidc.Config{
+			ClientID: "app", SupportedSigningAlgs: []string{"ES256", "RS256", "PS256"},
+		})
 	}
 	tests := []struct {
 		fault    oidctest.Fault
@@ -310,13 +315,15 @@ func TestTokenEndpointFaults(t *testing.T) {
 		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.TokenHang}})
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
-		if _, err := rp.config.Exchange(ctx, code, oauth2.VerifierOption(rp.verifier)); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := rp.config.Exchange(ctx, code, oauth2.VerifierOption(rp.verifier)); !errors.Is(err,
+			context.DeadlineExceeded) {
 			t.Errorf("exchange: %v", err)
 		}
 	})
 	t.Run("PKCE ignored", func(t *testing.T) {
 		rp.idp.Script(oidctest.Faults{Once: []oidctest.Fault{oidctest.PKCEIgnored}})
-		if _, err := rp.config.Exchange(t.Context(), rp.authorizationCode(t), oauth2.VerifierOption(strings.Repeat("v", 43))); err != nil {
+		if _, err := rp.config.Exchange(t.Context(), rp.authorizationCode(t),
+			oauth2.VerifierOption(strings.Repeat("v", 43))); err != nil {
 			t.Error(err)
 		}
 	})
@@ -430,7 +437,9 @@ func TestDiscoveryFaults(t *testing.T) {
 		}
 	}
 	for _, f := range []oidctest.Fault{oidctest.KeysHang, oidctest.DiscoveryHang} {
-		path := map[oidctest.Fault]string{oidctest.KeysHang: "/keys", oidctest.DiscoveryHang: "/.well-known/openid-configuration"}[f]
+		path := map[oidctest.Fault]string{
+			oidctest.KeysHang: "/keys", oidctest.DiscoveryHang: "/.well-known/openid-configuration",
+		}[f]
 		p.Script(oidctest.Faults{Once: []oidctest.Fault{f}})
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 		req, _ := http.NewRequestWithContext(ctx, "GET", p.Issuer()+path, nil)

@@ -104,10 +104,16 @@ func signFaults() []struct {
 	}{
 		{SigOtherKey, func(s *signOptions) { s.unpublished = true }},
 		{KidMissing, func(s *signOptions) { s.kid = noKid }},
-		{KidUnknown, func(s *signOptions) { s.kid = newSecret(); s.unpublished = true }},
+		{KidUnknown, func(s *signOptions) {
+			s.kid = newSecret()
+			s.unpublished = true
+		}},
 		{KeyUseEnc, func(s *signOptions) { s.key = keyEnc }},
 		{KeyRSA1024, func(s *signOptions) { s.key = keyWeak }},
-		{KeyAlgMismatch, func(s *signOptions) { s.key = keyName(jose.RS256); s.alg = jose.PS256 }},
+		{KeyAlgMismatch, func(s *signOptions) {
+			s.key = keyName(jose.RS256)
+			s.alg = jose.PS256
+		}},
 		{TypAccessToken, func(s *signOptions) { s.typ = "at+jwt" }},
 		{CritUnknown, func(s *signOptions) { s.crit = true }},
 	}

@@ -149,7 +149,10 @@ func (p *Provider) applyLogoutFaults(c *claims) {
 		{LogoutNoJTI, func() { c.remove("jti") }},
 		{LogoutSameJTI, func() { c.set("jti", "always-the-same") }},
 		{LogoutOld, func() { c.set("iat", p.now().Add(-time.Hour).Unix()) }},
-		{LogoutNoSubject, func() { c.remove("sub"); c.remove("sid") }},
+		{LogoutNoSubject, func() {
+			c.remove("sub")
+			c.remove("sid")
+		}},
 		{LogoutEventText, func() { c.set("events", map[string]any{logoutEvent: "yes"}) }},
 	}
 	for _, f := range faults {

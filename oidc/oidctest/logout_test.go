@@ -26,7 +26,9 @@ func TestEndSession(t *testing.T) {
 		t.Fatalf("sign-in %d", status)
 	}
 	// Sign in to the other client with the same browser, so that the client is notified of the logout.
-	q := url.Values{"client_id": {"other"}, "redirect_uri": {rp.server.URL + "/bye"}, "response_type": {"code"}, "scope": {"openid"}}
+	q := url.Values{
+		"client_id": {"other"}, "redirect_uri": {rp.server.URL + "/bye"}, "response_type": {"code"}, "scope": {"openid"},
+	}
 	if _, _, err := b.SignIn(t.Context(), rp.idp.Issuer()+"/authorize?"+q.Encode(), "", ""); err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +38,11 @@ func TestEndSession(t *testing.T) {
 		want string // last URL
 	}{
 		{"foreign target", url.Values{"client_id": {"app"}, "post_logout_redirect_uri": {"https://evil.example"}}, "/logout"},
-		{"by hint", url.Values{"id_token_hint": {rp.raw}, "post_logout_redirect_uri": {rp.server.URL + "/bye"}, "state": {"s"}}, "/bye?state=s"},
+		{
+			"by hint", url.Values{
+				"id_token_hint": {rp.raw}, "post_logout_redirect_uri": {rp.server.URL + "/bye"}, "state": {"s"},
+			}, "/bye?state=s",
+		},
 		{"by client", url.Values{"client_id": {"app"}, "post_logout_redirect_uri": {rp.server.URL + "/bye"}}, "/bye"},
 		{"nothing", url.Values{}, "/logout"},
 	}
@@ -71,7 +77,8 @@ func TestBackchannelLogout(t *testing.T) {
 		header, payload := splitToken(t, raw)
 		logout, err := verifier.VerifyLogout(r.Context(), raw)
 		old := strings.Contains(payload, `"old":`)
-		if err != nil || header["typ"] != "logout+jwt" || old || seen[logout.TokenID] || !strings.Contains(payload, `"sid":"sid-1"`) {
+		if err != nil || header["typ"] != "logout+jwt" || old || seen[logout.TokenID] ||
+			!strings.Contains(payload, `"sid":"sid-1"`) {
 			http.Error(w, "refused", http.StatusBadRequest)
 			return
 		}
@@ -89,7 +96,8 @@ func TestBackchannelLogout(t *testing.T) {
 	}
 	for _, f := range []oidctest.Fault{
 		oidctest.LogoutAlgNone, oidctest.LogoutSigBad, oidctest.LogoutNoEvent, oidctest.LogoutWrongEvent, oidctest.LogoutNonce,
-		oidctest.LogoutWrongAud, oidctest.LogoutWrongIss, oidctest.LogoutNoJTI, oidctest.LogoutNoSubject, oidctest.LogoutWrongTyp,
+		oidctest.LogoutWrongAud, oidctest.LogoutWrongIss, oidctest.LogoutNoJTI, oidctest.LogoutNoSubject,
+		oidctest.LogoutWrongTyp,
 	} {
 		if err := send(f); err == nil {
 			t.Errorf("%s was accepted", f)

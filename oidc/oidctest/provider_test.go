@@ -160,7 +160,8 @@ func TestSignIn(t *testing.T) {
 				t.Fatal(err)
 			}
 			var c struct{ Department, Name string }
-			if err := info.Claims(&c); err != nil || info.Email != ada.Email || !info.EmailVerified || c.Department != "analysis" || c.Name != "Ada" {
+			if err := info.Claims(&c); err != nil || info.Email != ada.Email || !info.EmailVerified ||
+				c.Department != "analysis" || c.Name != "Ada" {
 				t.Errorf("userinfo %+v %+v %v", info, c, err)
 			}
 			if n := rp.idp.Count(oidctest.EndpointToken); n != 1 {
@@ -173,7 +174,8 @@ func TestSignIn(t *testing.T) {
 func TestSignIn_wrongPassword(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	status, body := rp.signInWith(oidctest.NewBrowser(nil), "wrong")
-	if status != http.StatusUnauthorized || !strings.Contains(body, "is wrong") || !strings.Contains(body, `value="ada@acme.example"`) {
+	if status != http.StatusUnauthorized || !strings.Contains(body, "is wrong") ||
+		!strings.Contains(body, `value="ada@acme.example"`) {
 		t.Errorf("response %d %s", status, body)
 	}
 	if n := rp.idp.Count(oidctest.EndpointToken); n != 0 {
@@ -226,7 +228,9 @@ func TestMaxAge(t *testing.T) {
 }
 
 func TestDemoPage(t *testing.T) {
-	rp := newRelyingParty(t, oidctest.Config{Demo: true, Users: []oidctest.User{{Subject: "sub-eve", Email: "eve@acme.example", Name: "<b>Eve</b>"}}})
+	rp := newRelyingParty(t, oidctest.Config{
+		Demo: true, Users: []oidctest.User{{Subject: "sub-eve", Email: "eve@acme.example", Name: "<b>Eve</b>"}},
+	})
 	q := url.Values{
 		"client_id": {"app"}, "redirect_uri": {rp.server.URL + "/callback"}, "response_type": {"code"},
 		"scope": {"openid"}, "state": {"s"}, "login_hint": {`x"@acme.example`},
@@ -258,7 +262,9 @@ func TestAuthorize_rejectsInvalidRequests(t *testing.T) {
 	p := startProvider(t, oidctest.Config{Clients: []oidctest.Client{
 		{ID: "any"}, {ID: "exact", RedirectURIs: []string{"https://app.example/cb"}},
 	}})
-	valid := url.Values{"client_id": {"any"}, "redirect_uri": {"http://localhost:1/cb"}, "response_type": {"code"}, "scope": {"openid"}}
+	valid := url.Values{
+		"client_id": {"any"}, "redirect_uri": {"http://localhost:1/cb"}, "response_type": {"code"}, "scope": {"openid"},
+	}
 	tests := []struct {
 		name   string
 		set    map[string]string
@@ -313,7 +319,10 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 			f.Set("client_secret", "s3cret +/%")
 		}, 200},
 		{"two methods", func(f url.Values, r *http.Request) { f.Set("client_secret", "s3cret +/%") }, 401},
-		{"no secret", func(f url.Values, r *http.Request) { r.Header.Del("Authorization"); f.Set("client_id", "app") }, 401},
+		{"no secret", func(f url.Values, r *http.Request) {
+			r.Header.Del("Authorization")
+			f.Set("client_id", "app")
+		}, 401},
 		{"wrong secret", func(_ url.Values, r *http.Request) { r.SetBasicAuth("app", "wrong") }, 401},
 		{"other redirect", func(f url.Values, _ *http.Request) { f.Set("redirect_uri", "http://localhost/") }, 400},
 		{"other verifier", func(f url.Values, _ *http.Request) { f.Set("code_verifier", strings.Repeat("v", 43)) }, 400},
@@ -399,7 +408,8 @@ func TestRotate(t *testing.T) {
 	if status, body := rp.signIn(); status != 200 {
 		t.Fatalf("after: %d %s", status, body)
 	}
-	fresh := oidc.NewVerifier(rp.idp.Issuer(), oidc.NewRemoteKeySet(t.Context(), rp.idp.Issuer()+"/keys"), &oidc.Config{ClientID: "app"})
+	fresh := oidc.NewVerifier(rp.idp.Issuer(), oidc.NewRemoteKeySet(t.Context(), rp.idp.Issuer()+"/keys"),
+		&oidc.Config{ClientID: "app"})
 	if _, err := fresh.Verify(t.Context(), old); err == nil {
 		t.Error("withdrawn key is still published")
 	}
@@ -409,7 +419,9 @@ func TestPrivateKeyJWT(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	key := newECKey(t)
 	public := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "k1", Algorithm: "ES256", Use: "sig"}}}
-	keysURL := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(public) }))
+	keysURL := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		json.NewEncoder(w).Encode(public)
+	}))
 	t.Cleanup(keysURL.Close)
 	rp.config.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	rp.config.ClientSecret = ""

@@ -19,7 +19,8 @@ type source[T any] struct {
 	fetch func(context.Context) (text []byte, ttl time.Duration, err error) // requests the document from the identity provider
 	parse func([]byte) (T, error)                                           // rejects invalid documents
 	load  func(context.Context) rawDocument                                 // returns the ledger's copy
-	save  func(context.Context, rawDocument, rawDocument)                   // called with the previous and the new copy; must not block
+	// called with the previous and the new copy; must not block
+	save func(context.Context, rawDocument, rawDocument)
 }
 
 // rawDocument is an unparsed document. If fetched is the zero time, there is no document.

@@ -115,7 +115,9 @@ func TestDocument_honorsCacheLifetime(t *testing.T) {
 	o.checkGet(t, "first", d.get, 1, 1)
 	o.now = o.now.Add(5 * time.Minute)
 	o.checkGet(t, "at the end of the lifetime", d.get, 1, 0)
-	o.now, o.ttl, o.value = o.now.Add(time.Second), 5*time.Hour, 2
+	o.now = o.now.Add(time.Second)
+	o.ttl = 5 * time.Hour
+	o.value = 2
 	o.checkGet(t, "after the lifetime", d.get, 2, 1)
 	o.now = o.now.Add(4 * time.Hour)
 	o.checkGet(t, "lifetime longer than the default", d.get, 2, 0)

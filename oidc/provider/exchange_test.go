@@ -19,7 +19,8 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 	var status int
 	var contentType, body string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if id, secret, ok := r.BasicAuth(); !ok || id != "the+client" || secret != "s%26cret" || r.FormValue("code") != "c" || r.FormValue("code_verifier") != "v" {
+		if id, secret, ok := r.BasicAuth(); !ok || id != "the+client" || secret != "s%26cret" ||
+			r.FormValue("code") != "c" || r.FormValue("code_verifier") != "v" {
 			t.Errorf("unexpected token request: %q %q %v", id, secret, r.Form)
 		}
 		w.Header().Set("Content-Type", contentType)
@@ -46,7 +47,10 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 		{"decimals", 200, "application/json", strings.Replace(good, "3600", "3599.97", 1), Tokens{"i", "a"}, 0, ""},
 		{"ID token only", 200, "application/json", `{"id_token":"i"}`, Tokens{"i", ""}, 0, ""},
 		{"no ID token", 200, "application/json", `{"access_token":"a","id_token":null}`, Tokens{"", "a"}, 0, ""},
-		{"form-encoded response", 200, "application/x-www-form-urlencoded", "access_token=a&id_token=i", Tokens{"i", "a"}, 0, ""},
+		{
+			"form-encoded response", 200, "application/x-www-form-urlencoded", "access_token=a&id_token=i",
+			Tokens{"i", "a"}, 0, "",
+		},
 		{"HTML page", 200, "text/html", "<html>Sign in</html>", Tokens{}, InvalidResponse, ""},
 		{"empty body", 200, "", "", Tokens{}, InvalidResponse, ""},
 		{"body too large", 200, "application/json", strings.Repeat(" ", maxTokenResponse+1), Tokens{}, InvalidResponse, ""},
@@ -58,7 +62,9 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 		{"a redirect", 307, "", "", Tokens{}, Rejected, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			status, contentType, body = test.status, test.contentType, test.body
+			status = test.status
+			contentType = test.contentType
+			body = test.body
 			got, err := client.Exchange(t.Context(), &Metadata{TokenEndpoint: server.URL}, &Exchange{
 				Code: "c", Verifier: "v", ClientID: "the client", Secret: seal.NewSecret("s&cret"), Basic: true,
 			})
@@ -66,7 +72,8 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 				t.Fatalf("%+v, %v", got, err)
 			}
 			if providerErr, ok := errors.AsType[*Error](err); err != nil &&
-				(!ok || providerErr.Kind != test.trouble || providerErr.Code != test.code || providerErr.Status != test.status) {
+				(!ok || providerErr.Kind != test.trouble || providerErr.Code != test.code ||
+					providerErr.Status != test.status) {
 				t.Errorf("%+v", providerErr)
 			}
 		})

@@ -123,7 +123,9 @@ func TestParseKeys_ignoresInvalidCertificate(t *testing.T) {
 		"invalid thumbprint":  {"x5t": "AB:CD"},
 		"key_ops as a string": {"key_ops": "verify"},
 	} {
-		body, err := json.Marshal(map[string]any{"keys": []json.RawMessage{marshalJWK(t, key.Public(), "1", "RS256", "sig", extra)}})
+		body, err := json.Marshal(map[string]any{
+			"keys": []json.RawMessage{marshalJWK(t, key.Public(), "1", "RS256", "sig", extra)},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

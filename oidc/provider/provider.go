@@ -18,8 +18,9 @@ import (
 const (
 	metadataTTL    = 24 * time.Hour // this and keysTTL apply unless the identity provider specifies a lifetime
 	metadataMaxAge = 7 * 24 * time.Hour
-	keysTTL        = 20 * time.Minute // longer than the interval of the leader's refresh job, so that other nodes need not fetch
-	keysMaxAge     = 72 * time.Hour
+	// longer than the interval of the leader's refresh job, so that other nodes need not fetch
+	keysTTL    = 20 * time.Minute
+	keysMaxAge = 72 * time.Hour
 
 	maxConcurrency = 64 // maximum number of sign-ins waiting for one identity provider
 )
@@ -45,7 +46,8 @@ func decodeMetadata(text []byte) (*Metadata, error) {
 	meta := new(Metadata)
 	for name, dst := range map[string]any{
 		"issuer": &meta.Issuer, "authorization_endpoint": &meta.AuthorizationEndpoint, "token_endpoint": &meta.TokenEndpoint,
-		"userinfo_endpoint": &meta.UserinfoEndpoint, "end_session_endpoint": &meta.EndSessionEndpoint, "jwks_uri": &meta.KeysURL,
+		"userinfo_endpoint": &meta.UserinfoEndpoint, "end_session_endpoint": &meta.EndSessionEndpoint,
+		"jwks_uri":                                       &meta.KeysURL,
 		"id_token_signing_alg_values_supported":          &meta.Algorithms,
 		"authorization_response_iss_parameter_supported": &meta.SendsIssuer,
 	} {

@@ -40,7 +40,9 @@ type Error struct {
 
 // Error implements the error interface.
 func (e *Error) Error() string {
-	text := "the identity provider " + [...]string{"is unreachable", "returned an invalid response", "rejected the request"}[e.Kind]
+	text := "the identity provider " + [...]string{
+		"is unreachable", "returned an invalid response", "rejected the request",
+	}[e.Kind]
 	if e.Cause != nil {
 		text += ": " + e.Cause.Error()
 	}
@@ -78,7 +80,8 @@ func (r *response) toError(kind ErrorKind, cause error) *Error {
 // errorKind returns Unavailable if the status indicates that a retry may succeed, and fallback otherwise.
 func (r *response) errorKind(fallback ErrorKind) ErrorKind {
 	switch {
-	case r.status >= http.StatusInternalServerError, r.status == http.StatusTooManyRequests, r.status == http.StatusRequestTimeout:
+	case r.status >= http.StatusInternalServerError, r.status == http.StatusTooManyRequests,
+		r.status == http.StatusRequestTimeout:
 		return Unavailable
 	default:
 		return fallback

@@ -42,7 +42,9 @@ func TestLedgerStore_limitsQueue(t *testing.T) {
 	if len(store.queue) != 1 {
 		t.Errorf("%d documents are queued, want 1", len(store.queue))
 	}
-	store.enqueue(t.Context(), documentKey{"large", directory.ProviderKeys}, rawDocument{strings.Repeat("x", directory.MaxProviderDocument+1), ledger.Now(), 0})
+	store.enqueue(t.Context(), documentKey{"large", directory.ProviderKeys}, rawDocument{
+		strings.Repeat("x", directory.MaxProviderDocument+1), ledger.Now(), 0,
+	})
 	if len(store.queue) != 1 {
 		t.Error("a document that is too large for the ledger was queued")
 	}
@@ -74,13 +76,15 @@ func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 		ledger.Advance(time.Second)
 		return rawDocument{`{"issuer":"` + issuer + `","jwks_uri":"https://` + host + `/keys"}`, ledger.Now(), 0}
 	}
-	first, second := newDocument("one.example"), newDocument("two.example")
+	first := newDocument("one.example")
+	second := newDocument("two.example")
 	injectWrite := true
 	ledger.BeforeApply(func(c command.Command) error {
 		if put, ok := c.Payload.(*command.PutProvider); ok && injectWrite {
 			injectWrite = false
 			ledger.MustApply("", &command.PutProvider{
-				Issuer: issuer, Document: key.document, Seen: put.Seen, Text: first.text, Fetched: directory.Time(first.fetched.UnixMicro()),
+				Issuer: issuer, Document: key.document, Seen: put.Seen, Text: first.text,
+				Fetched: directory.Time(first.fetched.UnixMicro()),
 			})
 		}
 		return nil
@@ -88,7 +92,8 @@ func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	two.enqueue(t.Context(), key, second)
 	two.flush(t.Context())
 	p, _ := ledger.FSM.View().Provider(issuer)
-	if p.Metadata.Text != second.text || len(p.Moves) != 1 || p.Moves[0].From != "one.example" || p.Moves[0].To != "two.example" {
+	if p.Metadata.Text != second.text || len(p.Moves) != 1 || p.Moves[0].From != "one.example" ||
+		p.Moves[0].To != "two.example" {
 		t.Errorf("the ledger has %+v, moves %+v", p.Metadata, p.Moves)
 	}
 	one.enqueue(t.Context(), key, first) // the older document arrives late

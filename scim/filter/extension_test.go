@@ -27,17 +27,24 @@ func withCustomSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceTy
 func TestExtensions(t *testing.T) {
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
 		rt := withCustomSchemas(t, rt)
-		o, _, err := schema.Parse(rt, []byte(`{"userName":"u","displayName":"d","urn:xx:hr":{"grade":1,"tags":["A"],"doors":[{"value":"d1","kind":"front"},{"value":"d2","kind":"back"}]},
+		o, _, err := schema.Parse(rt,
+			[]byte(`{"userName":"u","displayName":"d","urn:xx:hr":{"grade":1,"tags":["A"],"doors":[{"value":"d1","kind":"front"},{"value":"d2","kind":"back"}]},
 			"urn:xx:hr:2.0":{"grade":20,"pay":1.50,"since":"2026-01-31T12:00:00+02:00","remote":true},"urn:xx:hr:2.0:Person":{"grade":300}}`), schema.Interop())
 		if err != nil {
 			t.Fatal(err)
 		}
 		for text, want := range map[string]bool{
-			`urn:xx:hr:grade eq 1`: true, `urn:xx:hr:2.0:grade eq 20`: true, `URN:XX:HR:2.0:PERSON:GRADE gt 299`: true, `urn:xx:hr:2.0:grade eq 300`: false,
-			`urn:xx:hr:2.0:grade gt 9`: true, `urn:xx:hr:2.0:pay eq 1.5`: true, `urn:xx:hr:2.0:since eq "2026-01-31T10:00:00Z"`: true, `urn:xx:hr:2.0:remote eq true`: true,
-			`urn:xx:hr:tags eq "A"`: true, `urn:xx:hr:tags eq "a"`: false, `urn:xx:hr:doors[value eq "d1" and kind eq "back"]`: false,
-			`urn:xx:hr:doors[value eq "d2" and kind eq "BACK"]`: true, `urn:xx:hr:doors eq "d1" and urn:xx:hr:doors.kind eq "back"`: true,
-			`urn:xx:hr:2.0:Person:pay pr`: false, `not (urn:xx:hr:2.0:Person:pay pr) and displayName eq "d"`: true, `urn:xx:hr:2.0:Person:pay ne 1`: true,
+			`urn:xx:hr:grade eq 1`: true, `urn:xx:hr:2.0:grade eq 20`: true, `URN:XX:HR:2.0:PERSON:GRADE gt 299`: true,
+			`urn:xx:hr:2.0:grade eq 300`: false,
+			`urn:xx:hr:2.0:grade gt 9`:   true, `urn:xx:hr:2.0:pay eq 1.5`: true,
+			`urn:xx:hr:2.0:since eq "2026-01-31T10:00:00Z"`: true, `urn:xx:hr:2.0:remote eq true`: true,
+			`urn:xx:hr:tags eq "A"`: true, `urn:xx:hr:tags eq "a"`: false,
+			`urn:xx:hr:doors[value eq "d1" and kind eq "back"]`:          false,
+			`urn:xx:hr:doors[value eq "d2" and kind eq "BACK"]`:          true,
+			`urn:xx:hr:doors eq "d1" and urn:xx:hr:doors.kind eq "back"`: true,
+			`urn:xx:hr:2.0:Person:pay pr`:                                false,
+			`not (urn:xx:hr:2.0:Person:pay pr) and displayName eq "d"`:   true,
+			`urn:xx:hr:2.0:Person:pay ne 1`:                              true,
 		} {
 			n, quirks, err := Parse(rt, text, schema.Strict())
 			if err != nil || len(quirks) != 0 {
@@ -52,8 +59,10 @@ func TestExtensions(t *testing.T) {
 			}
 		}
 		for text, want := range map[string]string{
-			`urn:xx:hr:pin eq "1"`: schema.Sensitive, `urn:xx:hr:secret eq "1"`: schema.Sensitive, `urn:xx:hr:secret.value sw "1"`: schema.Sensitive, `urn:xx:hr:secret[value eq "1"]`: schema.Sensitive,
-			`urn:xx:hr pr`: schema.InvalidFilter, `urn:xx:hr:3.0:grade eq 1`: schema.InvalidFilter, `grade eq 1`: schema.InvalidFilter, `urn:xx:hr:grade eq "one"`: schema.InvalidFilter,
+			`urn:xx:hr:pin eq "1"`: schema.Sensitive, `urn:xx:hr:secret eq "1"`: schema.Sensitive,
+			`urn:xx:hr:secret.value sw "1"`: schema.Sensitive, `urn:xx:hr:secret[value eq "1"]`: schema.Sensitive,
+			`urn:xx:hr pr`: schema.InvalidFilter, `urn:xx:hr:3.0:grade eq 1`: schema.InvalidFilter,
+			`grade eq 1`: schema.InvalidFilter, `urn:xx:hr:grade eq "one"`: schema.InvalidFilter,
 		} {
 			if _, _, err := Parse(rt, text, schema.Interop()); scimType(err) != want {
 				t.Errorf("%s: got %v, want %s", text, err, want)
@@ -95,10 +104,12 @@ func TestParse_reportsQuirks(t *testing.T) {
 			t.Errorf("%s: %q, %v", test.text, got, err)
 		}
 	}
-	if _, list, err := ParsePath(schema.User(), `emails[type eq work].value`, schema.Interop()); err != nil || format(list) != "unquotedLiteral:emails.type" {
+	if _, list, err := ParsePath(schema.User(), `emails[type eq work].value`, schema.Interop()); err != nil ||
+		format(list) != "unquotedLiteral:emails.type" {
 		t.Errorf("path: %v, %v", list, err)
 	}
-	if _, list, err := ParseRoot([]*schema.ResourceType{schema.User(), schema.Group()}, `displayName eq J`, schema.Interop()); err != nil || format(list) != "unquotedLiteral:displayName" {
+	if _, list, err := ParseRoot([]*schema.ResourceType{schema.User(), schema.Group()}, `displayName eq J`,
+		schema.Interop()); err != nil || format(list) != "unquotedLiteral:displayName" {
 		t.Errorf("root: %v, %v", list, err)
 	}
 }

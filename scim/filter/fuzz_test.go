@@ -37,12 +37,15 @@ func FuzzFilter(f *testing.F) {
 		f.Add(text)
 	}
 	for _, text := range []string{
-		`userName eq "a" and not (emails[type eq "work"].value co "x" or active eq true)`, `roles[primary eq "True"] or title eq null`,
+		`userName eq "a" and not (emails[type eq "work"].value co "x" or active eq true)`,
+		`roles[primary eq "True"] or title eq null`,
 		`urn:ietf:params:scim:schemas:core:2.0:User:name.givenName sw J`, `meta.created gt "2011-05-13T04:42:34Z"`, `((((a`,
 	} {
 		f.Add(text)
 	}
-	user, group, objects := schema.User(), schema.Group(), sampleUsers(f)
+	user := schema.User()
+	group := schema.Group()
+	objects := sampleUsers(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		defer scimtest.LimitCPUTime(t, text)()
 		if _, _, err := ParseRoot([]*schema.ResourceType{user, group}, text, schema.Strict()); !isFilterError(err) {
@@ -109,7 +112,8 @@ func FuzzPath(f *testing.F) {
 		if err != nil && len(canonical) <= MaxLength && len(text) < MaxLength/2 && !isTooDeep(err) {
 			t.Fatalf("%q gives %s, which fails: %v", text, canonical, err)
 		}
-		if err == nil && (reparsed.String() != canonical || reparsed.Attr != p.Attr || reparsed.URN != p.URN || reparsed.Sub != p.Sub) {
+		if err == nil &&
+			(reparsed.String() != canonical || reparsed.Attr != p.Attr || reparsed.URN != p.URN || reparsed.Sub != p.Sub) {
 			t.Fatalf("%q gives %s, then %s", text, canonical, reparsed)
 		}
 	})

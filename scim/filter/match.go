@@ -73,7 +73,8 @@ func (n Compare) match(o schema.Object) bool {
 func (n Compare) StringAttribute() (attribute string, ok bool) {
 	a := n.Ref.Attr
 	_, isText := n.Value.(string)
-	ok = isText && n.Op != Ne && n.Ref.URN == "" && n.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued && a.Stored()
+	ok = isText && n.Op != Ne && n.Ref.URN == "" && n.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued &&
+		a.Stored()
 	return a.Name, ok
 }
 

@@ -35,7 +35,11 @@ func ParseRoot(types []*schema.ResourceType, text string, d schema.Dialect) ([]N
 }
 
 func parse(types []*schema.ResourceType, text string, d schema.Dialect) (Node, []schema.QuirkUse, error) {
-	p := parser{types: types, Lenience: schema.Lenience{Dialect: d}, lexer: lexer{text: text, scimType: schema.InvalidFilter, label: "filter"}}
+	p := parser{
+		types:    types,
+		Lenience: schema.Lenience{Dialect: d},
+		lexer:    lexer{text: text, scimType: schema.InvalidFilter, label: "filter"},
+	}
 	n, err := p.parseFilter()
 	return n, p.Quirks, err
 }
@@ -137,7 +141,8 @@ func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, err
 	if p.atEnd() {
 		return nil, p.errorfAt(opened, "unterminated key in %q", p.text[opened:opened+1])
 	}
-	return nil, p.errorf("expected %q or a logical operator (and, or), but found %s", string(closing), schema.Quote(p.text[p.pos:]))
+	return nil, p.errorf("expected %q or a logical operator (and, or), but found %s", string(closing),
+		schema.Quote(p.text[p.pos:]))
 }
 
 func (p *parser) parseTerm() (Node, error) {
@@ -182,7 +187,8 @@ func (p *parser) resolve(start int, name string) (schema.Ref, error) {
 			continue
 		}
 		if isSecret(ref) {
-			return schema.Ref{}, schema.NewError(schema.Sensitive, ref.String(), "cannot filter by %s because it is a secret attribute", ref)
+			return schema.Ref{}, schema.NewError(schema.Sensitive, ref.String(),
+				"cannot filter by %s because it is a secret attribute", ref)
 		}
 		return ref, nil
 	}
@@ -266,7 +272,8 @@ func (p *parser) parseComparison(start int, ref schema.Ref) (Node, error) {
 	}
 	op := slices.IndexFunc(opNames[:], func(name string) bool { return strings.EqualFold(name, word) })
 	if op < 0 {
-		return nil, p.errorfAt(opStart, "an operator is expected (eq, ne, co, sw, ew, pr, gt, ge, lt, le), not %s", schema.Quote(word))
+		return nil, p.errorfAt(opStart, "an operator is expected (eq, ne, co, sw, ew, pr, gt, ge, lt, le), not %s",
+			schema.Quote(word))
 	}
 	p.skipSpace()
 	v, text, err := p.parseOperand(ref)
@@ -323,7 +330,8 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 			return n, text, nil
 		}
 	}
-	if text[0] == '\'' || strings.ContainsAny(text, invalidUnquotedChars) || !p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
+	if text[0] == '\'' || strings.ContainsAny(text, invalidUnquotedChars) ||
+		!p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
 		return nil, "", p.errorfAt(start, `the value %s must be in double quotes`, schema.Quote(text))
 	}
 	return text, text, nil
@@ -378,7 +386,8 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
-			p.Tolerate(schema.LooseTime, p.fullName(ref)) // only records the quirk; a query changes nothing, so every profile accepts it
+			// only records the quirk; a query changes nothing, so every profile accepts it
+			p.Tolerate(schema.LooseTime, p.fullName(ref))
 		}
 		n.setString(normalized)
 		n.when = at

@@ -26,7 +26,10 @@ func TestParse(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"plain", `userName eq "a"`, `userName eq "a"`},
 		{"mixed case", `USERNAME Eq "a" AND Active EQ true`, `userName eq "a" and active eq true`},
-		{"precedence", `title pr or userName eq "a" and not (active eq true)`, `title pr or userName eq "a" and not (active eq true)`},
+		{
+			"precedence", `title pr or userName eq "a" and not (active eq true)`,
+			`title pr or userName eq "a" and not (active eq true)`,
+		},
 		{"grouping", `(title pr or userName eq "a") and active eq true`, `(title pr or userName eq "a") and active eq true`},
 		{"needless grouping", `((title pr))`, `title pr`},
 		{"nested and", `title pr and (userType pr and locale pr)`, `title pr and (userType pr and locale pr)`},
@@ -34,11 +37,20 @@ func TestParse(t *testing.T) {
 		{"spaces", "  title  pr \t", `title pr`},
 		{"value path", `emails[type eq "work" and value co "@x"]`, `emails[type eq "work" and value co "@x"]`},
 		{"sub-attribute after brackets", `emails[type eq "work"].value eq "x"`, `emails[type eq "work" and value eq "x"]`},
-		{"presence after brackets", `emails[type eq "work" or type eq "home"].value pr`, `emails[(type eq "work" or type eq "home") and value pr]`},
-		{"complex means value", `emails co "x" or ` + enterprise + `:manager eq "m"`, `emails.value co "x" or ` + enterprise + `:manager.value eq "m"`},
+		{
+			"presence after brackets", `emails[type eq "work" or type eq "home"].value pr`,
+			`emails[(type eq "work" or type eq "home") and value pr]`,
+		},
+		{
+			"complex means value", `emails co "x" or ` + enterprise + `:manager eq "m"`,
+			`emails.value co "x" or ` + enterprise + `:manager.value eq "m"`,
+		},
 		{"complex presence", `name pr`, `name pr`},
 		{"qualified", `urn:ietf:params:scim:schemas:core:2.0:User:userName sw "J"`, `userName sw "J"`},
-		{"common", `schemas eq "urn:x" and id eq "1" and meta.resourceType eq "User"`, `schemas eq "urn:x" and id eq "1" and meta.resourceType eq "User"`},
+		{
+			"common", `schemas eq "urn:x" and id eq "1" and meta.resourceType eq "User"`,
+			`schemas eq "urn:x" and id eq "1" and meta.resourceType eq "User"`,
+		},
 		{"dollar name", `groups.$ref eq "x"`, `groups.$ref eq "x"`},
 		{"escapes", `userName eq "a\"b\\\u00e9\n"`, `userName eq "a\"b\\é\n"`},
 		{"null", `title eq null`, `title eq null`},
@@ -126,7 +138,8 @@ func TestParse_errors(t *testing.T) {
 			t.Errorf("strict accepts %s: %v", text, err)
 		}
 	}
-	if _, _, err := Parse(schema.User(), `emails[type eq "work"].value eq "x"`, schema.Dialect{}); scimType(err) != schema.InvalidFilter {
+	if _, _, err := Parse(schema.User(), `emails[type eq "work"].value eq "x"`,
+		schema.Dialect{}); scimType(err) != schema.InvalidFilter {
 		t.Errorf("the zero dialect accepts a sub-attribute after brackets: %v", err)
 	}
 }
@@ -237,7 +250,8 @@ func TestFindEquality(t *testing.T) {
 
 func TestAttributes(t *testing.T) {
 	for text, want := range map[string][]string{
-		`members eq "x"`: {"members"}, `MEMBERS[value eq "x"]`: {"members"}, `not (displayName eq "x" or members pr)`: {"displayName", "members"},
+		`members eq "x"`: {"members"}, `MEMBERS[value eq "x"]`: {"members"},
+		`not (displayName eq "x" or members pr)`:       {"displayName", "members"},
 		`id eq "1" and members.value eq "x" and id pr`: {"id", "members"}, `meta.created pr`: {"meta"},
 	} {
 		n, _, err := Parse(schema.Group(), text, schema.Interop())
@@ -256,7 +270,9 @@ func TestAttributes(t *testing.T) {
 
 func TestValues(t *testing.T) {
 	for text, want := range map[string]string{
-		`value eq "a"`: "a", `value eq "a" or (value eq "b" or value eq "c")`: "a b c", `(value eq "a" or value eq "b") and value eq "b"`: "b", `value eq "a" and type eq "x"`: "", `type eq "x"`: "", `value eq "a" or type eq "x"`: "", `value sw "a"`: "",
+		`value eq "a"`: "a", `value eq "a" or (value eq "b" or value eq "c")`: "a b c",
+		`(value eq "a" or value eq "b") and value eq "b"`: "b", `value eq "a" and type eq "x"`: "", `type eq "x"`: "",
+		`value eq "a" or type eq "x"`: "", `value sw "a"`: "",
 	} {
 		path, _, err := ParsePath(schema.Group(), "members["+text+"]", schema.Interop())
 		if err != nil {

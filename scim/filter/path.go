@@ -31,7 +31,11 @@ func (p Path) String() string {
 // scimType invalidPath, or invalidFilter if they are inside the brackets.
 func ParsePath(rt *schema.ResourceType, text string, d schema.Dialect) (Path, []schema.QuirkUse, error) {
 	text = strings.Trim(text, " \t")
-	p := parser{types: []*schema.ResourceType{rt}, Lenience: schema.Lenience{Dialect: d}, lexer: lexer{text: text, scimType: schema.InvalidPath, label: "path " + schema.Quote(text)}}
+	p := parser{
+		types:    []*schema.ResourceType{rt},
+		Lenience: schema.Lenience{Dialect: d},
+		lexer:    lexer{text: text, scimType: schema.InvalidPath, label: "path " + schema.Quote(text)},
+	}
 	path, err := p.parsePath(rt)
 	return path, p.Quirks, err
 }

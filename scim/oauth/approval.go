@@ -19,9 +19,10 @@ type approval struct {
 
 // authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). It is bound to its client by its seal.
 type authorizationCode struct {
-	Approval         approval       `json:"a"`
-	Redirect         []byte         `json:"r"`           // SHA-256 of the redirect URI that the code was sent to
-	ExplicitRedirect bool           `json:"n,omitempty"` // the client sent redirect_uri, and must repeat it in the token request
+	Approval approval `json:"a"`
+	Redirect []byte   `json:"r"` // SHA-256 of the redirect URI that the code was sent to
+	// the client sent redirect_uri, and must repeat it in the token request
+	ExplicitRedirect bool           `json:"n,omitempty"`
 	Challenge        string         `json:"c,omitempty"` // S256 code challenge (RFC 7636 §4.2); empty without PKCE
 	Expires          directory.Time `json:"exp"`
 }

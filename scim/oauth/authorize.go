@@ -57,7 +57,8 @@ func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentR
 
 // ErrApproval means that an approval code was rejected. The user can enter another one.
 var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
-	"this approval code is not valid: it belongs to another client, has already been used, or is older than %d minutes", int(ApprovalTTL.Minutes()))
+	"this approval code is not valid: it belongs to another client, has already been used, or is older than %d minutes",
+	int(ApprovalTTL.Minutes()))
 
 // Decide completes an authorization request with the user's decision, and returns the URL that delivers the
 // authorization code to the client. If the user denied the request, it returns an access_denied error with Redirect
@@ -113,7 +114,8 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 	}
 	if len(values.Get("state")) > maxState {
 		q.Parameters.Del("state")
-		return nil, s.withRedirect(q, authserver.NewError(authserver.CodeInvalidRequest, "state must have at most %d characters", maxState))
+		return nil, s.withRedirect(q,
+			authserver.NewError(authserver.CodeInvalidRequest, "state must have at most %d characters", maxState))
 	}
 	if oauthErr := validateResponseTypeAndPKCE(values); oauthErr != nil {
 		return nil, s.withRedirect(q, oauthErr)
@@ -147,7 +149,8 @@ func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	if values.Get("response_type") != "code" {
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be code")
 	}
-	challenge, method := values.Get("code_challenge"), values.Get("code_challenge_method")
+	challenge := values.Get("code_challenge")
+	method := values.Get("code_challenge_method")
 	if challenge == "" && method == "" {
 		return nil
 	}
@@ -156,7 +159,8 @@ func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge_method must be S256")
 	}
 	if raw, err := base64.RawURLEncoding.Strict().DecodeString(challenge); err != nil || len(raw) != challengeSize {
-		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
+		return authserver.NewError(authserver.CodeInvalidRequest,
+			"code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
 	}
 	return nil
 }

@@ -14,7 +14,8 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.SCI
 	case err != nil:
 		return nil, err
 	case id == "" || secret == "":
-		return nil, authserver.NewError(authserver.CodeInvalidClient, "send the client ID and secret with HTTP Basic authentication, or as client_id and client_secret")
+		return nil, authserver.NewError(authserver.CodeInvalidClient,
+			"send the client ID and secret with HTTP Basic authentication, or as client_id and client_secret")
 	}
 	client, ok := view.SCIMClient(directory.SCIMClientID(id))
 	if !ok || !seal.EqualHash(client.SecretHash, seal.HashToken(secret)) {
@@ -33,7 +34,8 @@ func checkSCIMEnabled(view *state.View, org directory.OrganizationID) *authserve
 	o := d.Record()
 	switch view.Settings().SCIMBlockOf(o) { // a pause is not an error, because the tokens work again afterwards
 	case directory.SCIMBlockedByState:
-		return authserver.NewError(authserver.CodeUnauthorizedClient, "SCIM is not active for this organization: it is %s", o.SCIM)
+		return authserver.NewError(authserver.CodeUnauthorizedClient,
+			"SCIM is not active for this organization: it is %s", o.SCIM)
 	case directory.SCIMBlockedByPlan:
 		return authserver.NewError(authserver.CodeUnauthorizedClient, "the organization's plan does not include SCIM")
 	}

@@ -75,7 +75,9 @@ func (h *harness) putOrganization(id directory.OrganizationID, change func(*comm
 
 func (h *harness) createClient(org directory.OrganizationID, id directory.SCIMClientID, uris ...string) {
 	h.t.Helper()
-	h.MustApply(org, &command.CreateSCIMClient{ID: id, Name: "Client " + string(id), SecretHash: seal.HashToken(secret), RedirectURIs: uris})
+	h.MustApply(org, &command.CreateSCIMClient{
+		ID: id, Name: "Client " + string(id), SecretHash: seal.HashToken(secret), RedirectURIs: uris,
+	})
 }
 
 // isValidSCIMToken reports whether a token authenticates SCIM requests.

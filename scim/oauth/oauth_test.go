@@ -66,7 +66,8 @@ func (h *harness) obtainCode(approval string, pairs ...string) string {
 }
 
 func (h *harness) exchange(code string, pairs ...string) (oauth.Tokens, error) {
-	return h.Token(h.t.Context(), clientRequest(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
+	return h.Token(h.t.Context(),
+		clientRequest(okta, append(pairs, "grant_type", "authorization_code", "code", code, "redirect_uri", callback)...))
 }
 
 func mustParseURL(t testing.TB, rawURL string) *url.URL {
@@ -121,26 +122,60 @@ func TestClientAuthentication(t *testing.T) {
 		request authserver.Request
 		want    authserver.Code
 	}{
-		"post":                           {clientRequest(daemon, grant...), ""},
-		"basic":                          {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(grant...)}, ""},
-		"encoded basic":                  {authserver.Request{Authorization: basic("%64aemon:s3cre%74"), Form: formValues(grant...)}, ""},
-		"mixed-case scheme":              {authserver.Request{Authorization: "bAsIc" + basic("daemon:" + secret)[5:], Form: formValues(grant...)}, ""},
-		"basic with matching client_id":  {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "daemon")...)}, ""},
-		"basic with different client_id": {authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "okta")...)}, authserver.CodeInvalidRequest},
-		"basic and post together":        {authserver.Request{Authorization: basic("daemon:" + secret), Form: clientRequest(daemon, grant...).Form}, authserver.CodeInvalidRequest},
-		"nobody":                         {authserver.Request{Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"no secret":                      {authserver.Request{Form: formValues(append(grant, "client_id", "daemon")...)}, authserver.CodeInvalidClient},
-		"wrong secret":                   {authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"unknown":                        {clientRequest("nobody", grant...), authserver.CodeInvalidClient},
-		"no colon":                       {authserver.Request{Authorization: basic("daemon"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"no base64":                      {authserver.Request{Authorization: "Basic ?", Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"bad escape":                     {authserver.Request{Authorization: basic("daemon:%zz"), Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"bearer":                         {authserver.Request{Authorization: "Bearer abc", Form: formValues(grant...)}, authserver.CodeInvalidClient},
-		"twice":                          {clientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest},
-		"no grant":                       {clientRequest(daemon), authserver.CodeUnsupportedGrant},
-		"unknown grant":                  {clientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
+		"post": {clientRequest(daemon, grant...), ""},
+		"basic": {
+			authserver.Request{Authorization: basic("daemon:" + secret), Form: formValues(grant...)}, "",
+		},
+		"encoded basic": {
+			authserver.Request{Authorization: basic("%64aemon:s3cre%74"), Form: formValues(grant...)}, "",
+		},
+		"mixed-case scheme": {
+			authserver.Request{Authorization: "bAsIc" + basic("daemon:" + secret)[5:], Form: formValues(grant...)}, "",
+		},
+		"basic with matching client_id": {
+			authserver.Request{
+				Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "daemon")...),
+			}, "",
+		},
+		"basic with different client_id": {
+			authserver.Request{
+				Authorization: basic("daemon:" + secret), Form: formValues(append(grant, "client_id", "okta")...),
+			}, authserver.CodeInvalidRequest,
+		},
+		"basic and post together": {
+			authserver.Request{Authorization: basic("daemon:" + secret), Form: clientRequest(daemon, grant...).Form},
+			authserver.CodeInvalidRequest,
+		},
+		"nobody": {authserver.Request{Form: formValues(grant...)}, authserver.CodeInvalidClient},
+		"no secret": {
+			authserver.Request{Form: formValues(append(grant, "client_id", "daemon")...)}, authserver.CodeInvalidClient,
+		},
+		"wrong secret": {
+			authserver.Request{Authorization: basic("daemon:" + secret + "x"), Form: formValues(grant...)},
+			authserver.CodeInvalidClient,
+		},
+		"unknown": {clientRequest("nobody", grant...), authserver.CodeInvalidClient},
+		"no colon": {
+			authserver.Request{Authorization: basic("daemon"), Form: formValues(grant...)}, authserver.CodeInvalidClient,
+		},
+		"no base64": {
+			authserver.Request{Authorization: "Basic ?", Form: formValues(grant...)}, authserver.CodeInvalidClient,
+		},
+		"bad escape": {
+			authserver.Request{Authorization: basic("daemon:%zz"), Form: formValues(grant...)}, authserver.CodeInvalidClient,
+		},
+		"bearer": {
+			authserver.Request{Authorization: "Bearer abc", Form: formValues(grant...)}, authserver.CodeInvalidClient,
+		},
+		"twice": {
+			clientRequest(daemon, append(grant, "scope", "a", "scope", "b")...), authserver.CodeInvalidRequest,
+		},
+		"no grant":      {clientRequest(daemon), authserver.CodeUnsupportedGrant},
+		"unknown grant": {clientRequest(daemon, "grant_type", "password"), authserver.CodeUnsupportedGrant},
 		"client is authenticated before the grant type is checked": {
-			authserver.Request{Form: formValues("grant_type", "password", "client_id", "daemon", "client_secret", "no")}, authserver.CodeInvalidClient,
+			authserver.Request{
+				Form: formValues("grant_type", "password", "client_id", "daemon", "client_secret", "no"),
+			}, authserver.CodeInvalidClient,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -164,12 +199,19 @@ func TestService_requiresSCIMEnabled(t *testing.T) {
 		plans  []directory.Plan
 		want   string
 	}{
-		"active":            {change: func(*command.OrganizationFields) {}},
-		"paused":            {change: func(f *command.OrganizationFields) { f.SCIMPaused = true }},
-		"off":               {change: func(f *command.OrganizationFields) { f.SCIM = directory.SCIMOff }, want: "it is off"},
-		"plan without SCIM": {change: func(f *command.OrganizationFields) { f.Plan = "free" }, plans: []directory.Plan{{Name: "free"}}, want: "plan"},
-		"plan with SCIM":    {change: func(f *command.OrganizationFields) { f.Plan = "pro" }, plans: []directory.Plan{{Name: "pro", SCIM: true}}},
-		"no plan assigned":  {change: func(*command.OrganizationFields) {}, plans: []directory.Plan{{Name: "pro", SCIM: true}}, want: "plan"},
+		"active": {change: func(*command.OrganizationFields) {}},
+		"paused": {change: func(f *command.OrganizationFields) { f.SCIMPaused = true }},
+		"off":    {change: func(f *command.OrganizationFields) { f.SCIM = directory.SCIMOff }, want: "it is off"},
+		"plan without SCIM": {
+			change: func(f *command.OrganizationFields) { f.Plan = "free" }, plans: []directory.Plan{{Name: "free"}},
+			want: "plan",
+		},
+		"plan with SCIM": {
+			change: func(f *command.OrganizationFields) { f.Plan = "pro" }, plans: []directory.Plan{{Name: "pro", SCIM: true}},
+		},
+		"no plan assigned": {
+			change: func(*command.OrganizationFields) {}, plans: []directory.Plan{{Name: "pro", SCIM: true}}, want: "plan",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)
@@ -204,7 +246,8 @@ func TestAuthorizationCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if q.Client != "Client okta" || q.Organization != "The acme company" || q.Redirect.Host != "idp.example" || q.Parameters.Get("state") != "a b&c" {
+	if q.Client != "Client okta" || q.Organization != "The acme company" || q.Redirect.Host != "idp.example" ||
+		q.Parameters.Get("state") != "a b&c" {
 		t.Errorf("unexpected authorization prompt %+v", q)
 	}
 	values := q.Parameters
@@ -215,7 +258,8 @@ func TestAuthorizationCode(t *testing.T) {
 	}
 	redirect := mustParseURL(t, location)
 	query := redirect.Query()
-	if redirect.Host != "idp.example" || redirect.Path != "/callback" || query.Get("tenant") != "1" || query.Get("state") != "a b&c" || query.Get("iss") != issuer {
+	if redirect.Host != "idp.example" || redirect.Path != "/callback" || query.Get("tenant") != "1" ||
+		query.Get("state") != "a b&c" || query.Get("iss") != issuer {
 		t.Errorf("unexpected redirect %s", location)
 	}
 	tokens, err := h.exchange(query.Get("code"))
@@ -236,7 +280,8 @@ func TestAuthorizationCode(t *testing.T) {
 			t.Errorf("refreshed %v", refreshed)
 		}
 	}
-	_, err = h.Token(t.Context(), clientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	_, err = h.Token(t.Context(),
+		clientRequest(daemon, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
 	_, err = h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Access.Reveal()))
 	wantCode(t, err, authserver.CodeInvalidGrant)
@@ -250,7 +295,8 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 		return clientRequest(client, append(pairs, "grant_type", "authorization_code", "code", code)...)
 	}
 	challenge := []string{"code_challenge", pkce, "code_challenge_method", "S256"}
-	plain, challenged := h.obtainCode(h.approve()), h.obtainCode(h.approve(), challenge...)
+	plain := h.obtainCode(h.approve())
+	challenged := h.obtainCode(h.approve(), challenge...)
 	for name, c := range map[string]authserver.Request{
 		"client of another organization":        grant(outsider, plain, "redirect_uri", callback),
 		"other client of the same organization": grant(daemon, plain, "redirect_uri", callback),
@@ -258,12 +304,13 @@ func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 		"no URI":                                grant(okta, plain),
 		"verifier without challenge":            grant(okta, plain, "redirect_uri", callback, "code_verifier", verifier),
 		"no verifier":                           grant(okta, challenged, "redirect_uri", callback),
-		"wrong verifier":                        grant(okta, challenged, "redirect_uri", callback, "code_verifier", verifier+"x"),
-		"challenge as its verifier":             grant(okta, challenged, "redirect_uri", callback, "code_verifier", pkce),
-		"no code":                               grant(okta, "", "redirect_uri", callback),
-		"an approval":                           grant(okta, h.approve(), "redirect_uri", callback),
-		"a changed code":                        grant(okta, plain[:len(plain)-8]+"AAAAAAAA", "redirect_uri", callback),
-		"a long code":                           grant(okta, strings.Repeat("A", 5000), "redirect_uri", callback),
+		"wrong verifier": grant(okta, challenged, "redirect_uri", callback, "code_verifier",
+			verifier+"x"),
+		"challenge as its verifier": grant(okta, challenged, "redirect_uri", callback, "code_verifier", pkce),
+		"no code":                   grant(okta, "", "redirect_uri", callback),
+		"an approval":               grant(okta, h.approve(), "redirect_uri", callback),
+		"a changed code":            grant(okta, plain[:len(plain)-8]+"AAAAAAAA", "redirect_uri", callback),
+		"a long code":               grant(okta, strings.Repeat("A", 5000), "redirect_uri", callback),
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Token(t.Context(), c)
@@ -370,21 +417,31 @@ func TestAuthorizationErrors(t *testing.T) {
 		want       authserver.Code
 		redirected bool
 	}{
-		"no client":                  {authorizeParams("client_id", ""), authserver.CodeInvalidClient, false},
-		"unknown client":             {authorizeParams("client_id", "nobody"), authserver.CodeInvalidClient, false},
-		"unknown URI":                {authorizeParams("redirect_uri", callback+"&x=1"), authserver.CodeInvalidRequest, false},
-		"path traversal":             {authorizeParams("redirect_uri", "https://idp.example/callback/../evil"), authserver.CodeInvalidRequest, false},
+		"no client":      {authorizeParams("client_id", ""), authserver.CodeInvalidClient, false},
+		"unknown client": {authorizeParams("client_id", "nobody"), authserver.CodeInvalidClient, false},
+		"unknown URI":    {authorizeParams("redirect_uri", callback+"&x=1"), authserver.CodeInvalidRequest, false},
+		"path traversal": {
+			authorizeParams("redirect_uri", "https://idp.example/callback/../evil"), authserver.CodeInvalidRequest, false,
+		},
 		"no URI with two registered": {authorizeParams("redirect_uri", ""), authserver.CodeInvalidRequest, false},
 		"client without URIs":        {authorizeParams("client_id", string(daemon)), authserver.CodeInvalidRequest, false},
 		"twice":                      {url.Values{"client_id": {"okta", "okta"}}, authserver.CodeInvalidRequest, false},
 		"no response type":           {authorizeParams("response_type", ""), authserver.CodeUnsupportedResponse, true},
 		"implicit":                   {authorizeParams("response_type", "token"), authserver.CodeUnsupportedResponse, true},
-		"plain challenge":            {authorizeParams("code_challenge", verifier, "code_challenge_method", "plain"), authserver.CodeInvalidRequest, true},
-		"challenge without method":   {authorizeParams("code_challenge", pkce), authserver.CodeInvalidRequest, true},
-		"method alone":               {authorizeParams("code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
-		"short challenge":            {authorizeParams("code_challenge", short, "code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
-		"state too long":             {authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true},
-		"denied":                     {authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true},
+		"plain challenge": {
+			authorizeParams("code_challenge", verifier, "code_challenge_method", "plain"), authserver.CodeInvalidRequest, true,
+		},
+		"challenge without method": {authorizeParams("code_challenge", pkce), authserver.CodeInvalidRequest, true},
+		"method alone":             {authorizeParams("code_challenge_method", "S256"), authserver.CodeInvalidRequest, true},
+		"short challenge": {
+			authorizeParams("code_challenge", short, "code_challenge_method", "S256"), authserver.CodeInvalidRequest, true,
+		},
+		"state too long": {
+			authorizeParams("state", strings.Repeat("x", 5000)), authserver.CodeInvalidRequest, true,
+		},
+		"denied": {
+			authorizeParams(oauth.FieldDeny, "1", oauth.FieldApproval, h.approve()), authserver.CodeAccessDenied, true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := h.Decide(t.Context(), c.values)
@@ -396,7 +453,8 @@ func TestAuthorizationErrors(t *testing.T) {
 				return
 			}
 			query := mustParseURL(t, oauthErr.Redirect).Query()
-			if query.Get("error") != string(c.want) || query.Get("iss") != issuer || query.Get("code") != "" || query.Get("error_description") == "" {
+			if query.Get("error") != string(c.want) || query.Get("iss") != issuer || query.Get("code") != "" ||
+				query.Get("error_description") == "" {
 				t.Errorf("unexpected redirect %s", oauthErr.Redirect)
 			}
 		})
@@ -413,7 +471,8 @@ func TestRevoke(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refreshed, err := h.Token(t.Context(), clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
+	refreshed, err := h.Token(t.Context(),
+		clientRequest(okta, "grant_type", "refresh_token", "refresh_token", tokens.Refresh.Reveal()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -421,7 +480,8 @@ func TestRevoke(t *testing.T) {
 	h.MustApply(acme, &command.CreateToken{Tokens: []command.NewToken{{ID: "bearer", Hash: hash, Name: "by hand"}}})
 
 	wantCode(t, h.Revoke(t.Context(), clientRequest(okta)), authserver.CodeInvalidRequest)
-	wantCode(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}), authserver.CodeInvalidClient)
+	wantCode(t, h.Revoke(t.Context(), authserver.Request{Form: formValues("token", tokens.Access.Reveal())}),
+		authserver.CodeInvalidClient)
 	wantCode(t, h.Revoke(t.Context(), clientRequest(okta, "token", bearer.Reveal())), authserver.CodeUnsupportedToken)
 	wantCode(t, h.Revoke(t.Context(), clientRequest(daemon, "token", tokens.Access.Reveal())), authserver.CodeInvalidGrant)
 	wantCode(t, h.Revoke(t.Context(), clientRequest(outsider, "token", tokens.Refresh.Reveal())), authserver.CodeInvalidGrant)
@@ -436,7 +496,8 @@ func TestRevoke(t *testing.T) {
 	if h.isValidSCIMToken(tokens.Access) || !h.isValidSCIMToken(refreshed.Access) {
 		t.Error("revoking an access token must revoke only that token")
 	}
-	if err := h.Revoke(t.Context(), clientRequest(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
+	if err := h.Revoke(t.Context(),
+		clientRequest(okta, "token", tokens.Refresh.Reveal(), "token_type_hint", "access_token")); err != nil {
 		t.Error(err)
 	}
 	if h.isValidSCIMToken(refreshed.Access) {

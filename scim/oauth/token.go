@@ -64,7 +64,8 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 		return Tokens{}, err
 	}
 	if !known {
-		return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s, %s or %s", grantClient, grantCode, grantRefresh)
+		return Tokens{}, authserver.NewError(authserver.CodeUnsupportedGrant, "grant_type must be %s, %s or %s",
+			grantClient, grantCode, grantRefresh)
 	}
 	if oauthErr := checkSCIMEnabled(view, client.Organization); oauthErr != nil {
 		return Tokens{}, oauthErr
@@ -109,14 +110,16 @@ func (p tokenRequest) isValidRefreshToken(view *state.View, hash directory.Hash)
 }
 
 func invalidRefreshTokenError() *authserver.Error {
-	return authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is not valid: it was revoked or belongs to another client")
+	return authserver.NewError(authserver.CodeInvalidGrant,
+		"the refresh token is not valid: it was revoked or belongs to another client")
 }
 
 // exchangeCode issues an access token and a refresh token for an authorization code.
 func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	var c authorizationCode
 	if err := openForClient(p.codes, p.client, p.form("code"), &c); err != nil || p.now() >= c.Expires {
-		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the authorization code is invalid, has expired, or was issued to another client")
+		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
+			"the authorization code is invalid, has expired, or was issued to another client")
 	}
 	if oauthErr := p.verifyCodeBinding(&c); oauthErr != nil {
 		return Tokens{}, oauthErr
@@ -155,7 +158,8 @@ func (p tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error 
 	sum := sha256.Sum256([]byte(verifier))
 	challenge := base64.RawURLEncoding.EncodeToString(sum[:])
 	if subtle.ConstantTimeCompare([]byte(challenge), []byte(c.Challenge)) != 1 {
-		return authserver.NewError(authserver.CodeInvalidGrant, "code_verifier does not match the code_challenge of the authorization request")
+		return authserver.NewError(authserver.CodeInvalidGrant,
+			"code_verifier does not match the code_challenge of the authorization request")
 	}
 	return nil
 }
@@ -166,7 +170,8 @@ func (p tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 	if err := p.revokeGrant(ctx, p.client, directory.TokenID(a.ID)); err != nil {
 		return err
 	}
-	return authserver.NewError(authserver.CodeInvalidGrant, "the code has already been used, so its tokens were revoked; request a new approval")
+	return authserver.NewError(authserver.CodeInvalidGrant,
+		"the code has already been used, so its tokens were revoked; request a new approval")
 }
 
 // mintAccessToken generates an access token that expires after AccessTokenTTL.

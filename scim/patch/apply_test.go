@@ -51,7 +51,8 @@ func TestApply(t *testing.T) {
 		{"null clears one sub-attribute", `{"op":"replace","value":{"name":{"familyName":null}}}`,
 			`{"userName":"ann","name":{"givenName":"Ann"},"active":true,` + emails + ext + `}`},
 		{"dotted and qualified keys", `{"op":"replace","value":{"name.givenName":"A","` + enterprise + `:department":"IT"}}`,
-			`{"userName":"ann","name":{"familyName":"Lee","givenName":"A"},"active":true,` + emails + strings.Replace(ext, "Sales", "IT", 1) + `}`},
+			`{"userName":"ann","name":{"familyName":"Lee","givenName":"A"},"active":true,` + emails +
+				strings.Replace(ext, "Sales", "IT", 1) + `}`},
 		{"filtered key", `{"op":"replace","value":{"emails[type eq \"home\"].value":"b@home"}}`,
 			`{` + base + strings.Replace(emails, "a@home", "b@home", 1) + ext + `}`},
 		{"add appends", `{"op":"add","path":"emails","value":[{"value":"c@x","type":"other"}]}`,
@@ -59,66 +60,156 @@ func TestApply(t *testing.T) {
 		{"add an existing value", `{"op":"add","path":"emails","value":[{"value":"ANN@x","type":"work","primary":true}]}`,
 			`{` + base + emails + ext + `}`},
 		{"add with primary moves it", `{"op":"add","path":"emails","value":{"value":"c@x","primary":true}}`,
-			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":false},{"value":"a@home","type":"home"},{"value":"c@x","primary":true}]` + ext + `}`},
+			`{` + base +
+				`"emails":[{"value":"ann@x","type":"work","primary":false},{"value":"a@home","type":"home"},{"value":"c@x","primary":true}]` + ext + `}`},
 		{"replace all", `{"op":"replace","path":"emails","value":[{"value":"z@x"}]}`,
 			`{` + base + `"emails":[{"value":"z@x"}]` + ext + `}`},
 		{"move primary by filter", `{"op":"replace","path":"emails[type eq \"home\"].primary","value":"True"}`,
-			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":false},{"value":"a@home","type":"home","primary":true}]` + ext + `}`},
-		{"replacing a matching value keeps the filtered sub-attribute", `{"op":"replace","path":"emails[type eq \"home\"]","value":{"value":"n@home"}}`,
-			`{` + base + strings.Replace(emails, "a@home", "n@home", 1) + ext + `}`},
+			`{` + base +
+				`"emails":[{"value":"ann@x","type":"work","primary":false},{"value":"a@home","type":"home","primary":true}]` + ext + `}`},
+		{
+			"replacing a matching value keeps the filtered sub-attribute",
+			`{"op":"replace","path":"emails[type eq \"home\"]","value":{"value":"n@home"}}`,
+			`{` + base + strings.Replace(emails, "a@home", "n@home", 1) + ext + `}`,
+		},
 		{"filtered null leaves no label behind", `{"op":"replace","path":"emails[type eq \"home\"].value","value":null}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"cleared and filled again", `{"op":"remove","path":"emails[type eq \"home\"].value"},{"op":"add","path":"emails[type eq \"home\"].value","value":"b@home"}`,
-			`{` + base + strings.Replace(emails, "a@home", "b@home", 1) + ext + `}`},
-		{"primary on an element without a value is ignored", `{"op":"add","path":"emails[type eq \"other\"].primary","value":true}`,
-			`{` + base + emails + ext + `}`},
-		{"remove a value that does not match", `{"op":"remove","path":"emails[type eq \"home\"].value","value":"x@home"},{"op":"remove","path":"name.givenName","value":"Bea"},
-			{"op":"remove","path":"` + enterprise + `:manager","value":"m9"},{"op":"remove","path":"emails[type eq \"home\"]","value":{"value":"x@home"}},
-			{"op":"remove","path":"` + enterprise + `","value":{"department":"IT"}},{"op":"remove","path":"name","value":{"familyName":"Roe"}}`, `{` + base + emails + ext + `}`},
-		{"remove a matching value", `{"op":"remove","path":"emails[type eq \"home\"].value","value":"A@home"},{"op":"remove","path":"name.givenName","value":"Ann"},
-			{"op":"remove","path":"` + enterprise + `:manager","value":[{"value":"m1"}]},{"op":"remove","path":"` + enterprise + `","value":{"department":"sales"}}`,
-			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,"emails":[{"value":"ann@x","type":"work","primary":true}]}`},
-		{"remove with an empty value", `{"op":"remove","path":"emails","value":""},{"op":"remove","path":"name.givenName","value":[]},{"op":"remove","path":"` + enterprise + `","value":{}}`,
-			`{"userName":"ann","name":{"familyName":"Lee"},"active":true}`},
-		{"remove by label", `{"op":"remove","path":"emails","value":{"type":"HOME"}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove by a list of labels", `{"op":"remove","path":"emails","value":[{"type":"home","value":"","display":"old"},{"type":"other"}]}`,
-			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove the primary one", `{"op":"remove","path":"emails","value":[{"primary":"True"}]}`, `{` + base + `"emails":[{"value":"a@home","type":"home"}]` + ext + `}`},
-		{"remove those that are not primary", `{"op":"remove","path":"emails","value":{"primary":false}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove those that are not primary, by path", `{"op":"remove","path":"emails[primary eq false]"}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove by path and label", `{"op":"remove","path":"emails[value co \"@\"]","value":{"type":"home"}}`, `{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"remove with an empty nested value", `{"op":"remove","path":"name.givenName","value":{"value":""}},{"op":"remove","path":"` + enterprise + `:manager","value":{"value":null}}`,
-			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + `,"` + enterprise + `":{"department":"Sales"}}`},
-		{"adding an empty string clears the attribute", `{"op":"add","path":"name.givenName","value":""},{"op":"add","path":"emails","value":""},{"op":"add","path":"` + enterprise + `","value":""}`,
-			`{"userName":"ann","name":{"familyName":"Lee"},"active":true}`},
-		{"add an empty string without a path", `{"op":"add","value":{"name":"","emails":"","` + enterprise + `":{"manager":"","department":""}}}`, `{"userName":"ann","active":true}`},
-		{"add an empty string to one element", `{"op":"add","path":"emails[type eq \"home\"]","value":""},{"op":"add","path":"ims[type eq \"x\"].value","value":""}`,
-			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"add of a value without content", `{"op":"add","path":"emails","value":[{"type":"work","value":""},""]}`, `{` + base + emails + ext + `}`},
-		{"replace with labels only", `{"op":"replace","path":"emails","value":[{"type":"work"}]}`, `{` + strings.TrimSuffix(base, ",") + ext + `}`},
-		{"replace with unknown sub-attributes only", `{"op":"replace","path":"emails","value":[{"type":"work","address":"n@x"}]},{"op":"replace","path":"emails[type eq \"home\"]","value":{"address":"n@x"}},
-			{"op":"replace","value":{"emails":{"work":"n@x"},"manager":{"managerId":"m2"}}}`, `{` + base + emails + ext + `}`},
-		{"clear a sub-attribute next to an unknown one", `{"op":"replace","path":"name","value":{"givenName":null,"fullName":"x"}}`, `{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + ext + `}`},
-		{"URN without its final colon", `{"op":"replace","value":{"` + schema.UserURN + `displayName":"D","` + enterprise + `department":"IT"}},{"op":"remove","path":"` + enterprise + `manager"}`,
-			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"displayName":"D","active":true,` + emails + `,"` + enterprise + `":{"department":"IT"}}`},
+		{
+			"cleared and filled again",
+			`{"op":"remove","path":"emails[type eq \"home\"].value"},{"op":"add","path":"emails[type eq \"home\"].value","value":"b@home"}`,
+			`{` + base + strings.Replace(emails, "a@home", "b@home", 1) + ext + `}`,
+		},
+		{
+			"primary on an element without a value is ignored",
+			`{"op":"add","path":"emails[type eq \"other\"].primary","value":true}`,
+			`{` + base + emails + ext + `}`,
+		},
+		{
+			"remove a value that does not match",
+			`{"op":"remove","path":"emails[type eq \"home\"].value","value":"x@home"},{"op":"remove","path":"name.givenName","value":"Bea"},
+			{"op":"remove","path":"` + enterprise +
+				`:manager","value":"m9"},{"op":"remove","path":"emails[type eq \"home\"]","value":{"value":"x@home"}},
+			{"op":"remove","path":"` + enterprise +
+				`","value":{"department":"IT"}},{"op":"remove","path":"name","value":{"familyName":"Roe"}}`,
+			`{` + base + emails + ext + `}`,
+		},
+		{
+			"remove a matching value",
+			`{"op":"remove","path":"emails[type eq \"home\"].value","value":"A@home"},{"op":"remove","path":"name.givenName","value":"Ann"},
+			{"op":"remove","path":"` + enterprise + `:manager","value":[{"value":"m1"}]},{"op":"remove","path":"` +
+				enterprise + `","value":{"department":"sales"}}`,
+			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,"emails":[{"value":"ann@x","type":"work","primary":true}]}`,
+		},
+		{
+			"remove with an empty value",
+			`{"op":"remove","path":"emails","value":""},{"op":"remove","path":"name.givenName","value":[]},{"op":"remove","path":"` + enterprise + `","value":{}}`,
+			`{"userName":"ann","name":{"familyName":"Lee"},"active":true}`,
+		},
+		{
+			"remove by label", `{"op":"remove","path":"emails","value":{"type":"HOME"}}`,
+			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`,
+		},
+		{
+			"remove by a list of labels",
+			`{"op":"remove","path":"emails","value":[{"type":"home","value":"","display":"old"},{"type":"other"}]}`,
+			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`,
+		},
+		{
+			"remove the primary one", `{"op":"remove","path":"emails","value":[{"primary":"True"}]}`,
+			`{` + base + `"emails":[{"value":"a@home","type":"home"}]` + ext + `}`,
+		},
+		{
+			"remove those that are not primary", `{"op":"remove","path":"emails","value":{"primary":false}}`,
+			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`,
+		},
+		{
+			"remove those that are not primary, by path", `{"op":"remove","path":"emails[primary eq false]"}`,
+			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`,
+		},
+		{
+			"remove by path and label", `{"op":"remove","path":"emails[value co \"@\"]","value":{"type":"home"}}`,
+			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`,
+		},
+		{
+			"remove with an empty nested value",
+			`{"op":"remove","path":"name.givenName","value":{"value":""}},{"op":"remove","path":"` + enterprise +
+				`:manager","value":{"value":null}}`,
+			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + `,"` + enterprise +
+				`":{"department":"Sales"}}`,
+		},
+		{
+			"adding an empty string clears the attribute",
+			`{"op":"add","path":"name.givenName","value":""},{"op":"add","path":"emails","value":""},{"op":"add","path":"` + enterprise + `","value":""}`,
+			`{"userName":"ann","name":{"familyName":"Lee"},"active":true}`,
+		},
+		{
+			"add an empty string without a path",
+			`{"op":"add","value":{"name":"","emails":"","` + enterprise + `":{"manager":"","department":""}}}`,
+			`{"userName":"ann","active":true}`,
+		},
+		{
+			"add an empty string to one element",
+			`{"op":"add","path":"emails[type eq \"home\"]","value":""},{"op":"add","path":"ims[type eq \"x\"].value","value":""}`,
+			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`,
+		},
+		{
+			"add of a value without content", `{"op":"add","path":"emails","value":[{"type":"work","value":""},""]}`,
+			`{` + base + emails + ext + `}`,
+		},
+		{
+			"replace with labels only", `{"op":"replace","path":"emails","value":[{"type":"work"}]}`,
+			`{` + strings.TrimSuffix(base, ",") + ext + `}`,
+		},
+		{
+			"replace with unknown sub-attributes only",
+			`{"op":"replace","path":"emails","value":[{"type":"work","address":"n@x"}]},{"op":"replace","path":"emails[type eq \"home\"]","value":{"address":"n@x"}},
+			{"op":"replace","value":{"emails":{"work":"n@x"},"manager":{"managerId":"m2"}}}`, `{` + base + emails + ext + `}`,
+		},
+		{
+			"clear a sub-attribute next to an unknown one",
+			`{"op":"replace","path":"name","value":{"givenName":null,"fullName":"x"}}`,
+			`{"userName":"ann","name":{"familyName":"Lee"},"active":true,` + emails + ext + `}`,
+		},
+		{
+			"URN without its final colon",
+			`{"op":"replace","value":{"` + schema.UserURN + `displayName":"D","` + enterprise +
+				`department":"IT"}},{"op":"remove","path":"` + enterprise + `manager"}`,
+			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"displayName":"D","active":true,` +
+				emails + `,"` + enterprise + `":{"department":"IT"}}`,
+		},
 		{"a bare string keeps the labels", `{"op":"replace","path":"emails","value":"new@x"}`,
 			`{` + base + `"emails":[{"value":"new@x","type":"work","primary":true}]` + ext + `}`},
-		{"a bare string drops a display that repeats the old value", `{"op":"add","path":"roles","value":{"value":"admin","display":"Admin","type":"app"}},{"op":"replace","path":"roles","value":"user"}`,
-			`{` + base + emails + `,"roles":[{"value":"user","type":"app"}]` + ext + `}`},
-		{"attributes under the core schema", `{"op":"replace","value":{"` + schema.UserURN + `":{"Active":false,"` + schema.UserURN + `:title":"T"}}}`,
-			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":false,` + emails + ext + `}`},
+		{
+			"a bare string drops a display that repeats the old value",
+			`{"op":"add","path":"roles","value":{"value":"admin","display":"Admin","type":"app"}},{"op":"replace","path":"roles","value":"user"}`,
+			`{` + base + emails + `,"roles":[{"value":"user","type":"app"}]` + ext + `}`,
+		},
+		{
+			"attributes under the core schema",
+			`{"op":"replace","value":{"` + schema.UserURN + `":{"Active":false,"` + schema.UserURN + `:title":"T"}}}`,
+			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":false,` + emails + ext + `}`,
+		},
 		{"the core schema as a path", `{"op":"add","path":"` + schema.UserURN + `","value":{"title":"T"}}`,
 			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":true,` + emails + ext + `}`},
-		{"names of an extension without URN, and with a dot after it", `{"op":"replace","path":"department","value":"IT"},{"op":"remove","path":"` + enterprise + `.manager"}`,
-			`{` + base + emails + `,"` + enterprise + `":{"department":"IT"}}`},
+		{
+			"names of an extension without URN, and with a dot after it",
+			`{"op":"replace","path":"department","value":"IT"},{"op":"remove","path":"` + enterprise + `.manager"}`,
+			`{` + base + emails + `,"` + enterprise + `":{"department":"IT"}}`,
+		},
 		{"no value for a complex attribute", `{"op":"replace","path":"name","value":{}},{"op":"add","path":"name","value":{}}`,
 			`{"userName":"ann","active":true,` + emails + ext + `}`},
 		{"typographic quotes in a path", `{"op":"remove","path":"emails[type eq “home”]"}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"two upserts create one element", `{"op":"add","path":"phoneNumbers[type eq \"mobile\"].value","value":"1"},{"op":"replace","path":"phoneNumbers[type eq \"mobile\"].display","value":"one"}`,
-			`{` + base + emails + `,"phoneNumbers":[{"value":"1","display":"one","type":"mobile"}]` + ext + `}`},
-		{"upsert with a boolean as a string in the filter", `{"op":"add","path":"roles[primary eq \"True\"].value","value":"admin"}`,
-			`{` + base + emails + `,"roles":[{"value":"admin","primary":true}]` + ext + `}`},
+		{
+			"two upserts create one element",
+			`{"op":"add","path":"phoneNumbers[type eq \"mobile\"].value","value":"1"},{"op":"replace","path":"phoneNumbers[type eq \"mobile\"].display","value":"one"}`,
+			`{` + base + emails + `,"phoneNumbers":[{"value":"1","display":"one","type":"mobile"}]` + ext + `}`,
+		},
+		{
+			"upsert with a boolean as a string in the filter",
+			`{"op":"add","path":"roles[primary eq \"True\"].value","value":"admin"}`,
+			`{` + base + emails + `,"roles":[{"value":"admin","primary":true}]` + ext + `}`,
+		},
 		{"upsert by a compound filter", `{"op":"replace","path":"ims[type eq \"xmpp\" and primary eq true].value","value":"j"}`,
 			`{` + base + emails + `,"ims":[{"value":"j","type":"xmpp","primary":true}]` + ext + `}`},
 		{"upsert of a whole value", `{"op":"add","path":"addresses[type eq \"work\"]","value":{"locality":"L"}}`,
@@ -128,13 +219,27 @@ func TestApply(t *testing.T) {
 		{"upsert of null", `{"op":"replace","path":"ims[type eq \"x\"].value","value":null}`, `{` + base + emails + ext + `}`},
 		{"filtered null removes the value", `{"op":"replace","path":"emails[type eq \"home\"]","value":null}`,
 			`{` + base + `"emails":[{"value":"ann@x","type":"work","primary":true}]` + ext + `}`},
-		{"clearing the last sub-attribute removes the value", `{"op":"replace","path":"ims","value":[{"value":"x"}]},{"op":"remove","path":"ims[value eq \"x\"].value"}`, `{` + base + emails + ext + `}`},
-		{"whole extension in a pathless value", `{"op":"add","value":{"` + enterprise + `":{"DIVISION":"D","manager":{"displayName":"x"},"nope":1}}}`,
-			`{` + base + emails + `,"` + enterprise + `":{"division":"D","department":"Sales","manager":{"value":"m1","$ref":"u/m1"}}}`},
+		{
+			"clearing the last sub-attribute removes the value",
+			`{"op":"replace","path":"ims","value":[{"value":"x"}]},{"op":"remove","path":"ims[value eq \"x\"].value"}`,
+			`{` + base + emails + ext + `}`,
+		},
+		{
+			"whole extension in a pathless value",
+			`{"op":"add","value":{"` + enterprise + `":{"DIVISION":"D","manager":{"displayName":"x"},"nope":1}}}`,
+			`{` + base + emails + `,"` + enterprise +
+				`":{"division":"D","department":"Sales","manager":{"value":"m1","$ref":"u/m1"}}}`,
+		},
 		{"null for a whole extension", `{"op":"replace","value":{"` + enterprise + `":null}}`, `{` + base + emails + `}`},
-		{"add of null for a whole extension", `{"op":"add","value":{"` + enterprise + `":null}}`, `{` + base + emails + ext + `}`},
-		{"roles as JSON text", `{"op":"Add","path":"roles","value":[{"value":"{\"id\":\"7\",\"value\":\"admin\",\"displayName\":\"Admin\"}"}]}`,
-			`{` + base + emails + `,"roles":[{"value":"admin","display":"Admin"}]` + ext + `}`},
+		{
+			"add of null for a whole extension", `{"op":"add","value":{"` + enterprise + `":null}}`,
+			`{` + base + emails + ext + `}`,
+		},
+		{
+			"roles as JSON text",
+			`{"op":"Add","path":"roles","value":[{"value":"{\"id\":\"7\",\"value\":\"admin\",\"displayName\":\"Admin\"}"}]}`,
+			`{` + base + emails + `,"roles":[{"value":"admin","display":"Admin"}]` + ext + `}`,
+		},
 		{"role as bare JSON text", `{"op":"Add","path":"roles","value":"{\"id\":\"7\",\"value\":\"admin\"}"}`,
 			`{` + base + emails + `,"roles":[{"value":"admin"}]` + ext + `}`},
 		{"remove a value by filter", `{"op":"remove","path":"emails[type eq \"work\" and value sw \"ann\"]"}`,
@@ -143,31 +248,48 @@ func TestApply(t *testing.T) {
 			`{` + base + `"emails":[{"value":"a@home","type":"home"}]` + ext + `}`},
 		{"removing an empty list has no effect", `{"op":"Remove","path":"emails","value":[]}`, `{` + base + emails + ext + `}`},
 		{"remove all", `{"op":"remove","path":"emails"}`, `{` + strings.TrimSuffix(base, ",") + ext + `}`},
-		{"remove a missing value", `{"op":"remove","path":"nickName"},{"op":"remove","path":"ims[type eq \"x\"]"}`, `{` + base + emails + ext + `}`},
+		{
+			"remove a missing value", `{"op":"remove","path":"nickName"},{"op":"remove","path":"ims[type eq \"x\"]"}`,
+			`{` + base + emails + ext + `}`,
+		},
 		{"manager as text drops the old reference", `{"op":"Add","path":"` + enterprise + `:manager","value":"m2"}`,
 			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"value":"m2"}}}`},
 		{"manager as a list of one", `{"op":"Add","path":"` + enterprise + `:manager","value":[{"$ref":null,"value":"m2"}]}`,
 			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"value":"m2"}}}`},
 		{"manager.value", `{"op":"replace","path":"` + enterprise + `:manager.value","value":"m2"}`,
 			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"value":"m2"}}}`},
-		{"manager by reference", `{"op":"replace","path":"manager","value":{"$ref":"https://x/Users/m1"}},{"op":"replace","path":"manager","value":{"$ref":"https://x/Users/m2"}}`,
-			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"$ref":"https://x/Users/m2"}}}`},
+		{
+			"manager by reference",
+			`{"op":"replace","path":"manager","value":{"$ref":"https://x/Users/m1"}},{"op":"replace","path":"manager","value":{"$ref":"https://x/Users/m2"}}`,
+			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"$ref":"https://x/Users/m2"}}}`,
+		},
 		{"the same manager by another reference", `{"op":"replace","path":"manager.$ref","value":"https://x/Users/m1"}`,
-			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales","manager":{"value":"m1","$ref":"https://x/Users/m1"}}}`},
+			`{` + base + emails + `,"` + enterprise +
+				`":{"department":"Sales","manager":{"value":"m1","$ref":"https://x/Users/m1"}}}`},
 		{"manager cleared by an empty value", `{"op":"replace","path":"` + enterprise + `:manager","value":{"value":""}}`,
 			`{` + base + emails + `,"` + enterprise + `":{"department":"Sales"}}`},
 		{"whole extension merged", `{"op":"replace","path":"` + enterprise + `","value":{"division":"D","department":null}}`,
 			`{` + base + emails + `,"` + enterprise + `":{"division":"D","manager":{"value":"m1","$ref":"u/m1"}}}`},
 		{"whole extension removed", `{"op":"remove","path":"` + enterprise + `"}`, `{` + base + emails + `}`},
-		{"schemas without the extension", `{"op":"replace","path":"schemas","value":["` + schema.UserURN + `"]}`, `{` + base + emails + `}`},
-		{"readOnly and unknown keys of a pathless value", `{"op":"replace","value":{"id":"x","schemas":["y"],"groups":[],"meta":{},"colour":"red","title":"T"}}`,
-			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":true,` + emails + ext + `}`},
+		{
+			"schemas without the extension", `{"op":"replace","path":"schemas","value":["` + schema.UserURN + `"]}`,
+			`{` + base + emails + `}`,
+		},
+		{
+			"readOnly and unknown keys of a pathless value",
+			`{"op":"replace","value":{"id":"x","schemas":["y"],"groups":[],"meta":{},"colour":"red","title":"T"}}`,
+			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"T","active":true,` + emails + ext + `}`,
+		},
 		{"adding null has no effect", `{"op":"add","path":"title","value":null}`, `{` + base + emails + ext + `}`},
 		{"a password is dropped", `{"op":"replace","value":{"password":"secret"}}`, `{` + base + emails + ext + `}`},
-		{"in order", `{"op":"remove","path":"title"},{"op":"add","path":"title","value":"I"},{"op":"replace","path":"title","value":"F"}`,
-			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"F","active":true,` + emails + ext + `}`},
+		{
+			"in order",
+			`{"op":"remove","path":"title"},{"op":"add","path":"title","value":"I"},{"op":"replace","path":"title","value":"F"}`,
+			`{"userName":"ann","name":{"familyName":"Lee","givenName":"Ann"},"title":"F","active":true,` + emails + ext + `}`,
+		},
 		{"sub-attribute of every value", `{"op":"replace","path":"emails.type","value":"other"}`,
-			`{` + base + `"emails":[{"value":"ann@x","type":"other","primary":true},{"value":"a@home","type":"other"}]` + ext + `}`},
+			`{` + base +
+				`"emails":[{"value":"ann@x","type":"other","primary":true},{"value":"a@home","type":"other"}]` + ext + `}`},
 	}
 	rt := schema.User()
 	for _, test := range tests {
@@ -184,7 +306,8 @@ func TestApply(t *testing.T) {
 			if string(schema.Encode(rt, current)) != before {
 				t.Error("the current document was changed")
 			}
-			if changed := encodeAttributes(rt, change.Attributes) != encodeAttributes(rt, current); changed == schema.Equal(current, change.Attributes) {
+			if changed := encodeAttributes(rt,
+				change.Attributes) != encodeAttributes(rt, current); changed == schema.Equal(current, change.Attributes) {
 				t.Errorf("stored bytes changed = %v, but Equal disagrees", changed)
 			}
 			if change.Members.Mode != None {
@@ -205,7 +328,10 @@ func TestApply_errors(t *testing.T) {
 		{"remove readOnly", `{"op":"remove","path":"groups"}`, schema.Mutability},
 		{"replace id", `{"op":"replace","path":"id","value":"z"}`, schema.Mutability},
 		{"replace meta", `{"op":"replace","path":"meta.created","value":"2011-05-13T04:42:34Z"}`, schema.Mutability},
-		{"readOnly sub-attribute", `{"op":"replace","path":"` + enterprise + `:manager.displayName","value":"x"}`, schema.Mutability},
+		{
+			"readOnly sub-attribute", `{"op":"replace","path":"` + enterprise + `:manager.displayName","value":"x"}`,
+			schema.Mutability,
+		},
 		{"malformed filter", `{"op":"replace","path":"emails[broken!!!filter","value":"x"}`, schema.InvalidFilter},
 		{"malformed path", `{"op":"replace","path":"emails]","value":"x"}`, schema.InvalidPath},
 		{"unknown path", `{"op":"replace","path":"favouriteColour","value":"red"}`, schema.InvalidPath},
@@ -219,20 +345,42 @@ func TestApply_errors(t *testing.T) {
 		{"op unknown", `{"op":"move","path":"title","value":"x"}`, schema.InvalidSyntax},
 		{"operation is not an object", `"x"`, schema.InvalidSyntax},
 		{"path is not a string", `{"op":"add","path":3,"value":"x"}`, schema.InvalidPath},
-		{"two primaries", `{"op":"replace","path":"emails","value":[{"value":"a","primary":true},{"value":"b","primary":true}]}`, schema.InvalidValue},
+		{
+			"two primaries",
+			`{"op":"replace","path":"emails","value":[{"value":"a","primary":true},{"value":"b","primary":true}]}`,
+			schema.InvalidValue,
+		},
 		{"all primary", `{"op":"replace","path":"emails.primary","value":true}`, schema.InvalidValue},
-		{"upsert without an equality filter", `{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`, schema.NoTarget},
-		{"upsert with an or filter", `{"op":"add","path":"ims[type eq \"x\" or type eq \"y\"].value","value":"y"}`, schema.NoTarget},
-		{"upsert with a partly non-equality filter", `{"op":"add","path":"ims[type eq \"x\" and value pr].value","value":"y"}`, schema.NoTarget},
+		{
+			"upsert without an equality filter", `{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`,
+			schema.NoTarget,
+		},
+		{
+			"upsert with an or filter", `{"op":"add","path":"ims[type eq \"x\" or type eq \"y\"].value","value":"y"}`,
+			schema.NoTarget,
+		},
+		{
+			"upsert with a partly non-equality filter",
+			`{"op":"add","path":"ims[type eq \"x\" and value pr].value","value":"y"}`, schema.NoTarget,
+		},
 		{"extension as text", `{"op":"add","path":"` + enterprise + `","value":"y"}`, schema.InvalidValue},
 		{"filtered key with a bad filter", `{"op":"add","value":{"emails[nope eq 1].value":"y"}}`, schema.InvalidFilter},
 		{"unknown schema", `{"op":"replace","path":"schemas","value":["urn:x"]}`, schema.InvalidValue},
 		{"remove schemas", `{"op":"remove","path":"schemas"}`, schema.Mutability},
 		{"remove active", `{"op":"remove","path":"active"}`, schema.Mutability},
-		{"remove active by value", `{"op":"remove","path":"` + schema.UserURN + `","value":{"active":true}}`, schema.Mutability},
+		{
+			"remove active by value", `{"op":"remove","path":"` + schema.UserURN + `","value":{"active":true}}`,
+			schema.Mutability,
+		},
 		{"empty string for active", `{"op":"replace","value":{"active":""}}`, schema.InvalidValue},
-		{"remove by an unknown sub-attribute", `{"op":"remove","path":"emails","value":[{"address":"a@home"}]}`, schema.InvalidValue},
-		{"remove by a readOnly sub-attribute", `{"op":"remove","path":"` + enterprise + `:manager","value":{"displayName":"Bob"}}`, schema.InvalidValue},
+		{
+			"remove by an unknown sub-attribute", `{"op":"remove","path":"emails","value":[{"address":"a@home"}]}`,
+			schema.InvalidValue,
+		},
+		{
+			"remove by a readOnly sub-attribute",
+			`{"op":"remove","path":"` + enterprise + `:manager","value":{"displayName":"Bob"}}`, schema.InvalidValue,
+		},
 		{"add an empty string to a required attribute", `{"op":"add","path":"userName","value":""}`, schema.InvalidValue},
 		{"add an empty string to active", `{"op":"add","path":"active","value":""}`, schema.Mutability},
 		{"remove the core schema", `{"op":"remove","path":"` + schema.UserURN + `"}`, schema.NoTarget},
@@ -253,7 +401,8 @@ func TestApply_atomic(t *testing.T) {
 	rt := schema.User()
 	current := mustParseResource(t, rt, ann)
 	before := string(schema.Encode(rt, current))
-	_, err := Compile(rt, patchBody(`{"op":"replace","path":"title","value":"x"},{"op":"replace","path":"emails[primary eq true].type","value":"q"},{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`), current, schema.Interop())
+	_, err := Compile(rt,
+		patchBody(`{"op":"replace","path":"title","value":"x"},{"op":"replace","path":"emails[primary eq true].type","value":"q"},{"op":"replace","path":"ims[value co \"x\"].value","value":"y"}`), current, schema.Interop())
 	if err == nil || !strings.Contains(err.Error(), "no value matches") {
 		t.Fatalf("got %v", err)
 	}
@@ -264,7 +413,8 @@ func TestApply_atomic(t *testing.T) {
 
 func TestApply_isRepeatable(t *testing.T) {
 	rt := schema.User()
-	doc, err := ParseDocument(rt, patchBody(`{"op":"add","path":"emails","value":[{"value":"c","primary":true}]},{"op":"add","path":"emails","value":[{"value":"d","primary":true}]}`), schema.Interop())
+	doc, err := ParseDocument(rt,
+		patchBody(`{"op":"add","path":"emails","value":[{"value":"c","primary":true}]},{"op":"add","path":"emails","value":[{"value":"d","primary":true}]}`), schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -288,13 +438,25 @@ func TestCompile_strictDialect(t *testing.T) {
 		body string
 		want string
 	}{
-		{"replace without a match", string(patchBody(`{"op":"replace","path":"addresses[type eq \"other\"].locality","value":"z"}`)), schema.NoTarget},
-		{"add without a match", string(patchBody(`{"op":"add","path":"addresses[type eq \"other\"].locality","value":"z"}`)), ""},
+		{
+			"replace without a match",
+			string(patchBody(`{"op":"replace","path":"addresses[type eq \"other\"].locality","value":"z"}`)), schema.NoTarget,
+		},
+		{
+			"add without a match",
+			string(patchBody(`{"op":"add","path":"addresses[type eq \"other\"].locality","value":"z"}`)), "",
+		},
 		{"remove without a match", string(patchBody(`{"op":"remove","path":"addresses[type eq \"other\"]"}`)), ""},
 		{"capitalized op", string(patchBody(`{"op":"Replace","path":"title","value":"z"}`)), ""},
 		{"no schemas", `{"Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
-		{"another schema", `{"schemas":["` + schema.UserURN + `"],"Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
-		{"extra member", `{"schemas":["` + URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`, schema.InvalidSyntax},
+		{
+			"another schema", `{"schemas":["` + schema.UserURN + `"],"Operations":[{"op":"remove","path":"title"}]}`,
+			schema.InvalidSyntax,
+		},
+		{
+			"extra member", `{"schemas":["` + URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`,
+			schema.InvalidSyntax,
+		},
 		{"unquoted literal", string(patchBody(`{"op":"remove","path":"emails[type eq work]"}`)), schema.InvalidFilter},
 	}
 	for _, test := range tests {
@@ -327,7 +489,10 @@ func TestParseDocument_envelope(t *testing.T) {
 		{"array", `[]`, schema.InvalidSyntax, ""},
 		{"invalid JSON", `{`, schema.InvalidSyntax, ""},
 		{"lower case", `{"schemas":["` + URN + `"],"operations":[` + op + `]}`, "", "operationCase:operations"},
-		{"both cases", `{"schemas":["` + URN + `"],"operations":[` + op + `],"Operations":[` + op + `]}`, schema.InvalidSyntax, ""},
+		{
+			"both cases", `{"schemas":["` + URN + `"],"operations":[` + op + `],"Operations":[` + op + `]}`,
+			schema.InvalidSyntax, "",
+		},
 		{"no schemas", `{"Operations":[` + op + `]}`, "", "missingSchemas:schemas"},
 		{"other schemas", `{"schemas":["x"],"Operations":[` + op + `]}`, "", "missingSchemas:schemas"},
 		{"schemas as text", `{"schemas":"` + URN + `","Operations":[` + op + `]}`, "", "singleForList:schemas"},
@@ -350,13 +515,15 @@ func TestParseDocument_envelope(t *testing.T) {
 	}
 	many := strings.Repeat(op+",", MaxOperations) + op
 	var limit *LimitError
-	if _, err := ParseDocument(schema.User(), patchBody(many), schema.Interop()); !errors.As(err, &limit) || limit.Limit != MaxOperations {
+	if _, err := ParseDocument(schema.User(), patchBody(many), schema.Interop()); !errors.As(err, &limit) ||
+		limit.Limit != MaxOperations {
 		t.Errorf("got %v, want a LimitError", err)
 	}
 }
 
 func TestParseDocument_errorIncludesOperationNumber(t *testing.T) {
-	_, err := ParseDocument(schema.User(), patchBody(`{"op":"remove","path":"title"},{"op":"remove","path":"nope"}`), schema.Interop())
+	_, err := ParseDocument(schema.User(), patchBody(`{"op":"remove","path":"title"},{"op":"remove","path":"nope"}`),
+		schema.Interop())
 	if err == nil || !strings.Contains(err.Error(), "operation 2 of 2") {
 		t.Errorf("got %v", err)
 	}
@@ -369,19 +536,25 @@ func TestApply_immutableAttribute(t *testing.T) {
 		{Name: "tags", MultiValued: true},
 	}}})
 	current := mustParseResource(t, rt, `{"userName":"a"}`)
-	change, err := Compile(rt, patchBody(`{"op":"add","path":"urn:example:badge:number","value":7},{"op":"add","path":"urn:example:badge:tags","value":["a","A","b"]},{"op":"remove","path":"urn:example:badge:tags[value eq \"A\"]"}`), current, schema.Interop())
+	change, err := Compile(rt,
+		patchBody(`{"op":"add","path":"urn:example:badge:number","value":7},{"op":"add","path":"urn:example:badge:tags","value":["a","A","b"]},{"op":"remove","path":"urn:example:badge:tags[value eq \"A\"]"}`), current, schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := encodeAttributes(rt, change.Attributes), `{"userName":"a","urn:example:badge":{"number":7,"tags":["b"]}}`; got != want {
+	if got, want := encodeAttributes(rt,
+		change.Attributes), `{"userName":"a","urn:example:badge":{"number":7,"tags":["b"]}}`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	same := `{"op":"replace","path":"urn:example:badge:number","value":7}`
-	if second, err := Compile(rt, patchBody(same), change.Attributes, schema.Interop()); err != nil || !schema.Equal(second.Attributes, change.Attributes) {
+	if second, err := Compile(rt, patchBody(same), change.Attributes, schema.Interop()); err != nil ||
+		!schema.Equal(second.Attributes, change.Attributes) {
 		t.Errorf("the same value: %v", err)
 	}
-	for _, operation := range []string{strings.Replace(same, "7", "8", 1), `{"op":"remove","path":"urn:example:badge:number"}`} {
-		if _, err := Compile(rt, patchBody(operation), change.Attributes, schema.Interop()); scimType(err) != schema.Mutability {
+	for _, operation := range []string{
+		strings.Replace(same, "7", "8", 1), `{"op":"remove","path":"urn:example:badge:number"}`,
+	} {
+		if _, err := Compile(rt, patchBody(operation), change.Attributes,
+			schema.Interop()); scimType(err) != schema.Mutability {
 			t.Errorf("%s: got %v, want mutability", operation, err)
 		}
 	}
@@ -389,7 +562,8 @@ func TestApply_immutableAttribute(t *testing.T) {
 
 func TestCompile_reportsQuirks(t *testing.T) {
 	rt := schema.User()
-	change, err := Compile(rt, patchBody(`{"op":"Replace","path":"active","value":"False"},{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}`), mustParseResource(t, rt, ann), schema.Interop())
+	change, err := Compile(rt,
+		patchBody(`{"op":"Replace","path":"active","value":"False"},{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}`), mustParseResource(t, rt, ann), schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}

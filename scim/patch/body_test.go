@@ -13,14 +13,40 @@ func TestRead(t *testing.T) {
 		rt         *schema.ResourceType
 		body, want string
 	}{
-		"plain":                         {schema.User(), `{"userName":"u","name":{"givenName":"G"}}`, `{"userName":"u","name":{"givenName":"G"}}`},
-		"dotted":                        {schema.User(), `{"userName":"u","name":{"givenName":"G"},"name.familyName":"F"}`, `{"userName":"u","name":{"familyName":"F","givenName":"G"}}`},
-		"filtered":                      {schema.User(), `{"userName":"u","emails[type eq \"work\"].value":"x"}`, `{"userName":"u","emails":[{"value":"x","type":"work"}]}`},
-		"under the core URN":            {schema.User(), `{"userName":"u","` + schema.UserURN + `":{"title":"T","name.givenName":"G"}}`, `{"userName":"u","name":{"givenName":"G"},"title":"T"}`},
-		"in an extension":               {schema.User(), `{"userName":"u","` + enterprise + `":{"manager.value":"m","division":"D"}}`, `{"userName":"u","` + enterprise + `":{"division":"D","manager":{"value":"m"}}}`},
-		"read-only":                     {schema.User(), `{"userName":"u","manager.displayName":"D","meta.created":"x"}`, `{"userName":"u"}`},
-		"duplicate with the same value": {schema.User(), `{"userName":"u","USERNAME":"u","` + schema.UserURN + `":{"userName":"u"}}`, `{"userName":"u"}`},
-		"members":                       {schema.Group(), `{"displayName":"g","members":[{"value":"a"}],"members[value eq \"b\"]":{"value":"b"}}`, `{"displayName":"g"}`},
+		"plain": {
+			schema.User(), `{"userName":"u","name":{"givenName":"G"}}`, `{"userName":"u","name":{"givenName":"G"}}`,
+		},
+		"dotted": {
+			schema.User(),
+			`{"userName":"u","name":{"givenName":"G"},"name.familyName":"F"}`,
+			`{"userName":"u","name":{"familyName":"F","givenName":"G"}}`,
+		},
+		"filtered": {
+			schema.User(),
+			`{"userName":"u","emails[type eq \"work\"].value":"x"}`,
+			`{"userName":"u","emails":[{"value":"x","type":"work"}]}`,
+		},
+		"under the core URN": {
+			schema.User(),
+			`{"userName":"u","` + schema.UserURN + `":{"title":"T","name.givenName":"G"}}`,
+			`{"userName":"u","name":{"givenName":"G"},"title":"T"}`,
+		},
+		"in an extension": {
+			schema.User(),
+			`{"userName":"u","` + enterprise + `":{"manager.value":"m","division":"D"}}`,
+			`{"userName":"u","` + enterprise + `":{"division":"D","manager":{"value":"m"}}}`,
+		},
+		"read-only": {
+			schema.User(), `{"userName":"u","manager.displayName":"D","meta.created":"x"}`, `{"userName":"u"}`,
+		},
+		"duplicate with the same value": {
+			schema.User(), `{"userName":"u","USERNAME":"u","` + schema.UserURN + `":{"userName":"u"}}`, `{"userName":"u"}`,
+		},
+		"members": {
+			schema.Group(),
+			`{"displayName":"g","members":[{"value":"a"}],"members[value eq \"b\"]":{"value":"b"}}`,
+			`{"displayName":"g"}`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v, err := schema.DecodeJSON([]byte(c.body))
@@ -43,7 +69,10 @@ func TestRead(t *testing.T) {
 			}
 		})
 	}
-	for _, body := range []any{nil, schema.Object{"userName": "a", "USERNAME": "b"}, schema.Object{"userName": "a", "emails[nope eq 1].value": "b"}, schema.Object{"name.givenName": "a"}} {
+	for _, body := range []any{
+		nil, schema.Object{"userName": "a", "USERNAME": "b"},
+		schema.Object{"userName": "a", "emails[nope eq 1].value": "b"}, schema.Object{"name.givenName": "a"},
+	} {
 		if o, _, err := Read(schema.User(), body, schema.Interop()); err == nil {
 			t.Errorf("Read(%v) = %v, want an error", body, o)
 		}

@@ -98,7 +98,8 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	case v == add && value != "":
 		return nil
 	case urn == c.rt.Core.ID:
-		return schema.NewError(schema.NoTarget, urn, "the %s operation on %s requires an object of attributes as its value", v, urn)
+		return schema.NewError(schema.NoTarget, urn,
+			"the %s operation on %s requires an object of attributes as its value", v, urn)
 	}
 	c.steps = append(c.steps, step{verb: remove, path: filter.Path{Ref: schema.Ref{URN: urn}}})
 	return nil
@@ -134,7 +135,8 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 		return nil // the value had only unknown sub-attributes, which must not clear the list
 	}
 	if path.Attr.AlwaysSet && (v == remove || s.value == nil) {
-		return schema.NewError(unassignErrorTypes[v], path.String(), "%s cannot be removed; set it to true or false instead", path)
+		return schema.NewError(unassignErrorTypes[v], path.String(),
+			"%s cannot be removed; set it to true or false instead", path)
 	}
 	if v == remove && s.hasValue && s.value == nil {
 		if path.Target().MultiValued {
@@ -187,7 +189,8 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 // because an extension is listed automatically once it has a value.
 func (c *compiler) compileSchemas(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
-		return schema.NewError(schema.Mutability, "schemas", "schemas cannot be removed; replace it, or remove an extension by its URN")
+		return schema.NewError(schema.Mutability, "schemas",
+			"schemas cannot be removed; replace it, or remove an extension by its URN")
 	}
 	list, ok := value.([]any)
 	if !ok {
@@ -198,7 +201,8 @@ func (c *compiler) compileSchemas(s step, value any) error {
 		urn, _ := item.(string)
 		switch ref, ok := c.reader.Find(c.rt, urn); {
 		case !ok || ref.Attr != nil:
-			return schema.NewError(schema.InvalidValue, "schemas", "schemas contains %s, which is not a schema of %s", schema.Quote(urn), c.rt.Name)
+			return schema.NewError(schema.InvalidValue, "schemas", "schemas contains %s, which is not a schema of %s",
+				schema.Quote(urn), c.rt.Name)
 		case ref.URN == c.rt.Core.ID:
 			core = true
 		default:

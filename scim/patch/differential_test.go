@@ -170,7 +170,8 @@ func (d generator) randomMultiValued(verb string) (t target, value any) {
 		}
 		return t, list
 	case 1:
-		t.where = pick(d, &condition{"type", "eq", "x"}, &condition{"type", "ne", "x"}, &condition{main, "sw", "y"}, &condition{"primary", "eq", true})
+		t.where = pick(d, &condition{"type", "eq", "x"}, &condition{"type", "ne", "x"}, &condition{main, "sw", "y"},
+			&condition{"primary", "eq", true})
 		return t, element()
 	case 2:
 		t.where = pick(d, nil, &condition{"type", "eq", "x"}, &condition{main, "ne", "y"}, &condition{"primary", "eq", false})

@@ -136,7 +136,8 @@ func (c *compiler) splitFields(o schema.Object, names ...string) (known schema.O
 		}
 		name := names[i]
 		if _, repeated := known[name]; repeated {
-			return nil, nil, schema.NewError(schema.InvalidSyntax, "", "%s appears more than once with different capitalization", name)
+			return nil, nil, schema.NewError(schema.InvalidSyntax, "",
+				"%s appears more than once with different capitalization", name)
 		}
 		known[name] = o[key]
 	}
@@ -154,7 +155,8 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 	}
 	for _, key := range extra {
 		if !c.tolerate(schema.ExtraMember, key) {
-			return nil, schema.NewError(schema.InvalidSyntax, "", "unexpected field %s in the PATCH body; only schemas and Operations are allowed", schema.Quote(key))
+			return nil, schema.NewError(schema.InvalidSyntax, "",
+				"unexpected field %s in the PATCH body; only schemas and Operations are allowed", schema.Quote(key))
 		}
 	}
 	operations, ok := known["Operations"].([]any)
@@ -182,7 +184,8 @@ func (c *compiler) compileOperation(v any) error {
 	}
 	for _, key := range extra {
 		if !c.tolerate(schema.UnknownAttribute, key) {
-			return schema.NewError(schema.InvalidSyntax, "", "unexpected field %s in an operation; only op, path and value are allowed", schema.Quote(key))
+			return schema.NewError(schema.InvalidSyntax, "",
+				"unexpected field %s in an operation; only op, path and value are allowed", schema.Quote(key))
 		}
 	}
 	verb, err := c.parseVerb(known["op"])

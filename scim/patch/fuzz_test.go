@@ -47,7 +47,8 @@ func FuzzRead(f *testing.F) {
 	for _, body := range scimtest.Corpus(f).Users {
 		f.Add([]byte(body))
 	}
-	f.Add([]byte(`{"userName":"u","emails[type eq \"work\"].value":"x","emails.primary":"True","` + schema.UserURN + `":{"name.givenName":["G"]},"manager":[]}`))
+	f.Add([]byte(`{"userName":"u","emails[type eq \"work\"].value":"x","emails.primary":"True","` + schema.UserURN +
+		`":{"name.givenName":["G"]},"manager":[]}`))
 	user := schema.User()
 	f.Fuzz(func(t *testing.T, body []byte) {
 		defer scimtest.LimitCPUTime(t, string(body))()
@@ -158,7 +159,8 @@ func TestCompile_takesLinearTime(t *testing.T) {
 		return patchBody(strings.Join(slices.Repeat([]string{operation}, n), ","))
 	}
 	user, group := schema.User(), schema.Group()
-	many := mustParseResource(t, user, `{"userName":"u","emails":[`+list(schema.MaxValues, `{"value":"a%d","type":"work"}`)+`]}`)
+	many := mustParseResource(t, user,
+		`{"userName":"u","emails":[`+list(schema.MaxValues, `{"value":"a%d","type":"work"}`)+`]}`)
 	byFilter := `{"op":"remove","path":"members[display co \"x\"]"}`
 	added := `{"op":"add","path":"members","value":[` + list(100_000, `"m%d"`) + `]}`
 	for name, c := range map[string]struct {
@@ -167,12 +169,25 @@ func TestCompile_takesLinearTime(t *testing.T) {
 		body    []byte
 		limit   bool // whether a LimitError is expected
 	}{
-		"removal by value":        {user, many, times(60, `{"op":"remove","path":"emails","value":[`+list(900, `"b%d"`)+`]}`), false},
-		"filters on values":       {user, many, times(500, `{"op":"replace","path":"emails[not (display co \"q\") and not (type co \"q\")].display","value":"d"}`), false},
-		"operations":              {user, many, times(MaxOperations+1, `{"op":"remove","path":"title"}`), true},
-		"filters on members":      {group, mustParseResource(t, group, `{"displayName":"g"}`), patchBody(added + "," + string(slices.Repeat([]byte(byFilter+","), maxMemberTerms-1)) + byFilter), false},
-		"too many member filters": {group, mustParseResource(t, group, `{"displayName":"g"}`), times(maxMemberTerms+1, byFilter), true},
-		"members selected by ID":  {group, mustParseResource(t, group, `{"displayName":"g"}`), times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false},
+		"removal by value": {
+			user, many, times(60, `{"op":"remove","path":"emails","value":[`+list(900, `"b%d"`)+`]}`), false,
+		},
+		"filters on values": {
+			user, many, times(500,
+				`{"op":"replace","path":"emails[not (display co \"q\") and not (type co \"q\")].display","value":"d"}`), false,
+		},
+		"operations": {user, many, times(MaxOperations+1, `{"op":"remove","path":"title"}`), true},
+		"filters on members": {
+			group, mustParseResource(t, group, `{"displayName":"g"}`),
+			patchBody(added + "," + string(slices.Repeat([]byte(byFilter+","), maxMemberTerms-1)) + byFilter), false,
+		},
+		"too many member filters": {
+			group, mustParseResource(t, group, `{"displayName":"g"}`), times(maxMemberTerms+1, byFilter), true,
+		},
+		"members selected by ID": {
+			group, mustParseResource(t, group, `{"displayName":"g"}`),
+			times(MaxOperations, `{"op":"remove","path":"members[value eq \"x\"]"}`), false,
+		},
 	} {
 		done := scimtest.LimitCPUTime(t, name)
 		_, err := Compile(c.rt, c.body, c.current, schema.Interop())

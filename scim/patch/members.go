@@ -82,7 +82,8 @@ func (c *compiler) compileMemberFilter(s step) error {
 	}
 	ids, byID := filter.Values(s.path.Filter, "value")
 	if s.verb != remove && !byID {
-		return schema.NewError(schema.NoTarget, "members", "members can only be added or replaced by ID, but the filter in %s does not specify IDs", s.path)
+		return schema.NewError(schema.NoTarget, "members",
+			"members can only be added or replaced by ID, but the filter in %s does not specify IDs", s.path)
 	}
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {

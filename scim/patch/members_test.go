@@ -34,7 +34,9 @@ func TestMembers(t *testing.T) {
 	tests := []struct {
 		name, operations, want string
 	}{
-		{"add", `{"op":"Add","path":"members","value":[{"$ref":null,"value":"a"},{"value":"b","display":"B"},{"value":"c","displayName":"C"}]}`, "delta +a +b(B) +c(C)"},
+		{
+			"add", `{"op":"Add","path":"members","value":[{"$ref":null,"value":"a"},{"value":"b","display":"B"},{"value":"c","displayName":"C"}]}`, "delta +a +b(B) +c(C)",
+		},
 		{"add one object", `{"op":"add","path":"members","value":{"value":"a"}}`, "delta +a"},
 		{"add a bare string", `{"op":"add","path":"members","value":"a"}`, "delta +a"},
 		{"add bare strings", `{"op":"add","path":"members","value":["a","b"]}`, "delta +a +b"},
@@ -45,7 +47,10 @@ func TestMembers(t *testing.T) {
 		{"add to members.value", `{"op":"add","path":"members.value","value":"a"}`, "delta +a"},
 		{"pathless add", `{"op":"add","value":{"members":[{"value":"a"}]}}`, "delta +a"},
 		{"pathless replace", `{"op":"replace","value":{"id":"x","displayName":"N","members":[{"value":"a"}]}}`, "replace +a"},
-		{"remove by value list", `{"op":"Remove","path":"members","value":[{"$ref":null,"value":"a"},{"value":"b"}]}`, "delta -a -b"},
+		{
+			"remove by value list",
+			`{"op":"Remove","path":"members","value":[{"$ref":null,"value":"a"},{"value":"b"}]}`, "delta -a -b",
+		},
 		{"remove by one object", `{"op":"remove","path":"members","value":{"value":"a"}}`, "delta -a"},
 		{"remove with null removes all", `{"op":"remove","path":"members","value":null}`, "replace"},
 		{"remove without a value removes all", `{"op":"remove","path":"members"}`, "replace"},
@@ -54,29 +59,61 @@ func TestMembers(t *testing.T) {
 		{"remove the id by filter", `{"op":"remove","path":"members[value eq \"a\"].value"}`, "delta -a"},
 		{"remove by filter of several", `{"op":"remove","path":"members[value eq \"a\" or value eq \"b\"]"}`, "delta -a -b"},
 		{"remove by another filter", `{"op":"remove","path":"members[type eq \"User\"]"}`, `delta -[type eq "User"]`},
-		{"two other filters", `{"op":"remove","path":"members[type eq \"User\"]"},{"op":"remove","path":"members[display sw \"x\"]"}`, `delta -[type eq "User" or display sw "x"]`},
-		{"other filter on added members", `{"op":"add","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, `delta +b -a -[type eq "User"]`},
-		{"other filter on a new list", `{"op":"replace","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, "replace +b"},
-		{"add after another filter", `{"op":"remove","path":"members[type eq \"User\"]"},{"op":"add","path":"members","value":"a"}`, `delta +a -[type eq "User"]`},
+		{
+			"two other filters",
+			`{"op":"remove","path":"members[type eq \"User\"]"},{"op":"remove","path":"members[display sw \"x\"]"}`,
+			`delta -[type eq "User" or display sw "x"]`,
+		},
+		{
+			"other filter on added members",
+			`{"op":"add","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, `delta +b -a -[type eq "User"]`,
+		},
+		{
+			"other filter on a new list",
+			`{"op":"replace","path":"members","value":[{"value":"a","type":"User"},{"value":"b","type":"Group"}]},{"op":"remove","path":"members[type eq \"User\"]"}`, "replace +b",
+		},
+		{
+			"add after another filter",
+			`{"op":"remove","path":"members[type eq \"User\"]"},{"op":"add","path":"members","value":"a"}`,
+			`delta +a -[type eq "User"]`,
+		},
 		{"replace", `{"op":"replace","path":"members","value":[{"value":"a"},{"value":"b"}]}`, "replace +a +b"},
 		{"replace by null", `{"op":"Replace","path":"members","value":null}`, "replace"},
 		{"replace by an empty list", `{"op":"replace","path":"members","value":[]}`, "replace"},
 		{"replace one by another", `{"op":"replace","path":"members[value eq \"a\"]","value":{"value":"b"}}`, "delta +b -a"},
 		{"add by filter", `{"op":"add","path":"members[value eq \"a\"]","value":{"display":"A"}}`, "error invalidValue"},
-		{"add then remove", `{"op":"add","path":"members","value":"a"},{"op":"remove","path":"members[value eq \"a\"]"}`, "delta -a"},
-		{"remove then add", `{"op":"remove","path":"members[value eq \"a\"]"},{"op":"add","path":"members","value":"a"}`, "delta +a"},
-		{"clear then add", `{"op":"remove","path":"members"},{"op":"add","path":"members","value":["a","b"]},{"op":"remove","path":"members","value":["a"]}`, "replace +b"},
+		{
+			"add then remove",
+			`{"op":"add","path":"members","value":"a"},{"op":"remove","path":"members[value eq \"a\"]"}`, "delta -a",
+		},
+		{
+			"remove then add",
+			`{"op":"remove","path":"members[value eq \"a\"]"},{"op":"add","path":"members","value":"a"}`, "delta +a",
+		},
+		{
+			"clear then add",
+			`{"op":"remove","path":"members"},{"op":"add","path":"members","value":["a","b"]},{"op":"remove","path":"members","value":["a"]}`, "replace +b",
+		},
 		{"add then clear", `{"op":"add","path":"members","value":"a"},{"op":"remove","path":"members"}`, "replace"},
 		{"rename only", `{"op":"replace","value":{"id":"g","displayName":"New"}}`, "none"},
-		{"change of a sub-attribute", `{"op":"replace","path":"members[value eq \"a\"].display","value":"x"}`, "error mutability"},
+		{
+			"change of a sub-attribute", `{"op":"replace","path":"members[value eq \"a\"].display","value":"x"}`,
+			"error mutability",
+		},
 		{"other filter with add", `{"op":"add","path":"members[type eq \"User\"]","value":{"value":"a"}}`, "error noTarget"},
 		{"no id", `{"op":"add","path":"members","value":[{"display":"x"}]}`, "error invalidValue"},
 		{"another name for the id", `{"op":"add","path":"members","value":[{"id":"a"}]}`, "error invalidValue"},
-		{"another name for the id to remove", `{"op":"remove","path":"members","value":[{"value":"b"},{"id":"a"}]}`, "error invalidValue"},
+		{
+			"another name for the id to remove", `{"op":"remove","path":"members","value":[{"value":"b"},{"id":"a"}]}`,
+			"error invalidValue",
+		},
 		{"another name for the id in a replace", `{"op":"replace","path":"members","value":{"id":"a"}}`, "error invalidValue"},
 		{"a number as id", `{"op":"add","path":"members","value":[{"value":7}]}`, "delta +7"},
 		{"SCIM 1.1 delete", `{"op":"add","path":"members","value":[{"value":"a","operation":"delete"}]}`, "error invalidValue"},
-		{"SCIM 1.1 delete of one object", `{"op":"add","path":"members","value":{"value":"a","operation":"delete"}}`, "error invalidValue"},
+		{
+			"SCIM 1.1 delete of one object", `{"op":"add","path":"members","value":{"value":"a","operation":"delete"}}`,
+			"error invalidValue",
+		},
 		{"misspelled path", `{"op":"add","path":"memebers","value":[{"value":"a"}]}`, "error invalidPath"},
 	}
 	rt := schema.Group()
@@ -117,7 +154,8 @@ func TestMembers_model(t *testing.T) {
 			t.Fatalf("round %d: %v: %v", round, operations, err)
 		}
 		if got, want := applyMembersChange(before, change.Members), sortedIDs(model); !slices.Equal(got, want) {
-			t.Fatalf("round %d: %v on %v: got %v by %s, want %v", round, operations, before, got, formatMembersChange(change.Members), want)
+			t.Fatalf("round %d: %v on %v: got %v by %s, want %v", round, operations, before, got,
+				formatMembersChange(change.Members), want)
 		}
 		if !schema.Equal(current, change.Attributes) {
 			t.Fatal("operations on members changed the group's other attributes")

@@ -114,7 +114,9 @@ func TestApply_model(t *testing.T) {
 // applyRandomOperation applies a random operation to the model and returns the operation as JSON.
 func (m *model) applyRandomOperation(rng *rand.Rand) string {
 	pick := func(from ...string) string { return from[rng.IntN(len(from))] }
-	name, text, label := pick("title", "nickName", "displayName"), pick("x", "y"), pick("work", "home")
+	name := pick("title", "nickName", "displayName")
+	text := pick("x", "y")
+	label := pick("work", "home")
 	newEmail := email{value: pick("1", "2", "3"), label: label, primary: pick("", "true")}
 	emailJSON := fmt.Sprintf(`{"value":%q,"type":%q`, newEmail.value, newEmail.label)
 	if newEmail.primary != "" {

@@ -141,8 +141,12 @@ func sameElement(a, b map[string]any) bool {
 	if a["value"] == nil || b["value"] == nil {
 		return maps.Equal(a, b)
 	}
-	fold := func(v any) string { s, _ := v.(string); return strings.ToLower(s) }
-	return fold(a["value"]) == fold(b["value"]) && (a["type"] == nil) == (b["type"] == nil) && fold(a["type"]) == fold(b["type"])
+	fold := func(v any) string {
+		s, _ := v.(string)
+		return strings.ToLower(s)
+	}
+	return fold(a["value"]) == fold(b["value"]) && (a["type"] == nil) == (b["type"] == nil) &&
+		fold(a["type"]) == fold(b["type"])
 }
 
 // referenceApplyMultiValued applies an operation to a multi-valued attribute.
@@ -210,7 +214,9 @@ func identifies(description, element map[string]any) bool {
 
 // referenceApplyToMatches applies an operation to the elements that match its condition, or to all elements if it has
 // none.
-func referenceApplyToMatches(list []map[string]any, verb string, t target, value any, touched map[int]bool) ([]map[string]any, error) {
+func referenceApplyToMatches(
+	list []map[string]any, verb string, t target, value any, touched map[int]bool,
+) ([]map[string]any, error) {
 	var kept []map[string]any
 	found := false
 	for i, e := range list {

@@ -34,12 +34,32 @@ func TestDocument_Text(t *testing.T) {
 		{schema.User(), `{"op":"replace","value":{"` + enterprise + `":{"department":"D"}}}`, ""},
 		{schema.User(), `{"op":"replace","path":"schemas","value":["urn:ietf:params:scim:schemas:core:2.0:User"]}`, ""},
 		{schema.User(), `{"op":"add","path":"name","value":{"familyName":null,"givenName":"G"}}`, ""},
-		{schema.Group(), `{"op":"add","path":"members","value":[{"value":"1","display":"d"}]}`, `[{"op":"add","path":"members","value":[{"value":"1"}]}]`},
-		{schema.Group(), `{"op":"remove","path":"members","value":[{"value":"1"}]}`, `[{"op":"remove","path":"members[value eq \"1\"]"}]`},
-		{schema.Group(), `{"op":"remove","path":"members","value":["1","2"]}`, `[{"op":"remove","path":"members[value eq \"1\" or value eq \"2\"]"}]`},
-		{schema.Group(), `{"op":"remove","path":"members[display sw \"x\"]"}`, `[{"op":"remove","path":"members[display sw \"x\"]"}]`},
+		{
+			schema.Group(),
+			`{"op":"add","path":"members","value":[{"value":"1","display":"d"}]}`,
+			`[{"op":"add","path":"members","value":[{"value":"1"}]}]`,
+		},
+		{
+			schema.Group(),
+			`{"op":"remove","path":"members","value":[{"value":"1"}]}`,
+			`[{"op":"remove","path":"members[value eq \"1\"]"}]`,
+		},
+		{
+			schema.Group(),
+			`{"op":"remove","path":"members","value":["1","2"]}`,
+			`[{"op":"remove","path":"members[value eq \"1\" or value eq \"2\"]"}]`,
+		},
+		{
+			schema.Group(),
+			`{"op":"remove","path":"members[display sw \"x\"]"}`,
+			`[{"op":"remove","path":"members[display sw \"x\"]"}]`,
+		},
 		{schema.Group(), `{"op":"remove","path":"members"}`, ""},
-		{schema.Group(), `{"op":"replace","path":"members","value":[{"value":"1"}]},{"op":"replace","path":"displayName","value":"n"}`, ""},
+		{
+			schema.Group(),
+			`{"op":"replace","path":"members","value":[{"value":"1"}]},{"op":"replace","path":"displayName","value":"n"}`,
+			"",
+		},
 	} {
 		body := func(operations string) []byte {
 			return fmt.Appendf(nil, `{"schemas":[%q],"Operations":%s}`, URN, operations)
@@ -55,8 +75,12 @@ func TestDocument_Text(t *testing.T) {
 		if text == "[]" {
 			continue
 		}
-		current := schema.Object{"userName": "u", "displayName": "g", "title": "old", "active": true, "name": schema.Object{"familyName": "F"},
-			"emails": []any{schema.Object{"value": "a", "type": "work"}}, enterprise: schema.Object{"department": "old", "costCenter": "c"}}
+		current := schema.Object{
+			"userName": "u", "displayName": "g", "title": "old", "active": true,
+			"name":     schema.Object{"familyName": "F"},
+			"emails":   []any{schema.Object{"value": "a", "type": "work"}},
+			enterprise: schema.Object{"department": "old", "costCenter": "c"},
+		}
 		first, err := doc.Apply(current)
 		if err != nil {
 			t.Fatalf("%s: %v", c.operations, err)
@@ -86,14 +110,17 @@ func TestDocument_Text_truncatesLongOutput(t *testing.T) {
 		`{"op":"add","path":"members","value":[` + strings.Join(members, ",") + `]}`,
 		`{"op":"remove","path":"members","value":[` + strings.Join(members, ",") + `]}`,
 		`{"op":"replace","path":"displayName","value":"` + strings.Repeat("ü", 5000) + `"}`,
-		strings.Repeat(`{"op":"replace","path":"displayName","value":"x"},`, 1000) + `{"op":"replace","path":"displayName","value":"x"}`,
+		strings.Repeat(`{"op":"replace","path":"displayName","value":"x"},`, 1000) +
+			`{"op":"replace","path":"displayName","value":"x"}`,
 	} {
-		doc, err := ParseDocument(schema.Group(), fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s]}`, URN, operations), schema.Interop())
+		doc, err := ParseDocument(schema.Group(),
+			fmt.Appendf(nil, `{"schemas":[%q],"Operations":[%s]}`, URN, operations), schema.Interop())
 		if err != nil {
 			t.Fatal(err)
 		}
 		text := doc.Text()
-		if len(text) > MaxText || !strings.Contains(text, "…") || json.Valid([]byte(text)) || strings.ToValidUTF8(text, "") != text {
+		if len(text) > MaxText || !strings.Contains(text, "…") || json.Valid([]byte(text)) ||
+			strings.ToValidUTF8(text, "") != text {
 			t.Errorf("%d bytes: %.300s", len(text), text)
 		}
 	}

@@ -6,8 +6,10 @@ import "testing"
 // quirk.
 func FuzzIsCanonical(f *testing.F) {
 	for _, seed := range []string{
-		`"Ada"`, `""`, `true`, `"true"`, `7`, `null`, `{}`, `["a"]`, `{"givenName":"Ada"}`, `{"GivenName":"Ada"}`, `{"givenName":""}`,
-		`{"value":"a@example.com","type":"work","primary":true}`, `{"value":"{\"value\":\"admin\"}"}`, `{"value":"1","displayName":"Boss"}`,
+		`"Ada"`, `""`, `true`, `"true"`, `7`, `null`, `{}`, `["a"]`, `{"givenName":"Ada"}`, `{"GivenName":"Ada"}`,
+		`{"givenName":""}`,
+		`{"value":"a@example.com","type":"work","primary":true}`, `{"value":"{\"value\":\"admin\"}"}`,
+		`{"value":"1","displayName":"Boss"}`,
 		`{"value":{"value":"a"}}`, `{"value":"no base64!"}`, `{"unknown":"a"}`,
 	} {
 		f.Add(seed)
@@ -25,7 +27,8 @@ func FuzzIsCanonical(f *testing.F) {
 					continue
 				}
 				if read, err := reader.ReadElement(a, a.Name, v); err != nil || !Equal(read, v) || len(reader.Quirks) > 0 {
-					t.Errorf("%s: %s is considered canonical, but is read as %v with quirks %v: %v", a.Name, text, read, reader.Quirks, err)
+					t.Errorf("%s: %s is considered canonical, but is read as %v with quirks %v: %v", a.Name, text, read,
+						reader.Quirks, err)
 				}
 			}
 		}

@@ -41,5 +41,6 @@ func (a *Attribute) IsEmpty(v any) bool {
 // canHaveLabels reports whether the attribute is multi-valued and has a sub-attribute that is not a label, which the
 // labels can then describe.
 func (a *Attribute) canHaveLabels() bool {
-	return a.MultiValued && slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })
+	return a.MultiValued &&
+		slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })
 }

@@ -40,7 +40,8 @@ func ParseExtension(document []byte) (*Schema, error) {
 	case f.err != nil:
 		return nil, f.err
 	case !isExtensionURN(s.ID):
-		return nil, errorAt("id", "must be a URN, such as urn:example:scim:schemas:Badge:1.0:User, of at most %d characters; use only letters, digits and -._~:", maxURN)
+		return nil, errorAt("id",
+			"must be a URN, such as urn:example:scim:schemas:Badge:1.0:User, of at most %d characters; use only letters, digits and -._~:", maxURN)
 	case isStandardURN(s.ID):
 		return nil, errorAt("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
@@ -64,7 +65,8 @@ func isExtensionURN(urn string) bool {
 		}
 	}
 	parts := strings.SplitN(urn, ":", 3)
-	return len(parts) == 3 && strings.EqualFold(parts[0], "urn") && len(parts[1]) > 1 && parts[2] != "" && !strings.HasSuffix(urn, ":")
+	return len(parts) == 3 && strings.EqualFold(parts[0], "urn") && len(parts[1]) > 1 && parts[2] != "" &&
+		!strings.HasSuffix(urn, ":")
 }
 
 // isStandardURN reports whether urn is one of the URNs that the SCIM RFCs define, or lies below one of them.
@@ -111,7 +113,8 @@ func parseExtensionAttributes(location string, list []any, sub bool) ([]Attribut
 }
 
 func parseExtensionAttribute(location string, v any, sub bool) (Attribute, error) {
-	f, err := newFieldReader(location, v, "name", "type", "multiValued", "description", "required", "canonicalValues", "caseExact",
+	f, err := newFieldReader(location, v, "name", "type", "multiValued", "description", "required", "canonicalValues",
+		"caseExact",
 		"mutability", "returned", "uniqueness", "referenceTypes", "subAttributes")
 	if err != nil {
 		return Attribute{}, err
@@ -170,19 +173,41 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 		violated       bool
 		field, message string
 	}{
-		{!isAttributeName(a.Name), "name", "must begin with a letter, contain only letters, digits, $, - and _, and have a length of at most " + strconv.Itoa(maxName)},
+		{
+			!isAttributeName(a.Name), "name",
+			"must begin with a letter, contain only letters, digits, $, - and _, and have a length of at most " +
+				strconv.Itoa(maxName),
+		},
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
-		{a.Required, "required", "must be false, because an identity provider that does not know this schema could not provision any user"},
+		{
+			a.Required, "required",
+			"must be false, because an identity provider that does not know this schema could not provision any user",
+		},
 		{a.Uniqueness != UniqueNone, "uniqueness", "must be none; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
-		{a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned", "can be never only for writeOnly attributes, whose values are not stored"},
+		{
+			a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned",
+			"can be never only for writeOnly attributes, whose values are not stored",
+		},
 		{a.Mutability == WriteOnly && a.Returned != ReturnedNever, "returned", "must be \"never\" for a writeOnly attribute"},
-		{sub && a.Returned != ReturnedDefault, "returned", "must be \"default\", because a sub-attribute is always returned with its parent attribute"},
-		{a.CanonicalValues != nil && a.Type != TypeString && a.Type != TypeReference, "canonicalValues", "can be set only for strings and references"},
-		{a.ReferenceTypes != nil && a.Type != TypeReference, "referenceTypes", "can be set only for attributes of type reference"},
+		{
+			sub && a.Returned != ReturnedDefault, "returned",
+			"must be \"default\", because a sub-attribute is always returned with its parent attribute",
+		},
+		{
+			a.CanonicalValues != nil && a.Type != TypeString && a.Type != TypeReference, "canonicalValues",
+			"can be set only for strings and references",
+		},
+		{
+			a.ReferenceTypes != nil && a.Type != TypeReference, "referenceTypes",
+			"can be set only for attributes of type reference",
+		},
 		{!isComplex && subs > 0, "subAttributes", "can be set only for attributes of type complex"},
 		{isComplex && subs == 0, "subAttributes", "a complex attribute must have at least one sub-attribute"},
-		{subs > MaxSubAttributes, "subAttributes", strconv.Itoa(subs) + " sub-attributes; at most " + strconv.Itoa(MaxSubAttributes) + " are allowed"},
+		{
+			subs > MaxSubAttributes, "subAttributes",
+			strconv.Itoa(subs) + " sub-attributes; at most " + strconv.Itoa(MaxSubAttributes) + " are allowed",
+		},
 	}
 	for _, rule := range rules {
 		if rule.violated {
@@ -272,7 +297,9 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 			{"caseExact", strconv.FormatBool(oldAttr.CaseExact), strconv.FormatBool(newAttr.CaseExact)},
 		} {
 			if characteristic.from != characteristic.to {
-				return NewError(Mutability, name, "cannot change %s of %s from %s to %s, because the attribute may have stored values", characteristic.name, name, characteristic.from, characteristic.to)
+				return NewError(Mutability, name,
+					"cannot change %s of %s from %s to %s, because the attribute may have stored values",
+					characteristic.name, name, characteristic.from, characteristic.to)
 			}
 		}
 		if err := checkCompatibleAttributes(name+".", oldAttr.SubAttributes, newAttr.SubAttributes); err != nil {
@@ -292,7 +319,8 @@ func CheckConflict(s, other *Schema) error {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return NewError(Uniqueness, "id", "%s is both a schema and the attribute %s of %s", long.ID, short.Attributes[i].Name, short.ID)
+				return NewError(Uniqueness, "id", "%s is both a schema and the attribute %s of %s", long.ID,
+					short.Attributes[i].Name, short.ID)
 			}
 		}
 	}

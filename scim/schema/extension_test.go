@@ -123,22 +123,56 @@ func TestParseExtension_errors(t *testing.T) {
 		{"long name", one(`{"name":"` + strings.Repeat("a", 101) + `"}`), "attributes[0].name", "100"},
 		{"repeated name", one(`{"name":"a"},{"name":"b"},{"name":"A"}`), "attributes[2].name", "two attributes"},
 		{"type", one(`{"name":"b"},{"name":"a","type":"text"}`), "attributes[1].type", `one of string, boolean`},
-		{"flag", one(`{"name":"a","multiValued":"yes"}`), "attributes[0].multiValued", "only active (true) or deactivated (false) users"},
+		{
+			"flag", one(`{"name":"a","multiValued":"yes"}`), "attributes[0].multiValued",
+			"only active (true) or deactivated (false) users",
+		},
 		{"required", one(`{"name":"a","required":true}`), "attributes[0].required", "must be false"},
 		{"unique", one(`{"name":"a","uniqueness":"server"}`), "attributes[0].uniqueness", "none"},
 		{"never", one(`{"name":"a","returned":"never"}`), "attributes[0].returned", "writeOnly"},
-		{"writeOnly, but returned", one(`{"name":"a","mutability":"writeOnly","returned":"default"}`), "attributes[0].returned", "never"},
+		{
+			"writeOnly, but returned", one(`{"name":"a","mutability":"writeOnly","returned":"default"}`),
+			"attributes[0].returned", "never",
+		},
 		{"mutability", one(`{"name":"a","mutability":"read"}`), "attributes[0].mutability", "one of"},
-		{"canonical values of numbers", one(`{"name":"a","type":"integer","canonicalValues":["1"]}`), "attributes[0].canonicalValues", "strings"},
-		{"canonical value is not a string", one(`{"name":"a","canonicalValues":["x",1]}`), "attributes[0].canonicalValues[1]", "string"},
-		{"reference types on a string", one(`{"name":"a","referenceTypes":["User"]}`), "attributes[0].referenceTypes", "reference"},
-		{"sub-attributes on a string", one(`{"name":"a","subAttributes":[{"name":"b"}]}`), "attributes[0].subAttributes", "complex"},
+		{
+			"canonical values of numbers", one(`{"name":"a","type":"integer","canonicalValues":["1"]}`),
+			"attributes[0].canonicalValues", "strings",
+		},
+		{
+			"canonical value is not a string", one(`{"name":"a","canonicalValues":["x",1]}`),
+			"attributes[0].canonicalValues[1]", "string",
+		},
+		{
+			"reference types on a string", one(`{"name":"a","referenceTypes":["User"]}`),
+			"attributes[0].referenceTypes", "reference",
+		},
+		{
+			"sub-attributes on a string", one(`{"name":"a","subAttributes":[{"name":"b"}]}`),
+			"attributes[0].subAttributes", "complex",
+		},
 		{"complex without sub-attributes", one(`{"name":"a","type":"complex"}`), "attributes[0].subAttributes", "at least one"},
-		{"too many sub-attributes", one(`{"name":"a","type":"complex","subAttributes":[` + many(31) + `]}`), "attributes[0].subAttributes", "at most 30"},
-		{"nested", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","type":"complex","subAttributes":[{"name":"c"}]}]}`), "attributes[0].subAttributes[0].type", "complex"},
-		{"duplicate sub-attribute", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b"},{"name":"B"}]}`), "attributes[0].subAttributes[1].name", "two attributes"},
-		{"writeOnly sub-attribute", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","mutability":"writeOnly"}]}`), "attributes[0].subAttributes[0].mutability", "writeOnly"},
-		{"sub-attribute returned on request", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","returned":"request"}]}`), "attributes[0].subAttributes[0].returned", "default"},
+		{
+			"too many sub-attributes", one(`{"name":"a","type":"complex","subAttributes":[` + many(31) + `]}`),
+			"attributes[0].subAttributes", "at most 30",
+		},
+		{
+			"nested", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","type":"complex","subAttributes":[{"name":"c"}]}]}`), "attributes[0].subAttributes[0].type", "complex",
+		},
+		{
+			"duplicate sub-attribute", one(`{"name":"a","type":"complex","subAttributes":[{"name":"b"},{"name":"B"}]}`),
+			"attributes[0].subAttributes[1].name", "two attributes",
+		},
+		{
+			"writeOnly sub-attribute",
+			one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","mutability":"writeOnly"}]}`),
+			"attributes[0].subAttributes[0].mutability", "writeOnly",
+		},
+		{
+			"sub-attribute returned on request",
+			one(`{"name":"a","type":"complex","subAttributes":[{"name":"b","returned":"request"}]}`),
+			"attributes[0].subAttributes[0].returned", "default",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -150,7 +184,8 @@ func TestParseExtension_errors(t *testing.T) {
 		})
 	}
 	mustParseExtension(t, one(many(100)))
-	mustParseExtension(t, `{"ID":"urn:example:x","Attributes":[{"NAME":"$ref"},{"name":"a-b_c$1"}],"meta":{"x":1},"resource":"User"}`)
+	mustParseExtension(t,
+		`{"ID":"urn:example:x","Attributes":[{"NAME":"$ref"},{"name":"a-b_c$1"}],"meta":{"x":1},"resource":"User"}`)
 }
 
 func TestCheckCompatible(t *testing.T) {
@@ -178,7 +213,8 @@ func TestCheckCompatible(t *testing.T) {
 			t.Fatalf("the badge schema does not contain %s", test.from)
 		}
 		err := schema.CheckCompatible(old, mustParseExtension(t, next))
-		if path, detail := errorPathAndDetail(err); path != test.path && err != nil || (err == nil) != (test.path == "") || !strings.Contains(detail, test.path) {
+		if path, detail := errorPathAndDetail(err); path != test.path && err != nil ||
+			(err == nil) != (test.path == "") || !strings.Contains(detail, test.path) {
 			t.Errorf("%s -> %s: %v", test.from, test.to, err)
 		}
 	}
@@ -240,14 +276,16 @@ func TestExtension_resource(t *testing.T) {
 			t.Errorf("decoding: %v", err)
 		}
 		for path, value := range map[string]string{
-			"urn:example:hr:grade": "1", "urn:example:hr:2.0:grade": "2", "urn:example:hr:2.0:Person:grade": "3", "urn:example:scim:Badge:office.floor": "2",
+			"urn:example:hr:grade": "1", "urn:example:hr:2.0:grade": "2", "urn:example:hr:2.0:Person:grade": "3",
+			"urn:example:scim:Badge:office.floor": "2",
 		} {
 			ref, ok := rt.Find(strings.ToUpper(path))
 			if !ok || ref.String() != path || fmt.Sprint(schema.Get(o, path)) != value {
 				t.Errorf("%s: %v %v %v", path, ref, ok, schema.Get(o, path))
 			}
 		}
-		if doc := schema.ResourceTypeDocument(rt, "b"); len(doc.SchemaExtensions) != len(rt.Extensions) || doc.SchemaExtensions[len(rt.Extensions)-1].Schema != "urn:example:hr" {
+		if doc := schema.ResourceTypeDocument(rt, "b"); len(doc.SchemaExtensions) != len(rt.Extensions) ||
+			doc.SchemaExtensions[len(rt.Extensions)-1].Schema != "urn:example:hr" {
 			t.Errorf("discovery %+v", doc.SchemaExtensions)
 		}
 	}
@@ -255,13 +293,17 @@ func TestExtension_resource(t *testing.T) {
 
 // Adding a custom schema does not change the meaning of the unqualified names that an IdP could already use.
 func TestExtension_unqualifiedNames(t *testing.T) {
-	custom := mustParseExtension(t, `{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
+	custom := mustParseExtension(t,
+		`{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
 	rt := schema.User().With(schema.Extension{Schema: custom})
-	o, _, err := schema.Parse(rt, []byte(`{"schemas":["`+schema.UserURN+`"],"userName":"u","department":"D","shoe":"42","title":"T"}`), schema.Interop())
+	o, _, err := schema.Parse(rt,
+		[]byte(`{"schemas":["`+schema.UserURN+`"],"userName":"u","department":"D","shoe":"42","title":"T"}`), schema.Interop())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]string{schema.EnterpriseURN + ":department": "D", "urn:example:own:shoe": "42", "title": "T", "urn:example:own:department": ""} {
+	for path, want := range map[string]string{
+		schema.EnterpriseURN + ":department": "D", "urn:example:own:shoe": "42", "title": "T", "urn:example:own:department": "",
+	} {
 		if got := schema.String(o, path); got != want {
 			t.Errorf("%s is %q, want %q", path, got, want)
 		}
@@ -271,15 +313,29 @@ func TestExtension_unqualifiedNames(t *testing.T) {
 func TestExtension_projection(t *testing.T) {
 	rt := withOverlappingSchemas(t, schema.Group().With(schema.Extension{Schema: mustParseExtension(t, badge)}))
 	o := schema.Object{"schemas": []any{schema.GroupURN}, "id": "1", "displayName": "d",
-		"urn:example:scim:Badge": schema.Object{"note": "n", "code": "c", "colour": "red", "office": schema.Object{"building": "B", "floor": json.Number("2")}},
-		"urn:example:hr":         schema.Object{"grade": json.Number("1")}, "urn:example:hr:2.0": schema.Object{"grade": json.Number("2")}}
+		"urn:example:scim:Badge": schema.Object{
+			"note": "n", "code": "c", "colour": "red", "office": schema.Object{"building": "B", "floor": json.Number("2")},
+		},
+		"urn:example:hr":     schema.Object{"grade": json.Number("1")},
+		"urn:example:hr:2.0": schema.Object{"grade": json.Number("2")}}
 	tests := []struct{ attributes, excluded, want string }{
-		{"", "", `"displayName":"d","urn:example:scim:Badge":{"colour":"red","code":"c","office":{"building":"B","floor":2}},"urn:example:hr:2.0":{"grade":2},"urn:example:hr":{"grade":1}`},
+		{
+			"", "", `"displayName":"d","urn:example:scim:Badge":{"colour":"red","code":"c","office":{"building":"B","floor":2}},"urn:example:hr:2.0":{"grade":2},"urn:example:hr":{"grade":1}`,
+		},
 		{"urn:example:hr:2.0:grade", "", `"urn:example:scim:Badge":{"code":"c"},"urn:example:hr:2.0":{"grade":2}`},
 		{"urn:example:hr", "", `"urn:example:scim:Badge":{"code":"c"},"urn:example:hr":{"grade":1}`},
-		{"urn:example:scim:badge:NOTE,urn:example:scim:Badge:office.floor", "", `"urn:example:scim:Badge":{"note":"n","code":"c","office":{"floor":2}}`},
-		{"urn:example:scim:Badge", "", `"urn:example:scim:Badge":{"colour":"red","note":"n","code":"c","office":{"building":"B","floor":2}}`},
-		{"", "urn:example:scim:Badge,urn:example:hr:grade", `"displayName":"d","urn:example:scim:Badge":{"code":"c"},"urn:example:hr:2.0":{"grade":2}`},
+		{
+			"urn:example:scim:badge:NOTE,urn:example:scim:Badge:office.floor", "",
+			`"urn:example:scim:Badge":{"note":"n","code":"c","office":{"floor":2}}`,
+		},
+		{
+			"urn:example:scim:Badge", "",
+			`"urn:example:scim:Badge":{"colour":"red","note":"n","code":"c","office":{"building":"B","floor":2}}`,
+		},
+		{
+			"", "urn:example:scim:Badge,urn:example:hr:grade",
+			`"displayName":"d","urn:example:scim:Badge":{"code":"c"},"urn:example:hr:2.0":{"grade":2}`,
+		},
 	}
 	for _, test := range tests {
 		p := schema.NewProjection(rt, []string{test.attributes}, []string{test.excluded})
@@ -299,7 +355,12 @@ func TestExtension_projection(t *testing.T) {
 func TestImmutable_resource(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
 	rt := schema.User().With(schema.Extension{Schema: mustParseExtension(t, badge)})
-	before := schema.Object{"userName": "u", urn: schema.Object{"number": json.Number("7"), "office": schema.Object{"building": "B", "floor": json.Number("2")}}}
+	before := schema.Object{
+		"userName": "u",
+		urn: schema.Object{
+			"number": json.Number("7"), "office": schema.Object{"building": "B", "floor": json.Number("2")},
+		},
+	}
 	tests := []struct {
 		name  string
 		after schema.Object
@@ -307,7 +368,12 @@ func TestImmutable_resource(t *testing.T) {
 	}{
 		{"the same", schema.Clone(before), ""},
 		{"another number", schema.Object{urn: schema.Object{"number": json.Number("8")}}, urn + ":number"},
-		{"another floor", schema.Object{urn: schema.Object{"number": json.Number("7"), "office": schema.Object{"floor": json.Number("3")}}}, urn + ":office.floor"},
+		{
+			"another floor",
+			schema.Object{
+				urn: schema.Object{"number": json.Number("7"), "office": schema.Object{"floor": json.Number("3")}},
+			}, urn + ":office.floor",
+		},
 		{"gone", schema.Object{}, urn + ":number"},
 	}
 	for _, test := range tests {
@@ -320,7 +386,8 @@ func TestImmutable_resource(t *testing.T) {
 	}
 	put := schema.Object{"userName": "u"}
 	schema.PreserveImmutable(rt, before, put)
-	want := `{"schemas":["` + schema.UserURN + `","` + urn + `"],"userName":"u","` + urn + `":{"number":7,"office":{"floor":2}}}`
+	want := `{"schemas":["` + schema.UserURN + `","` + urn + `"],"userName":"u","` + urn +
+		`":{"number":7,"office":{"floor":2}}}`
 	if got := string(schema.Marshal(rt, put)); got != want || schema.CheckImmutable(rt, before, put) != nil {
 		t.Errorf("got %s", got)
 	}
@@ -332,7 +399,10 @@ func TestImmutable_resource(t *testing.T) {
 // Fold must agree with the ledger. Otherwise an IdP could be told that a name is taken, but not find the conflicting
 // resource with a filter.
 func TestFold_matchesLedger(t *testing.T) {
-	texts := []string{"", "abc", "Rosa@Example.COM", "Straße", "STRASSE", "é", "e\u0301", "ΑΣΣ", "ﬁx", "Ａｎｎ", "x²", "Ꭰꭰ", "İ", "ǆ", "K", "ſ", "BC", "c", "Com", "om@"}
+	texts := []string{
+		"", "abc", "Rosa@Example.COM", "Straße", "STRASSE", "é", "e\u0301", "ΑΣΣ", "ﬁx", "Ａｎｎ", "x²", "Ꭰꭰ", "İ", "ǆ",
+		"K", "ſ", "BC", "c", "Com", "om@",
+	}
 	for _, text := range texts {
 		want := directory.Fold(text)
 		if got := schema.Fold(text); got != want {

@@ -127,15 +127,21 @@ func TestParse_enforcesLimits(t *testing.T) {
 		body string
 		want string
 	}{
-		"longest string":   {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText) + `"}`, ""},
-		"string too long":  {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText+1) + `"}`, InvalidValue},
-		"number too long":  {User(), `{"userName":"u","title":` + digits + `}`, InvalidValue},
-		"many values":      {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues-1) + `"a"]}`, ""},
-		"too many values":  {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues) + `"a"]}`, InvalidValue},
-		"too many members": {Group(), `{"displayName":"g","members":[` + strings.Repeat(`"a",`, MaxLinks) + `"a"]}`, InvalidValue},
-		"too many nodes":   {Group(), `{"displayName":"g","x":[` + strings.Repeat(`0,`, MaxNodes) + `0]}`, InvalidSyntax},
-		"deep":             {User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth-1) + strings.Repeat("]", MaxDepth-1) + `}`, ""},
-		"too deep":         {User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth) + `}`, InvalidSyntax},
+		"longest string":  {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText) + `"}`, ""},
+		"string too long": {User(), `{"userName":"u","title":"` + strings.Repeat("a", MaxText+1) + `"}`, InvalidValue},
+		"number too long": {User(), `{"userName":"u","title":` + digits + `}`, InvalidValue},
+		"many values":     {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues-1) + `"a"]}`, ""},
+		"too many values": {User(), `{"userName":"u","roles":[` + strings.Repeat(`"a",`, MaxValues) + `"a"]}`, InvalidValue},
+		"too many members": {
+			Group(), `{"displayName":"g","members":[` + strings.Repeat(`"a",`, MaxLinks) + `"a"]}`, InvalidValue,
+		},
+		"too many nodes": {Group(), `{"displayName":"g","x":[` + strings.Repeat(`0,`, MaxNodes) + `0]}`, InvalidSyntax},
+		"deep": {
+			User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth-1) + strings.Repeat("]", MaxDepth-1) + `}`, "",
+		},
+		"too deep": {
+			User(), `{"userName":"u","x":` + strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth) + `}`, InvalidSyntax,
+		},
 	} {
 		if _, _, err := Parse(c.rt, []byte(c.body), Interop()); scimType(err) != c.want {
 			t.Errorf("%s: %v, want %q", name, err, c.want)

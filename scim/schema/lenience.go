@@ -28,7 +28,8 @@ type Quirks []QuirkUse
 
 // Record records a use of a quirk, unless the same use is already recorded or the quirk has reached maxQuirkUses.
 func (c *Quirks) Record(t Quirk, path string) {
-	entry, count := QuirkUse{Quirk: t, Path: truncate(path, pathLimit)}, 0
+	entry := QuirkUse{Quirk: t, Path: truncate(path, pathLimit)}
+	count := 0
 	for _, existing := range *c {
 		if existing.Quirk == t {
 			count++

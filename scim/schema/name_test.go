@@ -19,29 +19,40 @@ func TestFind(t *testing.T) {
 	rt := userWithTwoBadges()
 	for name, want := range map[string]string{
 		"userName": "userName", " USERNAME ": "userName", "name.GivenName": "name.givenName", "externalid": "externalId",
-		UserURN + ":title": "title", strings.ToUpper(UserURN) + ":name.familyName": "name.familyName", UserURN + ".title": "title",
-		EnterpriseURN + ":manager.value": EnterpriseURN + ":manager.value", EnterpriseURN + ".manager.value": EnterpriseURN + ":manager.value",
+		UserURN + ":title": "title", strings.ToUpper(UserURN) + ":name.familyName": "name.familyName",
+		UserURN + ".title":               "title",
+		EnterpriseURN + ":manager.value": EnterpriseURN + ":manager.value",
+		EnterpriseURN + ".manager.value": EnterpriseURN + ":manager.value",
 		"urn:ietf:params:scim:schemas:extension:enterprise:2.0User:division": EnterpriseURN + ":division",
-		UserURN + "displayName": "displayName", UserURN + "NAME.givenName": "name.givenName", UserURN + "externalId": "externalId", UserURN + "division": EnterpriseURN + ":division",
-		EnterpriseURN + "manager.value": EnterpriseURN + ":manager.value", EnterpriseURN + "::division": EnterpriseURN + ":division",
-		"urn:x:badge:1.0:Usernumber": "urn:x:badge:1.0:User:number", "urn:x:badge:1.0:User:Oldnumber": "urn:x:badge:1.0:User:Old:number",
-		UserURN + ":name:givenName": "name.givenName", "emails:value": "emails.value", EnterpriseURN + ".manager:value": EnterpriseURN + ":manager.value",
+		UserURN + "displayName": "displayName", UserURN + "NAME.givenName": "name.givenName",
+		UserURN + "externalId": "externalId", UserURN + "division": EnterpriseURN + ":division",
+		EnterpriseURN + "manager.value":  EnterpriseURN + ":manager.value",
+		EnterpriseURN + "::division":     EnterpriseURN + ":division",
+		"urn:x:badge:1.0:Usernumber":     "urn:x:badge:1.0:User:number",
+		"urn:x:badge:1.0:User:Oldnumber": "urn:x:badge:1.0:User:Old:number",
+		UserURN + ":name:givenName":      "name.givenName", "emails:value": "emails.value",
+		EnterpriseURN + ".manager:value":                 EnterpriseURN + ":manager.value",
 		strings.ReplaceAll(UserURN, ":", ".") + ".title": "title", strings.ReplaceAll(EnterpriseURN, ":", "."): EnterpriseURN,
-		"manager": EnterpriseURN + ":manager", "manager.value": EnterpriseURN + ":manager.value", "department": EnterpriseURN + ":department",
+		"manager": EnterpriseURN + ":manager", "manager.value": EnterpriseURN + ":manager.value",
+		"department":            EnterpriseURN + ":department",
 		UserURN + ":costCenter": EnterpriseURN + ":costCenter", "colour": "urn:x:badge:1.0:User:colour",
-		"urn:x:badge:1.0:User:Old:number": "urn:x:badge:1.0:User:Old:number", "urn:x:badge:1.0:User:number": "urn:x:badge:1.0:User:number",
-		EnterpriseURN: EnterpriseURN, EnterpriseURN + ":": EnterpriseURN, UserURN: UserURN, "meta.lastModified": "meta.lastModified", "schemas": "schemas",
+		"urn:x:badge:1.0:User:Old:number": "urn:x:badge:1.0:User:Old:number",
+		"urn:x:badge:1.0:User:number":     "urn:x:badge:1.0:User:number",
+		EnterpriseURN:                     EnterpriseURN, EnterpriseURN + ":": EnterpriseURN, UserURN: UserURN,
+		"meta.lastModified": "meta.lastModified", "schemas": "schemas",
 	} {
 		if ref, ok := rt.Find(name); !ok || ref.String() != want {
 			t.Errorf("%s is %s, %t; want %s", name, ref, ok, want)
 		}
 	}
 	for name, wantReason := range map[string]string{
-		"": "has no attribute", "userName.x": "has no attribute", "shoe": "has no attribute", "name.shoe": "has no attribute", "name.": "has no attribute", "urn:y:title": "has no attribute",
+		"": "has no attribute", "userName.x": "has no attribute", "shoe": "has no attribute",
+		"name.shoe": "has no attribute", "name.": "has no attribute", "urn:y:title": "has no attribute",
 		EnterpriseURN + "s:title": "has no attribute", EnterpriseURN + ":title": "has no attribute",
 		EnterpriseURN + "title": "has no attribute", UserURN + "s": "has no attribute",
-		"number": "urn:x:badge:1.0:User:number or urn:x:badge:1.0:User:Old:number", UserURN + ":number": "urn:x:badge:1.0:User:number or",
-		UserURN + "number": "urn:x:badge:1.0:User:number or",
+		"number":            "urn:x:badge:1.0:User:number or urn:x:badge:1.0:User:Old:number",
+		UserURN + ":number": "urn:x:badge:1.0:User:number or",
+		UserURN + "number":  "urn:x:badge:1.0:User:number or",
 	} {
 		if ref, ok := rt.Find(name); ok {
 			t.Errorf("%q is %s", name, ref)
@@ -64,7 +75,10 @@ func TestParse_ambiguousName(t *testing.T) {
 
 // FuzzFind checks that the canonical name of a resolved attribute resolves to the same attribute, without any quirk.
 func FuzzFind(f *testing.F) {
-	for _, name := range []string{"userName", "urn:x:badge:1.0:User.number", UserURN + ":emails.value", EnterpriseURN, "urn:", "urn:x:badge:10:User:Old", "a.b.c"} {
+	for _, name := range []string{
+		"userName", "urn:x:badge:1.0:User.number", UserURN + ":emails.value", EnterpriseURN, "urn:",
+		"urn:x:badge:10:User:Old", "a.b.c",
+	} {
 		f.Add(name)
 	}
 	rt := userWithTwoBadges()

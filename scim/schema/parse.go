@@ -48,7 +48,8 @@ func (p *parser) checkSchemas(body Object) error {
 	v, _ := lookup(body, "schemas")
 	if v == nil {
 		if !p.Tolerate(MissingSchemas, "schemas") {
-			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s, set it to ["%s"]`, p.rt.Name, p.rt.Core.ID)
+			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s, set it to ["%s"]`, p.rt.Name,
+				p.rt.Core.ID)
 		}
 		return nil
 	}
@@ -161,7 +162,8 @@ func CheckLinks(path string, raw any) error {
 	for _, item := range items {
 		o, isObject := item.(Object)
 		if _, old := lookup(o, "operation"); old {
-			return NewError(InvalidValue, path, "%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application, which changes members with PATCH operations", path)
+			return NewError(InvalidValue, path,
+				"%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application, which changes members with PATCH operations", path)
 		}
 		if id, _ := lookup(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
 			return NewError(InvalidValue, path, "every element of %s must have a \"value\" with the ID of the member", path)

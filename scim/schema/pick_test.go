@@ -11,13 +11,17 @@ func TestPick(t *testing.T) {
 	badge := &Schema{ID: "URN:example:Badge", Name: "Badge", Attributes: []Attribute{{Name: "displayName"}, {Name: "title"}}}
 	rt := User().With(Extension{Schema: badge})
 	rng := rand.New(rand.NewPCG(1, 1))
-	texts := []string{`x`, `"title":"y"`, `a:":{`, `\`, `"]`, `","urn:example:`, "é\n", `{"displayName":`, `:`, `URN:":{"title":"`, "displayName", `{`, `,"userName":"`}
+	texts := []string{
+		`x`, `"title":"y"`, `a:":{`, `\`, `"]`, `","urn:example:`, "é\n", `{"displayName":`, `:`, `URN:":{"title":"`,
+		"displayName", `{`, `,"userName":"`,
+	}
 	text := func() string { return texts[rng.IntN(len(texts))] + texts[rng.IntN(len(texts))] }
 	names := []string{"externalId", "userName", "name", "displayName", "title", "active", "emails", EnterpriseURN, badge.ID}
 	for range 5000 {
 		o := Object{"userName": text()}
 		for name, v := range map[string]any{
-			"externalId": text(), "displayName": text(), "title": text(), "active": true, "name": Object{"formatted": text(), "givenName": text()},
+			"externalId": text(), "displayName": text(), "title": text(), "active": true,
+			"name":        Object{"formatted": text(), "givenName": text()},
 			"emails":      []any{Object{"value": text(), "display": text()}, Object{"type": "work"}},
 			EnterpriseURN: Object{"department": text(), "manager": Object{"displayName": text()}},
 			badge.ID:      Object{"displayName": text(), "title": text()},

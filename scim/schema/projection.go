@@ -143,7 +143,8 @@ func (p Projection) Apply(o Object) Object {
 			}
 		}
 		if a := p.rt.Attribute(key); a != nil {
-			if projected := p.projectAttribute("", a, v, p.namesSchema(p.rt.Core.ID) && p.rt.Core.Attribute(key) != nil); projected != nil {
+			if projected := p.projectAttribute("", a, v, p.namesSchema(p.rt.Core.ID) &&
+				p.rt.Core.Attribute(key) != nil); projected != nil {
 				out[key] = projected
 			}
 		}

@@ -122,7 +122,9 @@ func patchBadge(body string, d schema.Dialect) (string, []schema.QuirkUse, error
 	return patchResource(schema.User().With(schema.Extension{Schema: custom}), body, schema.Object{"userName": "u"}, d)
 }
 
-func patchResource(rt *schema.ResourceType, body string, current schema.Object, d schema.Dialect) (string, []schema.QuirkUse, error) {
+func patchResource(
+	rt *schema.ResourceType, body string, current schema.Object, d schema.Dialect,
+) (string, []schema.QuirkUse, error) {
 	change, err := patch.Compile(rt, []byte(body), current, d)
 	if err != nil {
 		return "", nil, err
@@ -138,31 +140,66 @@ func TestQuirks_eachHasAnEffect(t *testing.T) {
 		patchHead = `{"schemas":["` + patch.URN + `"],"Operations":[`
 	)
 	examples := map[schema.Quirk][]clientInput{
-		schema.MissingSchemas:          {{postUser, `{"userName":"u"}`}, {patchUser, `{"Operations":[{"op":"remove","path":"title"}]}`}, {patchUser, `{"schemas":["x"],"Operations":[{"op":"remove","path":"title"}]}`}},
-		schema.ForeignSchemas:          {{postUser, `{"schemas":["urn:scim:schemas:core:2.0"],"userName":"u"}`}},
-		schema.TextForBoolean:          {{postUser, userHead + `,"active":"False"}`}, {parseFilter, `active eq "True"`}},
-		schema.NumberForText:           {{postUser, userHead + `,"title":7}`}},
-		schema.SingleForList:           {{postUser, userHead + `,"emails":{"value":"x"}}`}, {patchUser, `{"schemas":["` + patch.URN + `"],"Operations":{"op":"remove","path":"title"}}`}},
-		schema.ListForSingle:           {{postUser, userHead + `,"title":["x"]}`}},
-		schema.ObjectForText:           {{postUser, userHead + `,"title":{"value":"x"}}`}},
-		schema.TextForObject:           {{postUser, userHead + `,"emails":["x"]}`}},
-		schema.JSONText:                {{postUser, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
-		schema.RootExtensionName:       {{postUser, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`}},
-		schema.UnquotedLiteral:         {{parseFilter, `userName eq J`}, {parseFilter, `title eq 7`}, {patchUser, patchHead + `{"op":"remove","path":"emails[type eq work]"}]}`}},
+		schema.MissingSchemas: {
+			{postUser, `{"userName":"u"}`},
+			{patchUser, `{"Operations":[{"op":"remove","path":"title"}]}`},
+			{patchUser, `{"schemas":["x"],"Operations":[{"op":"remove","path":"title"}]}`},
+		},
+		schema.ForeignSchemas: {{postUser, `{"schemas":["urn:scim:schemas:core:2.0"],"userName":"u"}`}},
+		schema.TextForBoolean: {{postUser, userHead + `,"active":"False"}`}, {parseFilter, `active eq "True"`}},
+		schema.NumberForText:  {{postUser, userHead + `,"title":7}`}},
+		schema.SingleForList: {
+			{postUser, userHead + `,"emails":{"value":"x"}}`},
+			{patchUser, `{"schemas":["` + patch.URN + `"],"Operations":{"op":"remove","path":"title"}}`},
+		},
+		schema.ListForSingle: {{postUser, userHead + `,"title":["x"]}`}},
+		schema.ObjectForText: {{postUser, userHead + `,"title":{"value":"x"}}`}},
+		schema.TextForObject: {{postUser, userHead + `,"emails":["x"]}`}},
+		schema.JSONText:      {{postUser, userHead + `,"name":"{\"givenName\":\"x\"}"}`}},
+		schema.RootExtensionName: {
+			{postUser, userHead + `,"department":"x"}`}, {patchUser, patchHead + `{"op":"add","value":{"department":"x"}}]}`},
+		},
+		schema.UnquotedLiteral: {
+			{parseFilter, `userName eq J`},
+			{parseFilter, `title eq 7`},
+			{patchUser, patchHead + `{"op":"remove","path":"emails[type eq work]"}]}`},
+		},
 		schema.SubAttributeAfterFilter: {{parseFilter, `emails[type eq "work"].value eq "x"`}},
-		schema.OperationCase:           {{patchUser, patchHead + `{"op":"Remove","path":"title"}]}`}, {patchUser, `{"schemas":["` + patch.URN + `"],"operations":[{"op":"remove","path":"title"}]}`}},
-		schema.ExtraMember:             {{patchUser, `{"schemas":["` + patch.URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`}},
+		schema.OperationCase: {
+			{patchUser, patchHead + `{"op":"Remove","path":"title"}]}`},
+			{patchUser, `{"schemas":["` + patch.URN + `"],"operations":[{"op":"remove","path":"title"}]}`},
+		},
+		schema.ExtraMember: {
+			{patchUser, `{"schemas":["` + patch.URN + `"],"id":"x","Operations":[{"op":"remove","path":"title"}]}`},
+		},
 		schema.QualifiedKey: {{patchUser, patchHead + `{"op":"replace","value":{"name.givenName":"x"}}]}`},
 			{postUser, userHead + `,"name.givenName":"x"}`}, {postUser, userHead + `,"` + schema.UserURN + `":{"title":"x"}}`}},
-		schema.UpsertOnAdd:       {{patchUser, patchHead + `{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
-		schema.UpsertOnReplace:   {{patchUser, patchHead + `{"op":"replace","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
-		schema.RemoveByValue:     {{patchUser, patchHead + `{"op":"remove","path":"emails","value":[{"value":"a"}]}]}`}, {patchGroup, patchHead + `{"op":"remove","path":"members","value":[{"value":"a"}]}]}`}},
-		schema.UnknownAttribute:  {{postUser, userHead + `,"colour":"red"}`}, {postUser, userHead + `,"emails":[{"value":"x","colour":"red"}]}`}, {patchUser, patchHead + `{"op":"add","value":{"colour":"red"}}]}`}},
-		schema.LooseURN:          {{parseFilter, schema.UserURN + `.title eq "x"`}, {patchUser, patchHead + `{"op":"add","path":"` + schema.EnterpriseURN + `.department","value":"x"}]}`}},
-		schema.TypographicQuotes: {{parseFilter, `userName eq “J”`}, {parseFilter, `userName eq ‘J’`}, {parseFilter, `userName eq « J »`}},
-		schema.LabelsOnly:        {{postUser, userHead + `,"emails":[{"type":"work"}]}`}, {patchUser, patchHead + `{"op":"replace","path":"emails","value":[{"type":"work"}]}]}`}},
-		schema.LooseTime:         {{patchBadge, patchHead + `{"op":"add","path":"urn:example:scim:Badge:since","value":"2026-01-31"}]}`}},
-		schema.DuplicateValue:    {{postUser, userHead + `,"emails":[{"value":"x"},{"value":"X"}]}`}},
+		schema.UpsertOnAdd:     {{patchUser, patchHead + `{"op":"add","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
+		schema.UpsertOnReplace: {{patchUser, patchHead + `{"op":"replace","path":"ims[type eq \"x\"].value","value":"y"}]}`}},
+		schema.RemoveByValue: {
+			{patchUser, patchHead + `{"op":"remove","path":"emails","value":[{"value":"a"}]}]}`},
+			{patchGroup, patchHead + `{"op":"remove","path":"members","value":[{"value":"a"}]}]}`},
+		},
+		schema.UnknownAttribute: {
+			{postUser, userHead + `,"colour":"red"}`},
+			{postUser, userHead + `,"emails":[{"value":"x","colour":"red"}]}`},
+			{patchUser, patchHead + `{"op":"add","value":{"colour":"red"}}]}`},
+		},
+		schema.LooseURN: {
+			{parseFilter, schema.UserURN + `.title eq "x"`},
+			{patchUser, patchHead + `{"op":"add","path":"` + schema.EnterpriseURN + `.department","value":"x"}]}`},
+		},
+		schema.TypographicQuotes: {
+			{parseFilter, `userName eq “J”`}, {parseFilter, `userName eq ‘J’`}, {parseFilter, `userName eq « J »`},
+		},
+		schema.LabelsOnly: {
+			{postUser, userHead + `,"emails":[{"type":"work"}]}`},
+			{patchUser, patchHead + `{"op":"replace","path":"emails","value":[{"type":"work"}]}]}`},
+		},
+		schema.LooseTime: {
+			{patchBadge, patchHead + `{"op":"add","path":"urn:example:scim:Badge:since","value":"2026-01-31"}]}`},
+		},
+		schema.DuplicateValue: {{postUser, userHead + `,"emails":[{"value":"x"},{"value":"X"}]}`}},
 	}
 	for i, row := range schema.QuirkTable() {
 		quirk := schema.Quirk(i)
@@ -271,7 +308,8 @@ func TestDialects(t *testing.T) {
 		if !interop.Allows(quirk) || strict.Allows(quirk) != row.Strict {
 			t.Errorf("%s: %t in interop, %t in strict", row.Name, interop.Allows(quirk), strict.Allows(quirk))
 		}
-		if (schema.Dialect{}).Allows(quirk) || interop.Without(quirk).Allows(quirk) || interop.Without(quirk).With(quirk) != interop {
+		if (schema.Dialect{}).Allows(quirk) || interop.Without(quirk).Allows(quirk) ||
+			interop.Without(quirk).With(quirk) != interop {
 			t.Errorf("%s: With and Without", row.Name)
 		}
 	}

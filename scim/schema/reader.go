@@ -81,7 +81,8 @@ func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 		case !a.IsEmpty(element) || r.selector:
 			out = append(out, element)
 		case !r.Tolerate(LabelsOnly, path):
-			return nil, NewError(InvalidValue, path, "%s has labels such as type or primary, but no value", elementPath(path, i, len(list)))
+			return nil, NewError(InvalidValue, path, "%s has labels such as type or primary, but no value",
+				elementPath(path, i, len(list)))
 		}
 	}
 	if err := CheckPrimary(path, out); err != nil && !r.selector {

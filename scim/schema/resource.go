@@ -51,7 +51,8 @@ func (rt *ResourceType) With(ext ...Extension) *ResourceType {
 	extended.immutable = slices.Clip(rt.immutable)
 	for _, e := range ext {
 		extended.immutable = append(extended.immutable, immutableRefs(e.Schema)...)
-		extended.onRequest = extended.onRequest || slices.ContainsFunc(e.Schema.Attributes, func(a Attribute) bool { return a.Returned == ReturnedRequest })
+		extended.onRequest = extended.onRequest ||
+			slices.ContainsFunc(e.Schema.Attributes, func(a Attribute) bool { return a.Returned == ReturnedRequest })
 	}
 	return &extended
 }
@@ -92,12 +93,15 @@ func commonAttributes() []Attribute {
 		{Name: "id", CaseExact: true, Required: true, Mutability: ReadOnly, Returned: ReturnedAlways, Uniqueness: UniqueServer,
 			Description: "Identifier chosen by the server."},
 		{Name: "externalId", CaseExact: true, Description: "Identifier chosen by the provisioning client."},
-		{Name: "meta", Type: TypeComplex, Mutability: ReadOnly, Description: "Facts about the record.", SubAttributes: []Attribute{
-			{Name: "resourceType", CaseExact: true, Mutability: ReadOnly},
-			{Name: "created", Type: TypeDateTime, Mutability: ReadOnly},
-			{Name: "lastModified", Type: TypeDateTime, Mutability: ReadOnly},
-			{Name: "location", Type: TypeReference, CaseExact: true, Mutability: ReadOnly},
-			{Name: "version", CaseExact: true, Mutability: ReadOnly},
-		}},
+		{
+			Name: "meta", Type: TypeComplex, Mutability: ReadOnly, Description: "Facts about the record.",
+			SubAttributes: []Attribute{
+				{Name: "resourceType", CaseExact: true, Mutability: ReadOnly},
+				{Name: "created", Type: TypeDateTime, Mutability: ReadOnly},
+				{Name: "lastModified", Type: TypeDateTime, Mutability: ReadOnly},
+				{Name: "location", Type: TypeReference, CaseExact: true, Mutability: ReadOnly},
+				{Name: "version", CaseExact: true, Mutability: ReadOnly},
+			},
+		},
 	}
 }

@@ -20,8 +20,12 @@ func TestSplitURN_longest(t *testing.T) {
 }
 
 func TestMarshal(t *testing.T) {
-	o := Object{"userName": "u", "password": "p", "id": "1", "meta": Object{"version": `W/"1"`, "resourceType": "User"}, "groups": []any{Object{"value": "g"}}, "active": false}
-	want := `{"schemas":["` + UserURN + `"],"id":"1","userName":"u","active":false,"groups":[{"value":"g"}],"meta":{"resourceType":"User","version":"W/\"1\""}}`
+	o := Object{
+		"userName": "u", "password": "p", "id": "1", "meta": Object{"version": `W/"1"`, "resourceType": "User"},
+		"groups": []any{Object{"value": "g"}}, "active": false,
+	}
+	want := `{"schemas":["` + UserURN +
+		`"],"id":"1","userName":"u","active":false,"groups":[{"value":"g"}],"meta":{"resourceType":"User","version":"W/\"1\""}}`
 	if got := string(Marshal(User(), o)); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -31,7 +35,11 @@ func TestMarshal(t *testing.T) {
 }
 
 func TestObject(t *testing.T) {
-	o := Object{"emails": []any{Object{"value": "a"}, Object{"type": "x"}, Object{"value": "b", "primary": true}, Object{"value": "c"}}, "name": Object{"givenName": "G"}, "active": false}
+	o := Object{
+		"emails": []any{
+			Object{"value": "a"}, Object{"type": "x"}, Object{"value": "b", "primary": true}, Object{"value": "c"},
+		}, "name": Object{"givenName": "G"}, "active": false,
+	}
 	if got := Emails(o); !reflect.DeepEqual(got, []string{"b", "a", "c"}) {
 		t.Errorf("emails %v", got)
 	}
@@ -53,27 +61,42 @@ func TestObject(t *testing.T) {
 
 func TestProjection(t *testing.T) {
 	rt := User()
-	o := Object{"schemas": []any{UserURN, EnterpriseURN}, "id": "1", "userName": "u", "name": Object{"givenName": "G", "familyName": "F"}, "password": "p",
+	o := Object{
+		"schemas": []any{UserURN, EnterpriseURN}, "id": "1", "userName": "u",
+		"name": Object{"givenName": "G", "familyName": "F"}, "password": "p",
 		"emails": []any{Object{"value": "a", "type": "work"}, Object{"type": "home"}}, "meta": Object{"resourceType": "User"},
-		EnterpriseURN: Object{"department": "D", "employeeNumber": "7"}}
+		EnterpriseURN: Object{"department": "D", "employeeNumber": "7"},
+	}
 	tests := []struct {
 		name                 string
 		attributes, excluded []string
 		want                 string // without schemas and id
 	}{
-		{"no parameters", nil, nil, `"userName":"u","name":{"familyName":"F","givenName":"G"},"emails":[{"value":"a","type":"work"},{"type":"home"}],"` + EnterpriseURN + `":{"employeeNumber":"7","department":"D"},"meta":{"resourceType":"User"}`},
+		{
+			"no parameters", nil, nil,
+			`"userName":"u","name":{"familyName":"F","givenName":"G"},"emails":[{"value":"a","type":"work"},{"type":"home"}],"` + EnterpriseURN + `":{"employeeNumber":"7","department":"D"},"meta":{"resourceType":"User"}`,
+		},
 		{"one", []string{"USERNAME,nosuch"}, nil, `"userName":"u"`},
 		{"unknown only", []string{"nosuch"}, nil, ``},
 		{"never returned", []string{"password"}, nil, ``},
 		{"sub-attributes", []string{"name.givenName, emails.value"}, nil, `"name":{"givenName":"G"},"emails":[{"value":"a"}]`},
 		{"sub-attributes and whole", []string{"name.givenName", "name"}, nil, `"name":{"familyName":"F","givenName":"G"}`},
-		{"filtered", []string{`emails[type eq "a,b]"],userName`}, nil, `"userName":"u","emails":[{"value":"a","type":"work"},{"type":"home"}]`},
+		{
+			"filtered", []string{`emails[type eq "a,b]"],userName`}, nil,
+			`"userName":"u","emails":[{"value":"a","type":"work"},{"type":"home"}]`,
+		},
 		{"filtered sub-attribute", []string{`emails[type eq "work"].value`}, nil, `"emails":[{"value":"a"}]`},
 		{"extension attribute", []string{EnterpriseURN + ":department"}, nil, `"` + EnterpriseURN + `":{"department":"D"}`},
 		{"whole extension", []string{EnterpriseURN}, nil, `"` + EnterpriseURN + `":{"employeeNumber":"7","department":"D"}`},
 		{"attributes win", []string{"userName"}, []string{"userName"}, `"userName":"u"`},
-		{"exclude", nil, []string{"emails,id,schemas,meta", EnterpriseURN}, `"userName":"u","name":{"familyName":"F","givenName":"G"}`},
-		{"exclude sub-attribute", nil, []string{"name.familyName,emails,meta," + EnterpriseURN + ":department"}, `"userName":"u","name":{"givenName":"G"},"` + EnterpriseURN + `":{"employeeNumber":"7"}`},
+		{
+			"exclude", nil, []string{"emails,id,schemas,meta", EnterpriseURN},
+			`"userName":"u","name":{"familyName":"F","givenName":"G"}`,
+		},
+		{
+			"exclude sub-attribute", nil, []string{"name.familyName,emails,meta," + EnterpriseURN + ":department"},
+			`"userName":"u","name":{"givenName":"G"},"` + EnterpriseURN + `":{"employeeNumber":"7"}`,
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -102,7 +125,8 @@ func TestProjection_Includes(t *testing.T) {
 		attributes, excluded string
 		want                 bool
 	}{
-		{"", "", true}, {"", "members", false}, {"", "members.display", true}, {"displayName", "", false}, {"members", "", true}, {"members.value", "", true}, {"", "displayName", true},
+		{"", "", true}, {"", "members", false}, {"", "members.display", true}, {"displayName", "", false},
+		{"members", "", true}, {"members.value", "", true}, {"", "displayName", true},
 	}
 	for _, test := range tests {
 		p := NewProjection(rt, []string{test.attributes}, []string{test.excluded})
@@ -119,7 +143,9 @@ func TestProjection_Includes(t *testing.T) {
 }
 
 func TestProjection_returnedOnRequest(t *testing.T) {
-	rt := User().With(Extension{Schema: &Schema{ID: "urn:x", Attributes: []Attribute{{Name: "rare", Returned: ReturnedRequest}, {Name: "common"}}}})
+	rt := User().With(Extension{
+		Schema: &Schema{ID: "urn:x", Attributes: []Attribute{{Name: "rare", Returned: ReturnedRequest}, {Name: "common"}}},
+	})
 	o := Object{"id": "1", "urn:x": Object{"rare": "r", "common": "c"}}
 	for _, test := range []struct{ attributes, want string }{{"", "common"}, {"urn:x:rare", "rare"}, {"urn:x", "common rare"}} {
 		projected, _ := NewProjection(rt, []string{test.attributes}, nil).Apply(o)["urn:x"].(Object)
@@ -136,8 +162,10 @@ func TestDiscovery(t *testing.T) {
 	}
 	for _, want := range []string{
 		`"id":"` + UserURN + `"`, `"location":"https://h/scim/v2/Schemas/` + UserURN + `"`,
-		`"name":"userName","type":"string","multiValued":false`, `"caseExact":false,"mutability":"readWrite","returned":"default","uniqueness":"server"`,
-		`"mutability":"writeOnly","returned":"never"`, `"canonicalValues":["work","home","other"]`, `"referenceTypes":["external"]`,
+		`"name":"userName","type":"string","multiValued":false`,
+		`"caseExact":false,"mutability":"readWrite","returned":"default","uniqueness":"server"`,
+		`"mutability":"writeOnly","returned":"never"`, `"canonicalValues":["work","home","other"]`,
+		`"referenceTypes":["external"]`,
 	} {
 		if !bytes.Contains(doc, []byte(want)) {
 			t.Errorf("no %s", want)
@@ -150,10 +178,13 @@ func TestDiscovery(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := `"schema":"` + UserURN + `","schemaExtensions":[{"schema":"` + EnterpriseURN + `","required":false}],"meta":{"resourceType":"ResourceType","location":"b/ResourceTypes/User"}`; !bytes.Contains(types, []byte(want)) {
+	if want := `"schema":"` + UserURN + `","schemaExtensions":[{"schema":"` + EnterpriseURN +
+		`","required":false}],"meta":{"resourceType":"ResourceType","location":"b/ResourceTypes/User"}`; !bytes.Contains(
+		types, []byte(want)) {
 		t.Errorf("got %s", types)
 	}
-	if types, err = json.Marshal(ResourceTypeDocument(Group(), "b")); err != nil || !bytes.Contains(types, []byte(`"schemaExtensions":[]`)) {
+	if types, err = json.Marshal(ResourceTypeDocument(Group(), "b")); err != nil ||
+		!bytes.Contains(types, []byte(`"schemaExtensions":[]`)) {
 		t.Errorf("got %s, %v", types, err)
 	}
 }

@@ -20,9 +20,12 @@ func TestDateTime_isReturnedWithZone(t *testing.T) {
 		sent, want string
 		strict     bool // also accepted by the strict profile
 	}{
-		{"2016-03-01", "2016-03-01T00:00:00Z", false}, {"2016-03-01T12:22", "2016-03-01T12:22:00Z", false},
-		{"2016-03-01T12:22:00+02", "2016-03-01T10:22:00Z", false}, {"2016-03-01 12:22:00Z", "2016-03-01T12:22:00Z", false},
-		{"2016-03-01T12:22:00", "2016-03-01T12:22:00Z", true}, {"2016-03-01T12:22:00.50+02:00", "2016-03-01T12:22:00.50+02:00", true},
+		{"2016-03-01", "2016-03-01T00:00:00Z", false},
+		{"2016-03-01T12:22", "2016-03-01T12:22:00Z", false},
+		{"2016-03-01T12:22:00+02", "2016-03-01T10:22:00Z", false},
+		{"2016-03-01 12:22:00Z", "2016-03-01T12:22:00Z", false},
+		{"2016-03-01T12:22:00", "2016-03-01T12:22:00Z", true},
+		{"2016-03-01T12:22:00.50+02:00", "2016-03-01T12:22:00.50+02:00", true},
 	} {
 		for example, strict := range map[string]bool{
 			fmt.Sprintf(`{"op":"replace","path":"%s:since","value":%q}`, urn, test.sent):                     test.strict,
@@ -36,7 +39,8 @@ func TestDateTime_isReturnedWithZone(t *testing.T) {
 			}
 			got, _, err := patchBadge(body, schema.Strict())
 			scimErr, rejected := errors.AsType[*schema.Error](err)
-			if strict && !strings.Contains(got, `"`+test.want+`"`) || !strict && (!rejected || scimErr.ScimType != schema.InvalidValue) {
+			if strict && !strings.Contains(got, `"`+test.want+`"`) ||
+				!strict && (!rejected || scimErr.ScimType != schema.InvalidValue) {
 				t.Errorf("strict: %s gives %s, %v", example, got, err)
 			}
 		}
@@ -59,7 +63,8 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 				value = `"SomeIllegalValue"`
 			}
 			for _, verb := range []string{"add", "replace"} {
-				body := fmt.Sprintf(`{"schemas":["%s"],"Operations":[{"op":"%s","path":"%s","value":%s}]}`, patch.URN, verb, path, value)
+				body := fmt.Sprintf(`{"schemas":["%s"],"Operations":[{"op":"%s","path":"%s","value":%s}]}`, patch.URN,
+					verb, path, value)
 				_, _, err := patchUser(body, schema.Strict())
 				if scimErr, ok := errors.AsType[*schema.Error](err); !ok || scimErr.ScimType != schema.InvalidValue {
 					t.Errorf("%s %s %s: %v", verb, path, value, err)
@@ -67,7 +72,9 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 			}
 		}
 	}
-	for _, op := range []string{`{"op":"replace","path":"userType","value":{"value":"x"}}`, `{"op":"add","path":"emails","value":"SomeValue"}`} {
+	for _, op := range []string{
+		`{"op":"replace","path":"userType","value":{"value":"x"}}`, `{"op":"add","path":"emails","value":"SomeValue"}`,
+	} {
 		if _, _, err := patchUser(`{"schemas":["`+patch.URN+`"],"Operations":[`+op+`]}`, schema.Interop()); err != nil {
 			t.Errorf("interop rejects %s: %v", op, err)
 		}
@@ -77,12 +84,14 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 // The /Schemas endpoint describes every attribute with all characteristics that RFC 7643 §7 requires, including the
 // attributes of custom schemas.
 func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
-	custom := mustParseExtension(t, `{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
+	custom := mustParseExtension(t,
+		`{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},
 		{"name": "doors", "type": "complex", "multiValued": true, "subAttributes": [{"name": "$ref", "type": "reference"}]}]}`)
 	if text := string(schema.CanonicalSchema(custom)); strings.Contains(text, "external") {
 		t.Errorf("the stored schema contains the default referenceTypes: %s", text)
 	}
-	if doc := schema.SchemaDocument(custom, ""); doc.Name != "Badge" || !slices.Equal(doc.Attributes[0].ReferenceTypes, []string{"external"}) {
+	if doc := schema.SchemaDocument(custom, ""); doc.Name != "Badge" ||
+		!slices.Equal(doc.Attributes[0].ReferenceTypes, []string{"external"}) {
 		t.Errorf("the schema is %+v", doc)
 	}
 	for _, s := range []*schema.Schema{custom, schema.User().Core, schema.User().Extensions[0].Schema, schema.Group().Core} {
@@ -103,7 +112,9 @@ func checkCharacteristics(t *testing.T, path string, attributes []schema.Attribu
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, member := range []string{"name", "type", "multiValued", "description", "required", "caseExact", "mutability", "returned", "uniqueness"} {
+		for _, member := range []string{
+			"name", "type", "multiValued", "description", "required", "caseExact", "mutability", "returned", "uniqueness",
+		} {
 			if !strings.Contains(string(text), `"`+member+`":`) {
 				t.Errorf("%s has no %s field", path, member)
 			}

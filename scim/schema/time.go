@@ -40,7 +40,12 @@ func ParseTime(text string) (at time.Time, ok bool) {
 		n, _ := strconv.Atoi(part[i]) // only digits, or empty, which gives 0
 		return n
 	}
-	year, month, day, hour, minute, second := number(1), number(2), number(3), number(4), number(5), number(6)
+	year := number(1)
+	month := number(2)
+	day := number(3)
+	hour := number(4)
+	minute := number(5)
+	second := number(6)
 	nanos, _ := strconv.Atoi((part[7] + "000000000")[:9])
 	midnight := hour == 24 && minute == 0 && second == 0 && nanos == 0 // 24:00:00 is the start of the next day
 	if hour > 23 && !midnight || minute > 59 || second > 59 || number(10) > 14 || number(11) > 59 {

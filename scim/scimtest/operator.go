@@ -30,12 +30,16 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 		"notContains": none(contains),
 		"startsWith":  some(startsWith),
 		"type":        some(hasType),
-		"gte":         some(func(node, want any) bool { return compare(node, want, func(a, b float64) bool { return a >= b }) }),
-		"lte":         some(func(node, want any) bool { return compare(node, want, func(a, b float64) bool { return a <= b }) }),
-		"in":          some(func(node, want any) bool { return contains(want, node) }),
-		"matches":     matches,
-		"exists":      func(list []any, want any) (bool, error) { return (len(list) > 0) == (want == true), nil },
-		"absent":      func(list []any, _ any) (bool, error) { return !slices.ContainsFunc(list, hasValue), nil },
+		"gte": some(func(node, want any) bool {
+			return compare(node, want, func(a, b float64) bool { return a >= b })
+		}),
+		"lte": some(func(node, want any) bool {
+			return compare(node, want, func(a, b float64) bool { return a <= b })
+		}),
+		"in":      some(func(node, want any) bool { return contains(want, node) }),
+		"matches": matches,
+		"exists":  func(list []any, want any) (bool, error) { return (len(list) > 0) == (want == true), nil },
+		"absent":  func(list []any, _ any) (bool, error) { return !slices.ContainsFunc(list, hasValue), nil },
 		"len": func(list []any, want any) (bool, error) {
 			return len(list) == 1 && length(list[0]) == want, nil
 		},

@@ -74,7 +74,9 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 		for _, out := range p.play(step) {
 			result.Steps++
 			for _, text := range out.failures {
-				result.Failures = append(result.Failures, Failure{Conversation: c.ID, Step: out.name, Text: text, Response: out.response})
+				result.Failures = append(result.Failures, Failure{
+					Conversation: c.ID, Step: out.name, Text: text, Response: out.response,
+				})
 			}
 		}
 	}
@@ -188,7 +190,9 @@ func (p *player) exchange(s Step) outcome {
 	if err != nil {
 		return failure("cannot read the response: " + err.Error())
 	}
-	return outcome{name: s.Name, failures: p.checkResponse(s, response, body), response: summarizeResponse(response.StatusCode, body)}
+	return outcome{
+		name: s.Name, failures: p.checkResponse(s, response, body), response: summarizeResponse(response.StatusCode, body),
+	}
 }
 
 func (p *player) buildRequest(s Step) (*http.Request, error) {

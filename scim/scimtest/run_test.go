@@ -127,7 +127,10 @@ func TestRun_fails(t *testing.T) {
 		{"variable in a path", `"path":"/${nope}","expect":{"status":200}`, "${nope} is not defined"},
 		{"variable in a query", `"path":"/","query":{"a":"${nope}"},"expect":{"status":200}`, "${nope} is not defined"},
 		{"variable in a body", `"path":"/","body":{"${nope}":[1]},"expect":{"status":200}`, "${nope} is not defined"},
-		{"variable in an assertion", `"path":"/x","expect":{"status":200,"json":[["$.x","eq","${nope}"]]}`, "${nope} is not defined"},
+		{
+			"variable in an assertion", `"path":"/x","expect":{"status":200,"json":[["$.x","eq","${nope}"]]}`,
+			"${nope} is not defined",
+		},
 		{"operator", `"path":"/x","expect":{"status":200,"json":[["$.x","resembles",1]]}`, "unknown"},
 		{"path", `"path":"/x","expect":{"status":200,"json":[["x","eq",1]]}`, "does not start with $"},
 	}
@@ -142,7 +145,9 @@ func TestRun_fails(t *testing.T) {
 }
 
 func TestRun_continuesAfterFailedStep(t *testing.T) {
-	result := newTestRunner(t).Run(t.Context(), newConversation(t, `[{"name":"one","method":"GET","path":"/x","expect":{"status":500}},{"name":"two","method":"GET","path":"/x","expect":{"status":501}}]`))
+	result := newTestRunner(t).Run(t.Context(),
+		newConversation(t,
+			`[{"name":"one","method":"GET","path":"/x","expect":{"status":500}},{"name":"two","method":"GET","path":"/x","expect":{"status":501}}]`))
 	if len(result.Failures) != 2 || result.Steps != 2 || result.Passed() {
 		t.Errorf("got %+v", result)
 	}
@@ -165,7 +170,8 @@ func TestRunAll(t *testing.T) {
 	if err := report.Tally().Print(&table); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := strings.Join(strings.Fields(table.String()), " "), "idp passed failed skipped steps okta 0 1 1 1 rfc 1 1 0 1"; got != want {
+	if got, want := strings.Join(strings.Fields(table.String()),
+		" "), "idp passed failed skipped steps okta 0 1 1 1 rfc 1 1 0 1"; got != want {
 		t.Errorf("got %q", got)
 	}
 	r.Profile = "default"
@@ -178,12 +184,15 @@ func TestRun_unreachable(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	server.Close()
 	r := Runner{Tenant: func(context.Context, string) (Tenant, error) { return Tenant{Base: server.URL}, nil }}
-	if result := r.Run(t.Context(), newConversation(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)); result.Passed() {
+	if result := r.Run(t.Context(),
+		newConversation(t, `[{"name":"s","method":"GET","path":"/x","expect":{"status":200}}]`)); result.Passed() {
 		t.Error("the run passed although the server is unreachable")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if result := r.Run(ctx, newConversation(t, `[{"name":"s","method":"GET","path":"/x","sleepMs":60000,"expect":{"status":200}}]`)); result.Passed() {
+	if result := r.Run(ctx,
+		newConversation(t,
+			`[{"name":"s","method":"GET","path":"/x","sleepMs":60000,"expect":{"status":200}}]`)); result.Passed() {
 		t.Error("a canceled run passed")
 	}
 }
@@ -196,7 +205,8 @@ func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 		if r.Method == http.MethodPost {
 			wrote = true
 			w.WriteHeader(http.StatusBadRequest)
-			fmt.Fprint(w, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:Error"],"status":"400","scimType":"invalidValue","detail":"no"}`)
+			fmt.Fprint(w,
+				`{"schemas":["urn:ietf:params:scim:api:messages:2.0:Error"],"status":"400","scimType":"invalidValue","detail":"no"}`)
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/broken/") {
@@ -210,7 +220,8 @@ func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 	c := newConversation(t, `[{"name":"s","method":"POST","path":"/Users","expect":{"status":400}}]`)
 	result := r.Run(t.Context(), c)
 	want := Response{Status: 400, ScimType: "invalidValue", Detail: "no"}
-	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Text, "and yet") || result.Failures[0].Response != want {
+	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Text, "and yet") ||
+		result.Failures[0].Response != want {
 		t.Errorf("got %+v", result.Failures)
 	}
 	if result = r.Run(t.Context(), c); !result.Passed() {

@@ -43,7 +43,9 @@ func (p *player) playSingle(s Step) outcome {
 	if err != nil {
 		out.failures = append(out.failures, err.Error())
 	} else if after != before {
-		out.failures = append(out.failures, fmt.Sprintf("the request failed with status %d, but the data changed from %s to %s", out.response.Status, before, after))
+		out.failures = append(out.failures,
+			fmt.Sprintf("the request failed with status %d, but the data changed from %s to %s", out.response.Status,
+				before, after))
 	}
 	return out
 }

@@ -18,7 +18,8 @@ func TestPrintTable(t *testing.T) {
 	half := report.Tally()
 	report.Allow(func(Failure) bool { return true })
 	var table strings.Builder
-	if err := PrintTable(&table, "provider", Column{"own", own}, Column{"half", half}, Column{"strict", report[1:].Tally()}); err != nil {
+	if err := PrintTable(&table, "provider", Column{"own", own}, Column{"half", half},
+		Column{"strict", report[1:].Tally()}); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
@@ -36,7 +37,9 @@ func TestPrintTable(t *testing.T) {
 }
 
 func TestTallyBy(t *testing.T) {
-	tally := Report{{ID: "x", Steps: 1}}.TallyBy(func(Result) []string { return []string{"§3.12 b", "§3.4.2 a", "§3.4", "RFC 9 x"} })
+	tally := Report{{ID: "x", Steps: 1}}.TallyBy(func(Result) []string {
+		return []string{"§3.12 b", "§3.4.2 a", "§3.4", "RFC 9 x"}
+	})
 	var names []string
 	for _, c := range tally {
 		names = append(names, c.Name)
@@ -70,6 +73,7 @@ func TestReadSeeds(t *testing.T) {
 	}
 	corpus := Corpus(t)
 	if len(corpus.Filters) < 50 || len(corpus.Patches) < 50 || len(corpus.Users) < 30 || len(corpus.Bulks) < 5 {
-		t.Errorf("the corpus has %d filters, %d patches, %d users, %d bulks", len(corpus.Filters), len(corpus.Patches), len(corpus.Users), len(corpus.Bulks))
+		t.Errorf("the corpus has %d filters, %d patches, %d users, %d bulks", len(corpus.Filters), len(corpus.Patches),
+			len(corpus.Users), len(corpus.Bulks))
 	}
 }

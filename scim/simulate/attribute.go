@@ -121,7 +121,9 @@ func identityAttrs() []attribute {
 
 // emailAttr returns the attribute for the primary email address, with the given type.
 func emailAttr(valueType string) attribute {
-	return attribute{name: "emails", valueType: valueType, subAttr: "value", valueOf: func(p *Person) string { return p.UserName }}
+	return attribute{
+		name: "emails", valueType: valueType, subAttr: "value", valueOf: func(p *Person) string { return p.UserName },
+	}
 }
 
 func formattedNameAttr() attribute {
@@ -148,7 +150,9 @@ func employmentAttrs() []attribute {
 }
 
 func managerAttr() attribute {
-	return attribute{schema: enterpriseSchema, name: "manager", subAttr: "value", valueOf: func(p *Person) string { return p.managerID }}
+	return attribute{
+		schema: enterpriseSchema, name: "manager", subAttr: "value", valueOf: func(p *Person) string { return p.managerID },
+	}
 }
 
 // personValues returns the values that the mapping produces for p.

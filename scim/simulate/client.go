@@ -146,7 +146,8 @@ func (c *scimClient) sendOnce(ctx context.Context, r request) (response, time.Du
 	case err != nil:
 		return response{}, 0, fmt.Errorf("%w: %w", errUnavailable, err)
 	case resp.status == http.StatusTooManyRequests || resp.status >= 500 && resp.status != http.StatusNotImplemented:
-		return response{}, c.parseRetryAfter(resp.status, header), fmt.Errorf("%w: %d %s", errUnavailable, resp.status, resp.detail())
+		return response{}, c.parseRetryAfter(resp.status, header), fmt.Errorf("%w: %d %s", errUnavailable, resp.status,
+			resp.detail())
 	}
 	return resp, 0, nil
 }

@@ -27,7 +27,8 @@ func newTestClient(t *testing.T, dialect string, h http.HandlerFunc) *scimClient
 	}
 	d.httpBehavior.retryDelay = time.Millisecond
 	return &scimClient{
-		httpBehavior: d.httpBehavior, base: server.URL, token: seal.NewSecret("secret"), httpClient: newHTTPClient(4), slots: make(chan struct{}, 4),
+		httpBehavior: d.httpBehavior, base: server.URL, token: seal.NewSecret("secret"), httpClient: newHTTPClient(4),
+		slots:   make(chan struct{}, 4),
 		maxWait: 20 * time.Millisecond, stats: &requestStats{counts: make(map[countKey]int)},
 	}
 }
@@ -53,7 +54,8 @@ func respondWith(code int, headers ...string) http.HandlerFunc {
 func dropConnection(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
 func TestClient_retriesTemporaryFailures(t *testing.T) {
-	busy, down := respondWith(429, "Retry-After", "1"), respondWith(503, "Retry-After", "1")
+	busy := respondWith(429, "Retry-After", "1")
+	down := respondWith(503, "Retry-After", "1")
 	for _, c := range []struct {
 		name     string
 		method   string
@@ -74,7 +76,8 @@ func TestClient_retriesTemporaryFailures(t *testing.T) {
 			var calls atomic.Int64
 			client := newTestClient(t, "entra", handlerSequence(&calls, c.handlers...))
 			resp, err := client.send(t.Context(), request{method: c.method, path: "/Users/1", body: resource{}})
-			if calls.Load() != c.calls || resp.status != c.status || resp.retried != c.retried || errors.Is(err, errUnavailable) != (c.status == 0) {
+			if calls.Load() != c.calls || resp.status != c.status || resp.retried != c.retried ||
+				errors.Is(err, errUnavailable) != (c.status == 0) {
 				t.Errorf("%d requests, status %d (retried %t), error %v", calls.Load(), resp.status, resp.retried, err)
 			}
 			if got := int64(client.stats.requestCount()); got != c.calls {
@@ -101,15 +104,19 @@ func TestClient_computesBackoff(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		client := &scimClient{httpBehavior: d.httpBehavior, maxWait: time.Hour}
-		if err := client.waitForRetry(ctx, c.attempt, c.retryAfter); !errors.Is(err, context.Canceled) || time.Since(start) > time.Second {
+		if err := client.waitForRetry(ctx, c.attempt, c.retryAfter); !errors.Is(err, context.Canceled) ||
+			time.Since(start) > time.Second {
 			t.Errorf("%s keeps waiting after the context is canceled: %v", c.dialect, err)
 		}
 		if got := client.backoff(c.attempt, c.retryAfter); got != c.want {
-			t.Errorf("%s waits %s before attempt %d with Retry-After %s, want %s", c.dialect, got, c.attempt+1, c.retryAfter, c.want)
+			t.Errorf("%s waits %s before attempt %d with Retry-After %s, want %s", c.dialect, got, c.attempt+1,
+				c.retryAfter, c.want)
 		}
 	}
 	client := &scimClient{httpBehavior: httpBehavior{throttleDelay: 5 * time.Minute}}
-	for header, want := range map[string]time.Duration{"3": 3 * time.Second, "": 5 * time.Minute, "Wed, 21 Oct 2026 07:28:00 GMT": 5 * time.Minute} {
+	for header, want := range map[string]time.Duration{
+		"3": 3 * time.Second, "": 5 * time.Minute, "Wed, 21 Oct 2026 07:28:00 GMT": 5 * time.Minute,
+	} {
 		if got := client.parseRetryAfter(429, http.Header{"Retry-After": {header}}); got != want {
 			t.Errorf("Retry-After %q is %s, not %s", header, got, want)
 		}
@@ -119,7 +126,8 @@ func TestClient_computesBackoff(t *testing.T) {
 func TestClient_retriesAfterTimeout(t *testing.T) {
 	var calls atomic.Int64
 	release := make(chan struct{})
-	w := newTestClient(t, "auth0", handlerSequence(&calls, func(w http.ResponseWriter, r *http.Request) { <-release }, respondWith(200)))
+	w := newTestClient(t, "auth0",
+		handlerSequence(&calls, func(w http.ResponseWriter, r *http.Request) { <-release }, respondWith(200)))
 	t.Cleanup(func() { close(release) }) // runs before the server is closed
 	w.timeout = 30 * time.Millisecond
 	if a, err := w.send(t.Context(), newGet("/Users/1")); err != nil || a.status != 200 || !a.retried || calls.Load() != 2 {
@@ -135,12 +143,22 @@ func TestClient_sendsDialectHeaders(t *testing.T) {
 		want       map[string]string
 		wantAbsent []string
 	}{
-		{"entra", newPost(usersPath, resource{}), map[string]string{"Content-Type": "application/scim+json; charset=utf-8"}, []string{"User-Agent"}},
-		{"entra", newGet(usersPath), map[string]string{"Accept": "application/scim+json"}, []string{"User-Agent", "Content-Type"}},
+		{
+			"entra", newPost(usersPath, resource{}),
+			map[string]string{"Content-Type": "application/scim+json; charset=utf-8"}, []string{"User-Agent"},
+		},
+		{
+			"entra", newGet(usersPath), map[string]string{"Accept": "application/scim+json"},
+			[]string{"User-Agent", "Content-Type"},
+		},
 		{"okta", newGet(usersPath), map[string]string{
-			"User-Agent": "Okta SCIM Client 1.0.0", "Content-Type": "application/scim+json; charset=utf-8", "Accept-Charset": "utf-8",
+			"User-Agent": "Okta SCIM Client 1.0.0", "Content-Type": "application/scim+json; charset=utf-8",
+			"Accept-Charset": "utf-8",
 		}, nil},
-		{"onelogin", newPut("/Users/1", resource{}), map[string]string{"Accept": "application/json", "Content-Type": "application/json"}, nil},
+		{
+			"onelogin", newPut("/Users/1", resource{}),
+			map[string]string{"Accept": "application/json", "Content-Type": "application/json"}, nil,
+		},
 		{"auth0", newDelete("/Users/1"), map[string]string{"Content-Type": "application/scim+json"}, nil},
 	} {
 		var got http.Header
@@ -203,7 +221,8 @@ func TestRun_failsEarly(t *testing.T) {
 	t.Cleanup(unauthorized.Close)
 	d, _ := FindDialect("auth0")
 	for name, base := range map[string]string{
-		"connection refused": "http://" + closed.Addr().String(), "wrong token": unauthorized.URL, "no address": "us.example.com", "nothing": "",
+		"connection refused": "http://" + closed.Addr().String(), "wrong token": unauthorized.URL,
+		"no address": "us.example.com", "nothing": "",
 	} {
 		report, err := Run(t.Context(), Config{Dialect: d, Base: base, Users: 3, Token: seal.NewSecret("x")})
 		if err == nil || report == nil || report.Equal {

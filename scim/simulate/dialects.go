@@ -51,7 +51,12 @@ const (
 // defaultHTTPBehavior returns the behavior that is assumed for IdPs that do not document their timeouts and retries.
 func defaultHTTPBehavior(userAgent string) httpBehavior {
 	return httpBehavior{
-		userAgent: userAgent, accept: mediaSCIM, contentType: mediaSCIM, timeout: 30 * time.Second, maxAttempts: 4, retryDelay: 500 * time.Millisecond,
+		userAgent:   userAgent,
+		accept:      mediaSCIM,
+		contentType: mediaSCIM,
+		timeout:     30 * time.Second,
+		maxAttempts: 4,
+		retryDelay:  500 * time.Millisecond,
 	}
 }
 
@@ -80,12 +85,19 @@ func entra() Dialect {
 		Quirks:       "capitalizes operations, sends \"False\" for false, uses filtered paths for values that do not exist yet, sends no User-Agent, removes members by a list of values, sends one PATCH per membership, looks up resources before creating them and reads them before updating them",
 		httpBehavior: m, connectionTest: probeEntra,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
-			externalID: guidExternalID, encodeActive: jsonBoolean, decorate: decorateEntraUser, read: readsByID, update: patchEntraUser,
-			find: lookup{attr: "userName", operator: "eq", beforeCreate: true},
+			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
+				profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
+			externalID:   guidExternalID,
+			encodeActive: jsonBoolean,
+			decorate:     decorateEntraUser,
+			read:         readsByID,
+			update:       patchEntraUser,
+			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
 		},
 		groups: &groupBehavior{
-			find:       lookup{attr: "displayName", operator: "eq", beforeCreate: true, query: []parameter{{"excludedAttributes", "members"}}},
+			find: lookup{
+				attr: "displayName", operator: "eq", beforeCreate: true, query: []parameter{{"excludedAttributes", "members"}},
+			},
 			readsFirst: true, readQuery: []parameter{{"excludedAttributes", "members"}},
 			create: createEntraGroup, update: updateEntraGroup, batchSize: 100, requestPerMember: true,
 		},
@@ -100,7 +112,8 @@ func decorateEntraUser(r resource) {
 
 func entraCompliant() Dialect {
 	d := entra()
-	d.Name, d.Title = "entra-compliant", "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
+	d.Name = "entra-compliant"
+	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
 	d.Quirks = "uses lowercase operations and JSON booleans, sends one object without a path whose keys are dotted names and URNs, removes members by a filtered path"
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
@@ -112,16 +125,30 @@ func okta() Dialect {
 		Name: "okta", Title: "Okta, catalog application", Concurrency: 8,
 		Quirks: "sends a placeholder password on every create, uses PUT for the profile and a PATCH without a path for the status, never deletes users, includes the group name in every Group Push update, imports page by page, understands Retry-After only in whole seconds",
 		httpBehavior: httpBehavior{
-			userAgent: "Okta SCIM Client 1.0.0", accept: mediaSCIM, contentType: mediaSCIM + charsetUTF8, alwaysContentType: true,
-			headers: []parameter{{"Accept-Charset", "utf-8"}, {"Accept-Encoding", "gzip,deflate"}},
-			timeout: 60 * time.Second, maxAttempts: 10, retryDelay: 500 * time.Millisecond, throttleDelay: 5 * time.Minute,
+			userAgent:         "Okta SCIM Client 1.0.0",
+			accept:            mediaSCIM,
+			contentType:       mediaSCIM + charsetUTF8,
+			alwaysContentType: true,
+			headers:           []parameter{{"Accept-Charset", "utf-8"}, {"Accept-Encoding", "gzip,deflate"}},
+			timeout:           60 * time.Second,
+			maxAttempts:       10,
+			retryDelay:        500 * time.Millisecond,
+			throttleDelay:     5 * time.Minute,
 		},
 		connectionTest: probeOkta,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work"), localeAttr()}, profileAttrs(), employmentAttrs()),
-			externalID: prefixedExternalID("00u"), encodeActive: jsonBoolean, decorate: decorateOktaUser, update: updateOktaUser,
-			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100},
-			neverDeletes: true, clears: true, listsAll: true,
+			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work"), localeAttr()}, profileAttrs(),
+				employmentAttrs()),
+			externalID:   prefixedExternalID("00u"),
+			encodeActive: jsonBoolean,
+			decorate:     decorateOktaUser,
+			update:       updateOktaUser,
+			find: lookup{
+				attr: "userName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100,
+			},
+			neverDeletes: true,
+			clears:       true,
+			listsAll:     true,
 		},
 		groups: &groupBehavior{
 			find:   lookup{attr: "displayName", operator: "eq", beforeCreate: true, query: pageParams(1, 100), pageSize: 100},
@@ -138,7 +165,8 @@ func decorateOktaUser(r resource) {
 
 func oktaWizard() Dialect {
 	d := okta()
-	d.Name, d.Title = "okta-wizard", "Okta, application from the integration wizard"
+	d.Name = "okta-wizard"
+	d.Title = "Okta, application from the integration wizard"
 	d.Quirks = "makes every change, including deactivation, with a GET and then a PUT of the whole user, or of the whole group with all its members"
 	d.users.update, d.users.read = replaceUser, readsByID
 	d.groups.update, d.groups.readsFirst = replaceGroup, true
@@ -147,19 +175,31 @@ func oktaWizard() Dialect {
 
 func oneLogin() Dialect {
 	m := defaultHTTPBehavior("")
-	m.accept, m.contentType, m.spaceAsPlus = mediaJSON, mediaJSON, true
+	m.accept = mediaJSON
+	m.contentType = mediaJSON
+	m.spaceAsPlus = true
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
 		Quirks:       "uses a template with \"true\" for true, \"\" for missing values, a null id and SCIM 1 schema URNs; sends plain application/json, leaves a trailing ? in PUT URLs, lists all groups first",
 		httpBehavior: m, connectionTest: probeOneLogin,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs(), []attribute{managerAttr()}),
-			externalID: prefixedExternalID(""), encodeActive: stringBoolean, sendsEmpty: true, decorate: decorateOneLoginUser, read: readsByID,
-			update: replaceUserFromTemplate, clears: true,
-			find: lookup{attr: "userName", operator: "eq", beforeCreate: true, pageSize: 100},
+			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
+				employmentAttrs(), []attribute{managerAttr()}),
+			externalID:   prefixedExternalID(""),
+			encodeActive: stringBoolean,
+			sendsEmpty:   true,
+			decorate:     decorateOneLoginUser,
+			read:         readsByID,
+			update:       replaceUserFromTemplate,
+			clears:       true,
+			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true, pageSize: 100},
 		},
 		groups: &groupBehavior{
-			find: lookup{attr: "displayName", pageSize: 100}, create: createGroupWithName, update: updateOneLoginGroup, batchSize: 100, listsAll: true,
+			find:      lookup{attr: "displayName", pageSize: 100},
+			create:    createGroupWithName,
+			update:    updateOneLoginGroup,
+			batchSize: 100,
+			listsAll:  true,
 		},
 	}
 }
@@ -175,9 +215,12 @@ func jumpCloud() Dialect {
 		Quirks:       "creates and deletes a user and a group in its connection test, sends one operation per attribute, adds existing members again, deactivates users before deleting them",
 		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: probeJumpCloud,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
-			externalID: prefixedExternalID("jc-"), encodeActive: jsonBoolean, decorate: withSchemas(userSchema, enterpriseSchema), update: patchByPath,
-			find: lookup{attr: "userName", operator: "eq", beforeCreate: true},
+			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
+			externalID:   prefixedExternalID("jc-"),
+			encodeActive: jsonBoolean,
+			decorate:     withSchemas(userSchema, enterpriseSchema),
+			update:       patchByPath,
+			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
 		},
 		groups: &groupBehavior{
 			find:   lookup{attr: "displayName", operator: "eq", beforeCreate: true},
@@ -192,9 +235,12 @@ func google() Dialect {
 		Quirks:       "provisions only users, not groups",
 		httpBehavior: defaultHTTPBehavior("Google-Auto-Provisioning"), connectionTest: probeGoogle,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
-			externalID: prefixedExternalID("1"), encodeActive: jsonBoolean, decorate: withSchemas(userSchema), update: patchByPath,
-			find: lookup{attr: "userName", operator: "eq", beforeCreate: true},
+			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs()),
+			externalID:   prefixedExternalID("1"),
+			encodeActive: jsonBoolean,
+			decorate:     withSchemas(userSchema),
+			update:       patchByPath,
+			find:         lookup{attr: "userName", operator: "eq", beforeCreate: true},
 		},
 	}
 }
@@ -209,12 +255,19 @@ func keycloak() Dialect {
 		},
 		connectionTest: probeServiceProviderConfig,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
-			externalID: guidExternalID, encodeActive: jsonBoolean, decorate: withSchemas(userSchema), update: updateKeycloakUser,
-			find: lookup{attr: "userName", pageSize: 100},
+			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}),
+			externalID:   guidExternalID,
+			encodeActive: jsonBoolean,
+			decorate:     withSchemas(userSchema),
+			update:       updateKeycloakUser,
+			find:         lookup{attr: "userName", pageSize: 100},
 		},
 		groups: &groupBehavior{
-			find: lookup{attr: "displayName", pageSize: 100}, create: createGroupWithMemberRefs, createsWithMembers: true, update: updateKeycloakGroup, batchSize: 100,
+			find:               lookup{attr: "displayName", pageSize: 100},
+			create:             createGroupWithMemberRefs,
+			createsWithMembers: true,
+			update:             updateKeycloakGroup,
+			batchSize:          100,
 		},
 	}
 }
@@ -232,7 +285,10 @@ func authentik() Dialect {
 			find: lookup{attr: "userName", operator: "eq"},
 		},
 		groups: &groupBehavior{
-			find: lookup{attr: "displayName", operator: "eq"}, readsFirst: true, create: createGroupWithExternalID, update: updateAuthentikGroup,
+			find:       lookup{attr: "displayName", operator: "eq"},
+			readsFirst: true,
+			create:     createGroupWithExternalID,
+			update:     updateAuthentikGroup,
 		},
 	}
 }
@@ -242,15 +298,25 @@ func auth0() Dialect {
 		Name: "auth0", Title: "Auth0, outbound SCIM event stream", Concurrency: 8,
 		Quirks: "times out after 1.5 seconds, retries once after 250 ms regardless of Retry-After, then redelivers the event later; finds users only by externalId; provisions no groups; sends Content-Type on requests without a body",
 		httpBehavior: httpBehavior{
-			userAgent: "node", accept: mediaSCIM, contentType: mediaSCIM, alwaysContentType: true, timeout: 1500 * time.Millisecond, maxAttempts: 2,
-			retryDelay: 250 * time.Millisecond, ignoresRetryAfter: true,
+			userAgent:         "node",
+			accept:            mediaSCIM,
+			contentType:       mediaSCIM,
+			alwaysContentType: true,
+			timeout:           1500 * time.Millisecond,
+			maxAttempts:       2,
+			retryDelay:        250 * time.Millisecond,
+			ignoresRetryAfter: true,
 		},
 		connectionTest: probeAuth0,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs()),
-			externalID: prefixedExternalID("auth0|"), encodeActive: jsonBoolean, decorate: withSchemas(userSchema), read: readsByLookup,
-			update: replaceUser, clears: true,
-			find: lookup{attr: "externalId", operator: "eq"},
+			mapping:      slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")}, profileAttrs()),
+			externalID:   prefixedExternalID("auth0|"),
+			encodeActive: jsonBoolean,
+			decorate:     withSchemas(userSchema),
+			read:         readsByLookup,
+			update:       replaceUser,
+			clears:       true,
+			find:         lookup{attr: "externalId", operator: "eq"},
 		},
 	}
 }
@@ -261,12 +327,19 @@ func ping() Dialect {
 		Quirks:       "capitalizes filter operators, uses PUT for all updates, finds a group by listing all groups",
 		httpBehavior: defaultHTTPBehavior("PingFederate"), connectionTest: probePing,
 		users: userBehavior{
-			mapping:    slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
-			externalID: prefixedExternalID(""), encodeActive: jsonBoolean, decorate: withSchemas(userSchema, enterpriseSchema), update: replaceUser, clears: true,
-			find: lookup{attr: "userName", operator: "Eq", beforeCreate: true},
+			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
+			externalID:   prefixedExternalID(""),
+			encodeActive: jsonBoolean,
+			decorate:     withSchemas(userSchema, enterpriseSchema),
+			update:       replaceUser,
+			clears:       true,
+			find:         lookup{attr: "userName", operator: "Eq", beforeCreate: true},
 		},
 		groups: &groupBehavior{
-			find: lookup{attr: "displayName", beforeCreate: true, pageSize: 100}, create: createEmptyGroup, update: replaceGroup, batchSize: 100,
+			find:      lookup{attr: "displayName", beforeCreate: true, pageSize: 100},
+			create:    createEmptyGroup,
+			update:    replaceGroup,
+			batchSize: 100,
 		},
 	}
 }
@@ -282,7 +355,11 @@ func pocketID() Dialect {
 			find: lookup{attr: "externalId", pageSize: 1000}, listsAll: true,
 		},
 		groups: &groupBehavior{
-			find: lookup{attr: "externalId", pageSize: 1000}, create: createGroupWithMembers, createsWithMembers: true, update: replaceGroup, listsAll: true,
+			find:               lookup{attr: "externalId", pageSize: 1000},
+			create:             createGroupWithMembers,
+			createsWithMembers: true,
+			update:             replaceGroup,
+			listsAll:           true,
 		},
 	}
 }

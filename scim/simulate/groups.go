@@ -90,11 +90,15 @@ func createGroupWithExternalID(g groupState) request {
 }
 
 func createGroupWithMembers(g groupState) request {
-	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID, "members": membersWithID(g.members)}))
+	return newPost(groupsPath, withGroupSchema(resource{
+		"displayName": g.name, "externalId": g.externalID, "members": membersWithID(g.members),
+	}))
 }
 
 func createGroupWithMemberRefs(g groupState) request {
-	return newPost(groupsPath, withGroupSchema(resource{"displayName": g.name, "externalId": g.externalID, "members": membersWithRef(g.members)}))
+	return newPost(groupsPath, withGroupSchema(resource{
+		"displayName": g.name, "externalId": g.externalID, "members": membersWithRef(g.members),
+	}))
 }
 
 // entraMember is a group member as Entra sends it, with a null $ref.

@@ -18,7 +18,9 @@ var (
 		"Account Manager", "Analyst", "Bürokauffrau", "Controller", "Designer", "Director, Sales & Service", "Engineer",
 		"Head of \"Special\" Projects", "Intern", "Nurse", "Recruiter", "Teacher", "Warehouse Clerk",
 	}
-	departments = []string{"Customer Care", "Engineering", "Finance", "HR & Payroll", "Legal", "Marketing", "R&D", "Sales", "Support"}
-	locales     = []string{"cs-CZ", "de-DE", "en-GB", "en-US", "es-ES", "fr-FR", "ja-JP", "pl-PL", "tr-TR"}
-	cities      = []string{"Berlin", "Kraków", "Lagos", "Lima", "London", "New York", "Osaka", "São Paulo", "Sydney", "Zürich"}
+	departments = []string{
+		"Customer Care", "Engineering", "Finance", "HR & Payroll", "Legal", "Marketing", "R&D", "Sales", "Support",
+	}
+	locales = []string{"cs-CZ", "de-DE", "en-GB", "en-US", "es-ES", "fr-FR", "ja-JP", "pl-PL", "tr-TR"}
+	cities  = []string{"Berlin", "Kraków", "Lagos", "Lima", "London", "New York", "Osaka", "São Paulo", "Sydney", "Zürich"}
 )

@@ -39,7 +39,9 @@ func (s *session) runPhase(ctx context.Context, name string, tasks []task) error
 		return nil
 	}
 	p := Phase{Name: name, Objects: len(tasks)}
-	start, requests, done := time.Now(), s.client.stats.requestCount(), 0
+	start := time.Now()
+	requests := s.client.stats.requestCount()
+	done := 0
 	s.Progress(Progress{name, 0, len(tasks)})
 	attempts := maxRounds
 	if !s.connected { // the connection test is not retried, as with the IdP's test button

@@ -33,14 +33,16 @@ func probeEntra(domain string) []probeStep {
 	guid := guidExternalID(1, len(domain))
 	return []probeStep{
 		expectEmptyList(newGet(usersPath, eqFilter("userName", "AzureAD_Test-"+guid))),
-		expectEmptyList(newGet(groupsPath, parameter{"excludedAttributes", "members"}, eqFilter("displayName", "AzureAD_Test-"+guid))),
+		expectEmptyList(newGet(groupsPath, parameter{"excludedAttributes", "members"},
+			eqFilter("displayName", "AzureAD_Test-"+guid))),
 		expectOK(newGet("/Schemas")),
 	}
 }
 
 func probeOkta(domain string) []probeStep {
 	return []probeStep{
-		expectEmptyList(newGet(usersPath, append([]parameter{eqFilter("userName", unusedUserName(domain))}, pageParams(1, 100)...)...)),
+		expectEmptyList(newGet(usersPath,
+			append([]parameter{eqFilter("userName", unusedUserName(domain))}, pageParams(1, 100)...)...)),
 		expectOK(newGet(usersPath, pageParams(1, 100)...)),
 		expectOK(newGet(groupsPath, pageParams(1, 100)...)),
 	}
@@ -88,7 +90,10 @@ func probeJumpCloud(domain string) []probeStep {
 		{wantStatus: []int{http.StatusOK}, request: func(ids map[string]string) request {
 			return newPut(userPath(ids["user"]), user("Test2", false))
 		}},
-		{wantStatus: deleteStatuses, request: func(ids map[string]string) request { return newDelete(groupPath(ids["group"])) }},
+		{
+			wantStatus: deleteStatuses,
+			request:    func(ids map[string]string) request { return newDelete(groupPath(ids["group"])) },
+		},
 		{wantStatus: deleteStatuses, request: func(ids map[string]string) request { return newDelete(userPath(ids["user"])) }},
 	}
 }
@@ -111,5 +116,7 @@ func probePing(domain string) []probeStep {
 }
 
 func probePocketID(string) []probeStep {
-	return []probeStep{expectOK(newGet(usersPath, pageParams(1, 1000)...)), expectOK(newGet(groupsPath, pageParams(1, 1000)...))}
+	return []probeStep{
+		expectOK(newGet(usersPath, pageParams(1, 1000)...)), expectOK(newGet(groupsPath, pageParams(1, 1000)...)),
+	}
 }

@@ -9,8 +9,10 @@ import (
 // newFullPerson returns a person with all attributes set, including special characters that must be preserved.
 func newFullPerson() *Person {
 	return &Person{
-		Key: 1, Given: "Žofie", Family: `O'Brien "Zoe"`, UserName: "zofie+o'brien1@x.example", ExternalID: "ext-1", Title: "R&D",
-		Department: "Finance", Phone: "+1", Mobile: "+2", EmployeeNumber: "E1", Locale: "cs-CZ", Active: true, managerID: "boss",
+		Key: 1, Given: "Žofie", Family: `O'Brien "Zoe"`, UserName: "zofie+o'brien1@x.example", ExternalID: "ext-1",
+		Title:      "R&D",
+		Department: "Finance", Phone: "+1", Mobile: "+2", EmployeeNumber: "E1", Locale: "cs-CZ", Active: true,
+		managerID: "boss",
 	}
 }
 
@@ -51,7 +53,11 @@ const patchPrefix = `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"
 func TestUpdateUser_matchesDialectFormat(t *testing.T) {
 	before := Person{Given: "A", Family: "B", UserName: "a@x", ExternalID: "e", Active: true, Department: "D1"}
 	after := before
-	after.Active, after.Title, after.UserName, after.Department, after.managerID = false, "T", "b@x", "D2", "boss"
+	after.Active = false
+	after.Title = "T"
+	after.UserName = "b@x"
+	after.Department = "D2"
+	after.managerID = "boss"
 	deactivated := before
 	deactivated.Active = false
 	for _, c := range []struct {
@@ -64,16 +70,28 @@ func TestUpdateUser_matchesDialectFormat(t *testing.T) {
 			`{"op":"Replace","path":"emails[type eq \"work\"].value","value":"b@x"},{"op":"Add","path":"title","value":"T"},` +
 			`{"op":"Replace","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department","value":"D2"},` +
 			`{"op":"Add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager","value":"boss"}]}`}},
-		{"entra-compliant", after, []string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","path":"active","value":false},` +
-			`{"op":"replace","path":"emails[type eq \"work\"].value","value":"b@x"},{"op":"add","path":"title","value":"T"},` +
-			`{"op":"add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager","value":"boss"},` +
-			`{"op":"replace","value":{"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department":"D2","userName":"b@x"}}]}`}},
+		{
+			"entra-compliant", after,
+			[]string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","path":"active","value":false},` +
+				`{"op":"replace","path":"emails[type eq \"work\"].value","value":"b@x"},{"op":"add","path":"title","value":"T"},` +
+				`{"op":"add","path":"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:manager","value":"boss"},` +
+				`{"op":"replace","value":{"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User:department":"D2","userName":"b@x"}}]}`},
+		},
 		{"okta", deactivated, []string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","value":{"active":false}}]}`}},
-		{"jumpcloud", deactivated, []string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","path":"active","value":false}]}`}},
-		{"keycloak", deactivated, []string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","path":"active","value":"false"}]}`}},
-		{"pocket-id", deactivated, []string{`PUT /Users/7 {"active":false,"displayName":"A B","emails":[{"primary":true,"type":"work","value":"a@x"}],` +
-			`"externalId":"e","id":"7","name":{"familyName":"B","givenName":"A"},` +
-			`"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a@x"}`}},
+		{
+			"jumpcloud", deactivated,
+			[]string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","path":"active","value":false}]}`},
+		},
+		{
+			"keycloak", deactivated,
+			[]string{`PATCH /Users/7 ` + patchPrefix + `[{"op":"replace","path":"active","value":"false"}]}`},
+		},
+		{
+			"pocket-id", deactivated,
+			[]string{`PUT /Users/7 {"active":false,"displayName":"A B","emails":[{"primary":true,"type":"work","value":"a@x"}],` +
+				`"externalId":"e","id":"7","name":{"familyName":"B","givenName":"A"},` +
+				`"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a@x"}`},
+		},
 		{"onelogin", deactivated, []string{`PUT /Users/7? {"active":"false","displayName":"A B",` +
 			`"emails":[{"primary":true,"type":"work","value":"a@x"}],"externalId":"e","id":null,` +
 			`"name":{"familyName":"B","givenName":"A"},"phoneNumbers":[{"type":"work","value":""},{"type":"mobile","value":""}],` +
@@ -84,7 +102,9 @@ func TestUpdateUser_matchesDialectFormat(t *testing.T) {
 		d, _ := FindDialect(c.dialect)
 		m := d.users.mapping
 		var got []string
-		for _, r := range d.users.update(userChange{behavior: &d.users, id: "7", after: personValues(m, &c.after), before: personValues(m, &before)}) {
+		for _, r := range d.users.update(userChange{
+			behavior: &d.users, id: "7", after: personValues(m, &c.after), before: personValues(m, &before),
+		}) {
 			got = append(got, formatRequest(t, r))
 		}
 		assertRequests(t, c.dialect, got, c.want)
@@ -92,9 +112,12 @@ func TestUpdateUser_matchesDialectFormat(t *testing.T) {
 }
 
 func TestUpdateGroup_matchesDialectFormat(t *testing.T) {
-	a, b, x := memberRef{"a", "Ann"}, memberRef{"b", "Bob"}, memberRef{"x", "Xan"}
+	a := memberRef{"a", "Ann"}
+	b := memberRef{"b", "Bob"}
+	x := memberRef{"x", "Xan"}
 	change := groupChange{
-		groupState: groupState{"Eng", "g-1", []memberRef{a, b}}, id: "9", renamed: true, added: []memberRef{b}, removed: []memberRef{x}, batchSize: 100,
+		groupState: groupState{"Eng", "g-1", []memberRef{a, b}}, id: "9", renamed: true, added: []memberRef{b},
+		removed: []memberRef{x}, batchSize: 100,
 	}
 	for _, c := range []struct {
 		dialect string
@@ -111,7 +134,8 @@ func TestUpdateGroup_matchesDialectFormat(t *testing.T) {
 			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"remove","path":"members[value eq \"x\"]"}]}`,
 		}},
 		{"okta", []string{
-			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"replace","value":{"displayName":"Eng","id":"9"}},{"op":"remove","path":"members[value eq \"x\"]"}]}`,
+			`PATCH /Groups/9 ` + patchPrefix +
+				`[{"op":"replace","value":{"displayName":"Eng","id":"9"}},{"op":"remove","path":"members[value eq \"x\"]"}]}`,
 			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"add","path":"members","value":[{"value":"b","display":"Bob"}]}]}`,
 		}},
 		{"okta-wizard", []string{`PUT /Groups/9 {"displayName":"Eng","externalId":"g-1","id":"9",` +
@@ -122,12 +146,15 @@ func TestUpdateGroup_matchesDialectFormat(t *testing.T) {
 			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"remove","path":"members","value":[{"value":"x"}]}]}`,
 		}},
 		{"authentik", []string{
-			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"replace","value":{"displayName":"Eng","externalId":"g-1","id":"9","schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"]}}]}`,
-			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"add","path":"members","value":[{"value":"b"}]},{"op":"remove","path":"members","value":[{"value":"x"}]}]}`,
+			`PATCH /Groups/9 ` + patchPrefix +
+				`[{"op":"replace","value":{"displayName":"Eng","externalId":"g-1","id":"9","schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"]}}]}`,
+			`PATCH /Groups/9 ` + patchPrefix +
+				`[{"op":"add","path":"members","value":[{"value":"b"}]},{"op":"remove","path":"members","value":[{"value":"x"}]}]}`,
 		}},
 		{"keycloak", []string{
 			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"replace","path":"displayName","value":"Eng"}]}`,
-			`PATCH /Groups/9 ` + patchPrefix + `[{"op":"replace","path":"members","value":[{"value":"a","$ref":"Users/a"},{"value":"b","$ref":"Users/b"}]}]}`,
+			`PATCH /Groups/9 ` + patchPrefix +
+				`[{"op":"replace","path":"members","value":[{"value":"a","$ref":"Users/a"},{"value":"b","$ref":"Users/b"}]}]}`,
 		}},
 	} {
 		d, _ := FindDialect(c.dialect)
@@ -189,7 +216,8 @@ func TestDialects_areComplete(t *testing.T) {
 			t.Errorf("%q is incomplete or a duplicate", d.Name)
 		}
 		seen[d.Name] = true
-		if m := d.httpBehavior; m.maxAttempts < 2 || m.timeout == 0 || m.retryDelay == 0 || m.accept == "" || m.contentType == "" {
+		if m := d.httpBehavior; m.maxAttempts < 2 || m.timeout == 0 || m.retryDelay == 0 || m.accept == "" ||
+			m.contentType == "" {
 			t.Errorf("%s: HTTP behavior %+v is incomplete", d.Name, m)
 		}
 		lookups := []lookup{d.users.find}

@@ -100,8 +100,9 @@ func TestRoster_generatesEveryKindOfChange(t *testing.T) {
 			a, b := &before.People[i], &after.People[i]
 			for kind, occurred := range map[string]bool{
 				"renamed": a.UserName != b.UserName, "promoted": a.Title != b.Title, "suspended": a.Active && !b.Active,
-				"restored": !a.Active && b.Active && !a.Deleted, "deleted": !a.Deleted && b.Deleted, "came back": a.Deleted && !b.Deleted,
-				"moved": a.Manager != b.Manager,
+				"restored": !a.Active && b.Active && !a.Deleted, "deleted": !a.Deleted && b.Deleted,
+				"came back": a.Deleted && !b.Deleted,
+				"moved":     a.Manager != b.Manager,
 			} {
 				if occurred {
 					counts[kind]++
@@ -112,7 +113,8 @@ func TestRoster_generatesEveryKindOfChange(t *testing.T) {
 			a, b := &before.Teams[i], &after.Teams[i]
 			for kind, occurred := range map[string]bool{
 				"team renamed": a.Name != b.Name, "dissolved": !a.Deleted && b.Deleted,
-				"joined": len(setDifference(b.Members, a.Members)) > 0, "left": !b.Deleted && len(setDifference(a.Members, b.Members)) > 0,
+				"joined": len(setDifference(b.Members, a.Members)) > 0,
+				"left":   !b.Deleted && len(setDifference(a.Members, b.Members)) > 0,
 			} {
 				if occurred {
 					counts[kind]++

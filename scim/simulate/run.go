@@ -125,8 +125,14 @@ func newSession(c Config) (*session, error) {
 			externalID: c.Dialect.users.externalID, deletes: !c.Dialect.users.neverDeletes, clears: c.Dialect.users.clears,
 		},
 		client: &scimClient{
-			httpBehavior: c.Dialect.httpBehavior, base: c.Base, token: c.Token, httpClient: c.Client, slots: make(chan struct{}, c.Concurrency),
-			limiter: newRateLimiter(c.Rate), maxWait: c.MaxWait, stats: &requestStats{counts: make(map[countKey]int)},
+			httpBehavior: c.Dialect.httpBehavior,
+			base:         c.Base,
+			token:        c.Token,
+			httpClient:   c.Client,
+			slots:        make(chan struct{}, c.Concurrency),
+			limiter:      newRateLimiter(c.Rate),
+			maxWait:      c.MaxWait,
+			stats:        &requestStats{counts: make(map[countKey]int)},
 		},
 		report: &Report{Dialect: c.Dialect.Name, Base: c.Base, Seed: c.Seed, Cycles: c.Cycles},
 	}, nil
@@ -136,7 +142,8 @@ func newSession(c Config) (*session, error) {
 // so that the token is never sent to another host.
 func newHTTPClient(concurrency int) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.MaxIdleConns, transport.MaxIdleConnsPerHost = concurrency+1, concurrency+1
+	transport.MaxIdleConns = concurrency + 1
+	transport.MaxIdleConnsPerHost = concurrency + 1
 	return &http.Client{
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

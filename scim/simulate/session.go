@@ -138,7 +138,8 @@ func (s *session) listAll(ctx context.Context, path string, count int, query ...
 		start += len(entries)
 		if total := int(body["totalResults"].(float64)); start > total || len(entries) == 0 {
 			if len(all) < total {
-				s.findings.add(KindBadResponse, r.String(), fmt.Sprintf("totalResults is %d, but the pages contain %d resources", total, len(all)))
+				s.findings.add(KindBadResponse, r.String(),
+					fmt.Sprintf("totalResults is %d, but the pages contain %d resources", total, len(all)))
 			}
 			return all, nil
 		}
@@ -174,7 +175,10 @@ func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, 
 				return r, false, err
 			}
 			if conflict {
-				return nil, false, &permanentError{KindRejected, "was rejected with status 409, but no resource exists with " + c.find.attr + " " + quote(c.key)}
+				return nil, false, &permanentError{
+					KindRejected,
+					"was rejected with status 409, but no resource exists with " + c.find.attr + " " + quote(c.key),
+				}
 			}
 		}
 		var resp response
@@ -220,7 +224,8 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 		case value == c.key, c.find.attr != "externalId" && strings.EqualFold(value, c.key):
 			matches = append(matches, e)
 		case c.find.operator != "":
-			s.findings.add(KindBadResponse, resourceName(e), "was returned for the non-matching filter "+c.find.attr+" eq "+quote(c.key))
+			s.findings.add(KindBadResponse, resourceName(e),
+				"was returned for the non-matching filter "+c.find.attr+" eq "+quote(c.key))
 		}
 	}
 	if len(matches) > 1 {

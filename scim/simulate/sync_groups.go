@@ -50,7 +50,12 @@ func (s *session) createGroup(ctx context.Context, key int) error {
 		lookupValue = t.ExternalID
 	}
 	r, created, err := s.findOrCreate(ctx, &createSpec{
-		path: groupsPath, find: &h.find, key: lookupValue, request: h.create(state), listsAll: h.listsAll, maybeCreated: &k.maybeCreated,
+		path:         groupsPath,
+		find:         &h.find,
+		key:          lookupValue,
+		request:      h.create(state),
+		listsAll:     h.listsAll,
+		maybeCreated: &k.maybeCreated,
 	})
 	if err != nil {
 		return err
@@ -181,7 +186,8 @@ func (s *session) refreshGroup(ctx context.Context, key int) error {
 	}
 	name := stringAttr(r, "displayName")
 	if k.confirmed && name != k.name {
-		s.findings.add(KindMismatch, t.Name, "has the name "+quote(name)+" in the GET before an update, instead of "+quote(k.name))
+		s.findings.add(KindMismatch, t.Name,
+			"has the name "+quote(name)+" in the GET before an update, instead of "+quote(k.name))
 	}
 	k.name = name
 	if len(h.readQuery) > 0 { // the query excludes the members

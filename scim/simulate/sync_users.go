@@ -84,7 +84,12 @@ func (s *session) createUser(ctx context.Context, key int) error {
 	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	want := s.desiredValues(key, false)
 	r, created, err := s.findOrCreate(ctx, &createSpec{
-		path: usersPath, find: &h.find, key: s.lookupKey(p), request: newPost(usersPath, h.fullUser(want)), listsAll: h.listsAll, maybeCreated: &k.maybeCreated,
+		path:         usersPath,
+		find:         &h.find,
+		key:          s.lookupKey(p),
+		request:      newPost(usersPath, h.fullUser(want)),
+		listsAll:     h.listsAll,
+		maybeCreated: &k.maybeCreated,
 	})
 	if err != nil {
 		return err

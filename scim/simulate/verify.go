@@ -47,7 +47,8 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 	}
 	seen := make(map[string]bool)
 	for cursor := ""; ; {
-		entries, body, err := s.listPage(ctx, newGet(usersPath, parameter{"cursor", cursor}, parameter{"count", fmt.Sprint(verifyPageSize)}))
+		entries, body, err := s.listPage(ctx,
+			newGet(usersPath, parameter{"cursor", cursor}, parameter{"count", fmt.Sprint(verifyPageSize)}))
 		if err != nil {
 			return err
 		}
@@ -68,7 +69,8 @@ func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 		delete(seen, stringAttr(e, "id"))
 	}
 	if len(seen) > 0 {
-		s.findings.add(KindExtra, "users", fmt.Sprintf("include %d that appear with cursor pagination but not with index pagination", len(seen)))
+		s.findings.add(KindExtra, "users",
+			fmt.Sprintf("include %d that appear with cursor pagination but not with index pagination", len(seen)))
 	}
 	return nil
 }
@@ -98,10 +100,13 @@ func (s *session) verifyUsers(listed []resource) {
 			continue
 		}
 		delete(byID, k.id)
-		s.reportMismatches(p.UserName, "the list of users", s.desiredValues(key, true), resourceValues(s.Dialect.users.mapping, r))
+		s.reportMismatches(p.UserName, "the list of users", s.desiredValues(key, true),
+			resourceValues(s.Dialect.users.mapping, r))
 	}
 	s.reportLeftovers(byID, func(name string) bool {
-		return slices.ContainsFunc(s.roster.People, func(p Person) bool { return !p.Deleted && strings.EqualFold(p.UserName, name) })
+		return slices.ContainsFunc(s.roster.People, func(p Person) bool {
+			return !p.Deleted && strings.EqualFold(p.UserName, name)
+		})
 	})
 }
 
@@ -174,7 +179,9 @@ func (s *session) verifyEach(ctx context.Context) error {
 	tasks = nil
 	for key := range s.roster.People {
 		if p := &s.roster.People[key]; !p.Deleted && s.people[key].id != "" {
-			tasks = append(tasks, task{p.UserName, func(ctx context.Context) error { return s.verifyUser(ctx, key, groupIDs[key]) }})
+			tasks = append(tasks, task{
+				p.UserName, func(ctx context.Context) error { return s.verifyUser(ctx, key, groupIDs[key]) },
+			})
 		}
 	}
 	return s.runPhase(ctx, "verify: users", tasks)
@@ -230,7 +237,9 @@ func (s *session) verifyUser(ctx context.Context, key int, wantGroups map[string
 		gotGroups[stringAttr(g, "value")] = true
 	}
 	if !maps.Equal(gotGroups, wantGroups) {
-		s.findings.add(KindMismatch, p.UserName, fmt.Sprintf("lists %d groups, which do not match the %d groups that have the user as a member", len(gotGroups), len(wantGroups)))
+		s.findings.add(KindMismatch, p.UserName,
+			fmt.Sprintf("lists %d groups, which do not match the %d groups that have the user as a member",
+				len(gotGroups), len(wantGroups)))
 	}
 	return nil
 }

@@ -300,7 +300,10 @@ func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 		if f.second == second {
 			return
 		}
-		f.rows, f.second, f.count, f.suppressed = append(f.rows, f.lastSuppressed), second, 1, f.suppressed-1
+		f.rows = append(f.rows, f.lastSuppressed)
+		f.second = second
+		f.count = 1
+		f.suppressed = f.suppressed - 1
 		r.buffered++
 	}
 	if f.suppressed > 0 {
@@ -341,7 +344,9 @@ func (r *Recorder) enqueueUses(endOfCycle bool) {
 		switch {
 		case due:
 			uses = append(uses, use.TokenUse)
-			use.dirty, use.isNew, use.reportedEarly = false, false, !endOfCycle
+			use.dirty = false
+			use.isNew = false
+			use.reportedEarly = !endOfCycle
 		case endOfCycle && !use.dirty && !use.reportedEarly:
 			delete(r.uses, id) // the token was idle for a whole cycle
 		case endOfCycle:

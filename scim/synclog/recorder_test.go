@@ -35,7 +35,8 @@ func newSpyLedger(t testing.TB, organizations ...directory.OrganizationID) *spyL
 	})
 	for _, org := range organizations {
 		a.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
-			Slug: string(org), Name: string(org), Profile: directory.ProfileInterop, RootEmail: "root@" + string(org) + ".example",
+			Slug: string(org), Name: string(org), Profile: directory.ProfileInterop,
+			RootEmail: "root@" + string(org) + ".example",
 		}})
 	}
 	return a
@@ -73,10 +74,15 @@ func newManualRecorder(t testing.TB, organizations ...directory.OrganizationID) 
 }
 
 // tick flushes as Run does every second, and advances the clock by one second.
-func (s *manualRecorder) tick() { s.flush(s.t.Context(), false); s.Advance(time.Second) }
+func (s *manualRecorder) tick() {
+	s.flush(s.t.Context(), false)
+	s.Advance(time.Second)
+}
 
 func failureRow(n int) directory.SyncRow {
-	return directory.SyncRow{Status: 400, Detail: fmt.Sprintf("failure %d", n), SyncNote: directory.SyncNote{Method: directory.SyncPost}}
+	return directory.SyncRow{
+		Status: 400, Detail: fmt.Sprintf("failure %d", n), SyncNote: directory.SyncNote{Method: directory.SyncPost},
+	}
 }
 
 func TestRecorder_writesFailuresOnFlush(t *testing.T) {
@@ -93,7 +99,8 @@ func TestRecorder_writesFailuresOnFlush(t *testing.T) {
 		t.Errorf("%d commands, want one for each organization", len(commands))
 	}
 	rows := s.rows("acme")
-	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 3" || rows[0].At == 0 || !rows[0].Failed() {
+	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 3" || rows[0].At == 0 ||
+		!rows[0].Failed() {
 		t.Errorf("acme has %v", rows)
 	}
 	if len(s.rows("globex")) != 1 {
@@ -115,7 +122,8 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	s.Add("globex", failureRow(1))
 	s.tick()
 	rows := s.rows("acme")
-	if len(rows) != failuresPerSecond || rows[0].Detail != "failure 19 (and 80 more like it)" || rows[1].Detail != "failure 18" {
+	if len(rows) != failuresPerSecond || rows[0].Detail != "failure 19 (and 80 more like it)" ||
+		rows[1].Detail != "failure 18" {
 		t.Fatalf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
 	if len(s.rows("globex")) != 1 {
@@ -138,7 +146,8 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	if rows := s.rows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
 		t.Errorf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
-	if long := appendSuppressedCount(strings.Repeat("ü", 300), 7); len(long) > maxDetail || !strings.HasSuffix(long, "ü (and 7 more like it)") {
+	if long := appendSuppressedCount(strings.Repeat("ü", 300), 7); len(long) > maxDetail ||
+		!strings.HasSuffix(long, "ü (and 7 more like it)") {
 		t.Errorf("%d bytes: %s", len(long), long)
 	}
 }

@@ -35,12 +35,15 @@ func discoveryTests(number, minCount int) testRef {
 
 // cases lists the attacks by number. Test names contain these numbers, so do not renumber them.
 var cases = [...]attack{
-	1:  {"unsigned token, or signed with the public key as a shared secret", []testRef{responseTests(1, 3)}},
-	2:  {"token signed with the key of another tenant's provider under the same kid", []testRef{responseTests(2, 4)}},
-	3:  {"keys that are weak, meant for encryption, or for another algorithm", []testRef{responseTests(3, 3)}},
-	4:  {"issuer that differs by slash, letter case or tenant", []testRef{responseTests(4, 3), discoveryTests(4, 2)}},
-	5:  {"audience or authorized party is another client", []testRef{responseTests(5, 4)}},
-	6:  {"nonce that is missing, wrong, or from another browser", []testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceOfAnotherBrowser", 1}}},
+	1: {"unsigned token, or signed with the public key as a shared secret", []testRef{responseTests(1, 3)}},
+	2: {"token signed with the key of another tenant's provider under the same kid", []testRef{responseTests(2, 4)}},
+	3: {"keys that are weak, meant for encryption, or for another algorithm", []testRef{responseTests(3, 3)}},
+	4: {"issuer that differs by slash, letter case or tenant", []testRef{responseTests(4, 3), discoveryTests(4, 2)}},
+	5: {"audience or authorized party is another client", []testRef{responseTests(5, 4)}},
+	6: {
+		"nonce that is missing, wrong, or from another browser",
+		[]testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceOfAnotherBrowser", 1}},
+	},
 	7:  {"token from the future, from long ago, or without timestamps", []testRef{responseTests(7, 6)}},
 	8:  {"subject missing, empty, too long or a number", []testRef{responseTests(8, 4)}},
 	9:  {"duplicate claims, or claim names with look-alike characters", []testRef{responseTests(9, 2)}},
@@ -49,8 +52,14 @@ var cases = [...]attack{
 	12: {"logout or access token used as an ID token, and vice versa", []testRef{
 		responseTests(12, 6), {httpapi, "TestAttack12_tokensOfWrongTypeAreRejected", 12},
 	}},
-	13: {"callback from another browser, or without a transaction", []testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowser", 5}}},
-	14: {"one connection's transaction used at another connection's callback", []testRef{{httpapi, "TestAttack14_callbackForAnotherConnection", 1}}},
+	13: {
+		"callback from another browser, or without a transaction",
+		[]testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowser", 5}},
+	},
+	14: {
+		"one connection's transaction used at another connection's callback",
+		[]testRef{{httpapi, "TestAttack14_callbackForAnotherConnection", 1}},
+	},
 	15: {"mix-up at a shared redirect URI; the honest provider sends its issuer", []testRef{
 		responseTests(15, 1), {httpapi, "TestAttack15_mixUpAtSharedRedirectURI", 3},
 	}},
@@ -58,22 +67,40 @@ var cases = [...]attack{
 		{httpapi, "TestAttack16_mixUpWithoutIssuer", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
 		{httpapi, "TestAttack16_issStaysRequiredAtSharedRedirectURI", 1},
 	}},
-	17: {"discovery names another provider's authorization endpoint", []testRef{{httpapi, "TestAttack17_redirectPerConnection", 1}}},
+	17: {
+		"discovery names another provider's authorization endpoint",
+		[]testRef{{httpapi, "TestAttack17_redirectPerConnection", 1}},
+	},
 	18: {"response has no issuer although the provider advertises it", []testRef{responseTests(18, 1)}},
-	19: {"duplicate callback parameters", []testRef{responseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}}},
+	19: {
+		"duplicate callback parameters",
+		[]testRef{responseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
+	},
 	20: {"replayed callback, including on two nodes at once", []testRef{
 		{httpapi, "TestAttack20_replay", 1}, {httpapi, "TestAttack20_replayOnTwoNodesAtOnce", 1},
 		{e2e, "TestAttack20_callbackOnTwoNodesAtOnce", 1},
 	}},
-	21: {"callback after the connection was disabled or changed", []testRef{{httpapi, "TestAttack21_connectionChangedDuringSignIn", 6}}},
-	22: {"transaction cookie that is modified, expired, renamed or cross-region", []testRef{{httpapi, "TestAttack22_transactionCookie", 7}}},
+	21: {
+		"callback after the connection was disabled or changed",
+		[]testRef{{httpapi, "TestAttack21_connectionChangedDuringSignIn", 6}},
+	},
+	22: {
+		"transaction cookie that is modified, expired, renamed or cross-region",
+		[]testRef{{httpapi, "TestAttack22_transactionCookie", 7}},
+	},
 	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_idpIgnoresPKCE", 4}}},
-	24: {"one tenant's provider asserts another tenant's email address", []testRef{{httpapi, "TestAttack24_emailFromAnotherTenant", 1}}},
+	24: {
+		"one tenant's provider asserts another tenant's email address",
+		[]testRef{{httpapi, "TestAttack24_emailFromAnotherTenant", 1}},
+	},
 	25: {"same host, different directory tenant", []testRef{
 		{httpapi, "TestAttack25_otherEntraTenant", 5}, {httpapi, "TestAttack25_emailReassignedWithinTenant", 1},
 	}},
 	26: {"multi-tenant authority submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
-	27: {"account from outside the organization at a shared provider", []testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomain", 13}}},
+	27: {
+		"account from outside the organization at a shared provider",
+		[]testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomain", 13}},
+	},
 	28: {"new subject with the email address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailAddress", 1}}},
 	29: {"victim's email address, unverified", []testRef{responseTests(29, 1)}},
 	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_accountPreHijacking", 4}}},
@@ -83,40 +110,62 @@ var cases = [...]attack{
 		{httpapi, "TestAttack33_deactivated", 1}, {httpapi, "TestAttack33_justInTimeDoesNotRestoreRemovedUsers", 1},
 	}},
 	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_idsAreOpaqueAndScopedToOrganization", 11}}},
-	35: {"SCIM changes the email address of an invited user", []testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}}},
-	36: {"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationUnderLoad", 1}}},
+	35: {
+		"SCIM changes the email address of an invited user",
+		[]testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
+	},
+	36: {
+		"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationUnderLoad", 1}},
+	},
 	37: {"node cut off from its leader while a user is deactivated", []testRef{
 		{e2e, "TestAttack37_nodeCutOffFromItsLeader", 2}, {e2e, "TestAttack37_pausedNode", 1},
 	}},
 	38: {"authority on a private, loopback or metadata address", []testRef{
-		{egress, "TestAttack38_addresses", 1}, {egress, "TestAttack38_rejectsUnsafeURLsAndResponses", 19}, {egress, "TestAttack38_dial", 1},
-		{httpapi, "TestAttack38_internalIssuersAreRejected", 3}, {httpapi, "TestAttack38_internalURLsInDiscoveryDocument", 4},
+		{egress, "TestAttack38_addresses", 1},
+		{egress, "TestAttack38_rejectsUnsafeURLsAndResponses", 19},
+		{egress, "TestAttack38_dial", 1},
+		{httpapi, "TestAttack38_internalIssuersAreRejected", 3},
+		{httpapi, "TestAttack38_internalURLsInDiscoveryDocument", 4},
 	}},
 	39: {"discovery or token endpoint that redirects", []testRef{
-		responseTests(39, 1), discoveryTests(39, 1), {egress, "TestAttack39_redirectIsNotFollowed", 1}, {connection, "TestAttack39_discoveryRedirects", 1},
-		{httpapi, "TestAttack39_redirectToInternalAddress", 4}, {httpapi, "TestAttack39_redirectDuringRegistration", 1},
+		responseTests(39, 1),
+		discoveryTests(39, 1),
+		{egress, "TestAttack39_redirectIsNotFollowed", 1},
+		{connection, "TestAttack39_discoveryRedirects", 1},
+		{httpapi, "TestAttack39_redirectToInternalAddress", 4},
+		{httpapi, "TestAttack39_redirectDuringRegistration", 1},
 	}},
 	40: {"DNS records that change between check and connection (rebinding)", []testRef{
 		{egress, "TestAttack40_rebinding", 1}, {httpapi, "TestAttack40_rebindingAtRegistration", 31},
 		{httpapi, "TestAttack40_rebindingDuringSignIn", 4},
 	}},
 	41: {"endless, slow or deeply nested documents", []testRef{
-		responseTests(41, 1), discoveryTests(41, 4), {egress, "TestAttack41_perRequestSizeLimit", 1}, {egress, "TestAttack41_timeouts", 3},
-		{httpapi, "TestAttack41_endlessResponsesAreCutOff", 4}, {httpapi, "TestAttack41_slowIdPDoesNotAffectOthers", 2},
+		responseTests(41, 1),
+		discoveryTests(41, 4),
+		{egress, "TestAttack41_perRequestSizeLimit", 1},
+		{egress, "TestAttack41_timeouts", 3},
+		{httpapi, "TestAttack41_endlessResponsesAreCutOff", 4},
+		{httpapi, "TestAttack41_slowIdPDoesNotAffectOthers", 2},
 	}},
 	42: {"ten thousand tokens with unknown kids", []testRef{
 		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_unknownKeys", 1},
 	}},
 	43: {"key set unavailable during rotation or at a cold start", []testRef{
-		{httpapi, "TestAttack43_keysChangeOrFail", 1}, {oidc, "TestAttack43_coldNodeUsesStoredDocuments", 1}, {oidc, "TestAttack43_coldNodeToleratesHangingProvider", 1},
+		{httpapi, "TestAttack43_keysChangeOrFail", 1},
+		{oidc, "TestAttack43_coldNodeUsesStoredDocuments", 1},
+		{oidc, "TestAttack43_coldNodeToleratesHangingProvider", 1},
 	}},
 	44: {"token endpoint changed while the stored secret is retained", []testRef{
-		{httpapi, "TestAttack44_secretIsNeverSentToAnotherIdP", 1}, {connection, "TestAttack44_connectionDoesNotReuseSecretForAnotherClient", 2},
+		{httpapi, "TestAttack44_secretIsNeverSentToAnotherIdP", 1},
+		{connection, "TestAttack44_connectionDoesNotReuseSecretForAnotherClient", 2},
 		{connection, "TestAttack44_requestDoesNotReuseSecretForAnotherClient", 3},
 	}},
 	45: {"return URLs that leave the origin", []testRef{
-		{oidc, "TestAttack45_returnTo", 1}, {oidc, "TestAttack45_redirectCorpusStaysOnOrigin", 1}, {httpapi, "TestAttack45_returnTo", 1},
-		{httpapi, "TestAttack45_openRedirectCorpus", 9}, {httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
+		{oidc, "TestAttack45_returnTo", 1},
+		{oidc, "TestAttack45_redirectCorpusStaysOnOrigin", 1},
+		{httpapi, "TestAttack45_returnTo", 1},
+		{httpapi, "TestAttack45_openRedirectCorpus", 9},
+		{httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},
 	46: {"session or transaction planted before sign-in", []testRef{
 		{httpapi, "TestAttack46_fixation", 1}, {httpapi, "TestAttack46_plantedTransaction", 6},
@@ -128,21 +177,30 @@ var cases = [...]attack{
 	49: {"forged Host and forwarding headers", []testRef{
 		{httpapi, "TestAttack49_forgedHeadersAreIgnored", 14}, {httpapi, "TestAttack49_forgedHeadersDoNotReachEmails", 1},
 	}},
-	50: {"forged identity headers and tricks at forward-auth", []testRef{{httpapi, "TestAttack50_forwardAuthIgnoresSpoofedInput", 22}}},
+	50: {
+		"forged identity headers and tricks at forward-auth",
+		[]testRef{{httpapi, "TestAttack50_forwardAuthIgnoresSpoofedInput", 22}},
+	},
 	51: {"forged, wrong or replayed logout tokens", []testRef{{httpapi, "TestAttack51_forgedBackChannelLogout", 32}}},
 	52: {"front-channel logout from any site", []testRef{{httpapi, "TestAttack52_forgedFrontChannelLogout", 13}}},
 	53: {"sign-in initiated with a foreign issuer or a malicious target", []testRef{
 		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1}, {httpapi, "TestAttack53_initiated", 1},
 	}},
 	54: {"probing whether a user exists", []testRef{
-		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10}, {httpapi, "TestAttack54_refusalsAreIndistinguishable", 1}, {httpapi, "TestAttack54_localResponsesAreIdentical", 1},
+		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10},
+		{httpapi, "TestAttack54_refusalsAreIndistinguishable", 1},
+		{httpapi, "TestAttack54_localResponsesAreIdentical", 1},
 	}},
 	55: {"break-glass: guessing, reuse, outsiders, subdomains", []testRef{
-		{httpapi, "TestAttack55_breakGlassRequiresEmailCode", 1}, {httpapi, "TestAttack55_bruteForce", 1}, {httpapi, "TestAttack55_challenges", 1},
-		{httpapi, "TestAttack55_removedBreakGlassAddressIsRefused", 1}, {httpapi, "TestAttack55_breakGlassWhileIdPIsHealthy", 1},
+		{httpapi, "TestAttack55_breakGlassRequiresEmailCode", 1},
+		{httpapi, "TestAttack55_bruteForce", 1},
+		{httpapi, "TestAttack55_challenges", 1},
+		{httpapi, "TestAttack55_removedBreakGlassAddressIsRefused", 1},
+		{httpapi, "TestAttack55_breakGlassWhileIdPIsHealthy", 1},
 	}},
 	56: {"second identity linked without proof of the first", []testRef{
-		{httpapi, "TestAttack56_stolenSessionCannotLinkIdentity", 1}, {httpapi, "TestAttack56_keysAreNotForProviderSessions", 1},
+		{httpapi, "TestAttack56_stolenSessionCannotLinkIdentity", 1},
+		{httpapi, "TestAttack56_keysAreNotForProviderSessions", 1},
 	}},
 	57: {"secrets in logs, traces, metrics, the Raft log or snapshots", []testRef{
 		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1}, {e2e, "TestAttack57_nothingPersonalIsWritten", 1},
@@ -150,7 +208,10 @@ var cases = [...]attack{
 	58: {"provider with a self-signed or wrong certificate", []testRef{
 		{egress, "TestAttack58_certificates", 4}, {httpapi, "TestAttack58_invalidCertificateAtEachEndpoint", 4},
 	}},
-	59: {"revocation of another tenant's users, or for another audience", []testRef{{httpapi, "TestAttack59_forgedTokenRevocation", 26}}},
+	59: {
+		"revocation of another tenant's users, or for another audience",
+		[]testRef{{httpapi, "TestAttack59_forgedTokenRevocation", 26}},
+	},
 	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_follower", 2}, {cluster, "TestAttack60_leader", 2}}},
 }
 

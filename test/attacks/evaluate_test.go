@@ -25,10 +25,16 @@ func parseResults(t *testing.T, lines ...string) *testResults {
 }
 
 func TestEvaluate_countsLeafTests(t *testing.T) {
-	replay := row{"20", "replay", []testRef{{httpapi, "TestAttack20_replay", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1}}}
+	replay := row{
+		"20", "replay",
+		[]testRef{
+			{httpapi, "TestAttack20_replay", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1},
+		},
+	}
 	all := []string{
 		"run httpapi TestAttack20_replay", "pass httpapi TestAttack20_replay",
-		"pass test/e2e TestAttack20_twoNodes/one", "pass test/e2e TestAttack20_twoNodes/other", "pass test/e2e TestAttack20_twoNodes",
+		"pass test/e2e TestAttack20_twoNodes/one", "pass test/e2e TestAttack20_twoNodes/other",
+		"pass test/e2e TestAttack20_twoNodes",
 		"pass httpapi TestAttacks_answers/20_twice", "pass httpapi TestAttacks_answers",
 	}
 	for _, test := range []struct {
@@ -40,11 +46,24 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 		{"all tests ran", all, "ok    4", 0},
 		{"a package is missing", all[:2], "LESS  1, see below", 2},
 		{"a subtest is missing", slices.Delete(slices.Clone(all), 2, 3), "LESS  3, see below", 1},
-		{"a longer name does not match", append(slices.Clone(all[2:]), "pass httpapi TestAttack20_replayLater"), "LESS  3, see below", 1},
-		{"the same name in another package does not match", append(slices.Clone(all[2:]), "pass oidc TestAttack20_replay"), "LESS  3, see below", 1},
-		{"one failed", append(slices.Clone(all[:6]), "fail httpapi TestAttacks_answers/20_again", "fail httpapi TestAttacks_answers"), "FAIL  1 of 5", 0},
+		{
+			"a longer name does not match", append(slices.Clone(all[2:]), "pass httpapi TestAttack20_replayLater"),
+			"LESS  3, see below", 1,
+		},
+		{
+			"the same name in another package does not match",
+			append(slices.Clone(all[2:]), "pass oidc TestAttack20_replay"), "LESS  3, see below", 1,
+		},
+		{
+			"one failed",
+			append(slices.Clone(all[:6]), "fail httpapi TestAttacks_answers/20_again",
+				"fail httpapi TestAttacks_answers"), "FAIL  1 of 5", 0,
+		},
 		{"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replay"), "FAIL  1 of 4", 0},
-		{"only the parent test failed", append(slices.Clone(all[:4]), "fail test/e2e TestAttack20_twoNodes", all[5]), "FAIL  1 of 5", 0},
+		{
+			"only the parent test failed", append(slices.Clone(all[:4]), "fail test/e2e TestAttack20_twoNodes", all[5]),
+			"FAIL  1 of 5", 0,
+		},
 		{"nothing ran", nil, "LESS  0, see below", 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -59,7 +78,8 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 // A test that is named after an attack must be listed in a row. Otherwise it could be deleted without failing the run.
 func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 	results := parseResults(t,
-		"pass httpapi TestAttack20_replay", "pass oidc TestAttack20_replay", "pass httpapi TestAttack99_new", "pass httpapi TestAttack_prefetch",
+		"pass httpapi TestAttack20_replay", "pass oidc TestAttack20_replay", "pass httpapi TestAttack99_new",
+		"pass httpapi TestAttack_prefetch",
 		"pass httpapi TestAttacks_idpResponses/07_iat_ahead", "pass httpapi TestAttacks_idpResponses/77_new",
 		"pass httpapi TestOIDF_formPost/oidcc-client-test", "pass httpapi TestOIDF_formPost/oidcc-client-test-missing-aud",
 		"pass httpapi TestAttack36_deactivationUnderLoad",
@@ -86,7 +106,8 @@ func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
 		t.Errorf("%d titles for %d numbers", len(titles), len(cases)-1)
 	}
 	var out strings.Builder
-	if err := report(&out, newTestResults()); err == nil || !strings.Contains(out.String(), "attacks 0/60   modules of the OpenID Foundation 0/56") ||
+	if err := report(&out, newTestResults()); err == nil ||
+		!strings.Contains(out.String(), "attacks 0/60   modules of the OpenID Foundation 0/56") ||
 		!strings.Contains(out.String(), "missing: 36 test/e2e TestAttack36_deactivationUnderLoad: 0 of 1") {
 		t.Errorf("%v\n%s", err, out.String())
 	}

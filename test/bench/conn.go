@@ -50,7 +50,9 @@ func (c *conn) roundTrip(request []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	length, chunked, closing := int64(0), false, false
+	length := int64(0)
+	chunked := false
+	closing := false
 	for {
 		line, err := c.in.ReadSlice('\n')
 		if err != nil {

@@ -48,7 +48,8 @@ func consoleWorkload(page func(p *product, n int) string) workload {
 			clients[i] = func() error {
 				n += count
 				path := "/console/bench" + page(p, n)
-				status, body, err := c.do(fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\nCookie: %s\r\n\r\n", path, c.address, cookie))
+				status, body, err := c.do(fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\nCookie: %s\r\n\r\n", path,
+					c.address, cookie))
 				if err == nil && status != http.StatusOK {
 					err = statusError("page", status, body)
 				}

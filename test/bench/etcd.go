@@ -56,7 +56,9 @@ func startEtcd(ctx context.Context, dir string, ports []string) (*etcd, error) {
 // connect opens one client per node. Callers are spread across the nodes, as they are for Domicile.
 func (e *etcd) connect(ctx context.Context, endpoints []string) error {
 	for _, endpoint := range endpoints {
-		c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 10 * time.Second, Logger: zap.NewNop()})
+		c, err := clientv3.New(clientv3.Config{
+			Endpoints: []string{endpoint}, DialTimeout: 10 * time.Second, Logger: zap.NewNop(),
+		})
 		if err != nil {
 			return fmt.Errorf("connect to etcd: %w", err)
 		}

@@ -78,7 +78,8 @@ func measureFeed(ctx context.Context, w io.Writer, p *product) error {
 	pause := func(paused bool) error {
 		return p.Admin(ctx, p.Nodes[0], http.MethodPatch, hooks+"/"+hook.ID, map[string]any{"paused": paused}, nil)
 	}
-	return errors.Join(f.measureLatency(ctx, w), pause(true), f.measureThroughput(ctx, w, func() error { return pause(false) }), f.measureLongPolls(ctx, w))
+	return errors.Join(f.measureLatency(ctx, w), pause(true),
+		f.measureThroughput(ctx, w, func() error { return pause(false) }), f.measureLongPolls(ctx, w))
 }
 
 // measureLatency creates users one at a time and prints the delay between each response and its webhook.
@@ -98,7 +99,8 @@ func (f *feedBench) measureLatency(ctx context.Context, w io.Writer) error {
 		latencies[i] = max(0, arrivals[0].Sub(responded)) // the webhook may arrive before the response
 	}
 	slices.Sort(latencies)
-	_, err := fmt.Fprintf(w, "time from response to webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]), ms(latencies[feedTrials*99/100]))
+	_, err := fmt.Fprintf(w, "time from response to webhook: p50 %.1f ms, p99 %.1f ms\n", ms(latencies[feedTrials/2]),
+		ms(latencies[feedTrials*99/100]))
 	return err
 }
 
@@ -115,7 +117,8 @@ func (f *feedBench) measureThroughput(ctx context.Context, w io.Writer, resume f
 	if err != nil {
 		return err
 	}
-	first, last := slices.MinFunc(arrivals, time.Time.Compare), slices.MaxFunc(arrivals, time.Time.Compare)
+	first := slices.MinFunc(arrivals, time.Time.Compare)
+	last := slices.MaxFunc(arrivals, time.Time.Compare)
 	_, err = fmt.Fprintf(w, "events to one receiver: %.0f/s\n", feedBacklog/last.Sub(first).Seconds())
 	return err
 }
@@ -141,13 +144,15 @@ func (f *feedBench) measureLongPolls(ctx context.Context, w io.Writer) error {
 		waiting.Go(func() {
 			c := &conn{address: f.host(i)}
 			path := "/api/v1/organizations/" + f.org.ID + "/events?after=latest&wait=30"
-			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil)) // only the cost matters, so ignore the response
+			// only the cost matters, so ignore the response
+			_, _, _ = c.do(formatRequest(http.MethodGet, c.address, path, f.Operator, nil))
 		})
 	}
 	time.Sleep(idleSettleTime / 2)
 	busy := cpuPerMinute(idleTime / 2)
 	kibPerPoll := float64(resident()-memory) / longPolls / 1024
 	waiting.Wait()
-	_, err := fmt.Fprintf(w, "%d idle long polls across three nodes: %.1f CPU seconds per minute (%.1f without them); %.0f KiB of memory each\n", longPolls, busy, baseline, kibPerPoll)
+	_, err := fmt.Fprintf(w,
+		"%d idle long polls across three nodes: %.1f CPU seconds per minute (%.1f without them); %.0f KiB of memory each\n", longPolls, busy, baseline, kibPerPoll)
 	return errors.Join(err, ctx.Err())
 }

@@ -71,7 +71,8 @@ func (r *groupRounds) measure(ctx context.Context, p *product) error {
 
 func (r *groupRounds) report(w io.Writer, p *product) error {
 	seconds, worst := medianOf(r.seconds), medianOf(r.waits)
-	fmt.Fprintf(w, "%s%s (%d members): created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), seconds, goal{max: 1}.evaluate(seconds))
+	fmt.Fprintf(w, "%s%s (%d members): created in %.2f s, wanted %s\n", p.label, largeGroup, len(p.users), seconds,
+		goal{max: 1}.evaluate(seconds))
 	_, err := fmt.Fprintf(w, "longest wait of other requests during that time: %.0f ms, wanted %s; %.0f ms before\n",
 		worst, goal{max: 50}.evaluate(worst), float64(r.idle.worst)/1e6)
 	return err

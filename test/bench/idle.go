@@ -37,7 +37,9 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 		etcdCPU = cpuTimer(e.pids)
 	}
 	time.Sleep(idleSettleTime)
-	began, etcdStart, starts := time.Now(), etcdCPU(), make([]time.Duration, len(all))
+	began := time.Now()
+	etcdStart := etcdCPU()
+	starts := make([]time.Duration, len(all))
 	for i, p := range all {
 		starts[i] = cpuTimer(p.pids)()
 	}
@@ -48,7 +50,8 @@ func measureIdle(ctx context.Context, w io.Writer, all products, dir string, ski
 		p.recordCost(idleRow, usage)
 		fmt.Fprintf(w, "%s%s: three nodes use %.1f CPU seconds per minute", p.label, idleRow, usage)
 		if etcdUsage > 0 {
-			fmt.Fprintf(w, ", three etcd members %.1f; ratio %.2f, wanted %s", etcdUsage, usage/etcdUsage, idleGoal.evaluate(usage/etcdUsage))
+			fmt.Fprintf(w, ", three etcd members %.1f; ratio %.2f, wanted %s", etcdUsage, usage/etcdUsage,
+				idleGoal.evaluate(usage/etcdUsage))
 		}
 		fmt.Fprintln(w)
 	}

@@ -37,7 +37,9 @@ func startIDP() (*idp, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1", Algorithm: "ES256", Use: "sig"}}})
+	keys, err := json.Marshal(jose.JSONWebKeySet{
+		Keys: []jose.JSONWebKey{{Key: key.Public(), KeyID: "1", Algorithm: "ES256", Use: "sig"}},
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +82,8 @@ func (p *idp) token(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	now := time.Now()
-	claims := fmt.Appendf(nil, `{"iss":%q,"aud":%q,"sub":"sub-%s","email":%q,"email_verified":true,"preferred_username":%q,"nonce":%q,"iat":%d,"exp":%d}`,
+	claims := fmt.Appendf(nil,
+		`{"iss":%q,"aud":%q,"sub":"sub-%s","email":%q,"email_verified":true,"preferred_username":%q,"nonce":%q,"iat":%d,"exp":%d}`,
 		p.issuer, client, email, email, email, nonce, now.Unix(), now.Add(5*time.Minute).Unix())
 	signed, err := p.signer.Sign(claims)
 	if err != nil {
@@ -93,5 +96,7 @@ func (p *idp) token(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "a", "token_type": "Bearer", "expires_in": 60, "id_token": compact})
+	_ = json.NewEncoder(w).Encode(map[string]any{
+		"access_token": "a", "token_type": "Bearer", "expires_in": 60, "id_token": compact,
+	})
 }

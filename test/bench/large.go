@@ -37,14 +37,23 @@ var largeRows = []largeRow{
 	{"displayName co, a rare text", 1, 5, filterWorkload(`displayName co "%s"`)},
 	{"displayName co, a text of everybody", 1, 50, filterWorkload(`displayName co "person"`)},
 	{"page of 100 at the start", 2, 0, listWorkload(func(int) string { return "startIndex=1&count=100" })},
-	{"page of 100 at nine tenths", 2, 0, listWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) })},
+	{
+		"page of 100 at nine tenths", 2, 0,
+		listWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
+	},
 	{"member of 10", largeClients, 0, func(p *product, n int) []client { return p.toggleClients(p.smallGroupID, n) }},
 	{"member of 1,000", largeClients, 0, func(p *product, n int) []client { return p.toggleClients(p.largeGroupID, n) }},
 	{"member of everybody", largeClients, 0, func(p *product, n int) []client { return p.rejoinClients(p.allUsersGroupID, n) }},
 	{"Bulk of 1,000 creates", 1, 300, (*product).bulkClients},
 	{"console: people", 2, 0, consoleWorkload(func(*product, int) string { return "/people" })},
-	{"console: part of a name", 2, 0, consoleWorkload(func(p *product, n int) string { return "/people?search=" + p.userName(n)[1:] })},
-	{"console: a person", 2, 0, consoleWorkload(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] })},
+	{
+		"console: part of a name", 2, 0,
+		consoleWorkload(func(p *product, n int) string { return "/people?search=" + p.userName(n)[1:] }),
+	},
+	{
+		"console: a person", 2, 0,
+		consoleWorkload(func(p *product, n int) string { return "/people/" + p.users[n%len(p.users)] }),
+	},
 	{"console: teams, one of everybody", 1, 2, consoleWorkload(func(*product, int) string { return "/teams" })},
 }
 
@@ -72,7 +81,8 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 	if len(rows) == 0 {
 		return nil
 	}
-	for round := range largeRounds { // interleave the rows, because a snapshot takes seconds and could skew every round of one row
+	for round := range largeRounds {
+		// interleave the rows, because a snapshot takes seconds and could skew every round of one row
 		for _, row := range rows {
 			if err := all.rotate(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
@@ -82,13 +92,16 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 	}
 	fmt.Fprintf(w, "\nRequests with %d users, medians of %d rounds\n", s.large, largeRounds)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
+	fmt.Fprint(t,
+		"operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
 	for _, row := range rows {
 		for _, p := range all {
 			got := p.results[resultKey{row.name, row.clients}]
 			medianMillis := median(got, p50) / 1e6
-			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients, median(got, rate), medianMillis, median(got, p99)/1e6,
-				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }), goal{max: row.maxMedian}.evaluate(medianMillis))
+			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients,
+				median(got, rate), medianMillis, median(got, p99)/1e6,
+				median(got, cpu)/1e3, median(got, func(s sample) float64 { return s.allocations }),
+				goal{max: row.maxMedian}.evaluate(medianMillis))
 		}
 	}
 	return t.Flush()
@@ -117,8 +130,10 @@ func (p *product) putClients(count int) []client {
 		n := i
 		clients[i] = func() error {
 			n += count
-			body := bytes.Replace(userDocument(p.userName(n)), []byte("Engineer of Things"), fmt.Appendf(nil, "Engineer %d", p.unique.Add(1)), 1)
-			status, respBody, err := c.do(formatRequest(http.MethodPut, c.address, p.path("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
+			body := bytes.Replace(userDocument(p.userName(n)), []byte("Engineer of Things"),
+				fmt.Appendf(nil, "Engineer %d", p.unique.Add(1)), 1)
+			status, respBody, err := c.do(formatRequest(http.MethodPut, c.address,
+				p.path("/Users/"+p.users[n%len(p.users)]), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
 				err = statusError("put", status, respBody)
 			}
@@ -146,7 +161,9 @@ func (p *product) bulkClients(count int) []client {
 		c, ids := &conn{address: p.host(i)}, make([]string, 1000)
 		clients[i] = func() error {
 			return p.bulkCreate(c, ids, func(int) []byte {
-				return fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bulk%d@bench.example"}`, p.unique.Add(1))
+				return fmt.Appendf(nil,
+					`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bulk%d@bench.example"}`,
+					p.unique.Add(1))
 			})
 		}
 	}

@@ -53,8 +53,10 @@ func dispatch() error {
 	var s settings
 	var counts string
 	flag.StringVar(&s.binary, "binary", "bin/domicile", "path to the domicile binary")
-	flag.StringVar(&s.beside, "beside", "", "path to the binary of another release to compare each row with; doubles the run time")
-	flag.IntVar(&s.rounds, "rounds", 5, "number of interleaved rounds with 64 clients and for the all-users group; other client counts run half as many")
+	flag.StringVar(&s.beside, "beside", "",
+		"path to the binary of another release to compare each row with; doubles the run time")
+	flag.IntVar(&s.rounds, "rounds", 5,
+		"number of interleaved rounds with 64 clients and for the all-users group; other client counts run half as many")
 	flag.DurationVar(&s.cell, "cell", time.Second, "duration of each measurement")
 	flag.StringVar(&counts, "clients", "1,16,64,256", "comma-separated list of client counts")
 	flag.IntVar(&s.users, "people", 20_000, "number of users in the directory")
@@ -88,7 +90,8 @@ func dispatch() error {
 }
 
 func usage() {
-	fmt.Fprint(flag.CommandLine.Output(), `bench measures a region of three nodes against gin, raft and etcd, and compares each result with its goal.
+	fmt.Fprint(flag.CommandLine.Output(),
+		`bench measures a region of three nodes against gin, raft and etcd, and compares each result with its goal.
 
 To compare a release with this tree, build its commit, which RELEASES names:
 
@@ -188,7 +191,9 @@ func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
 			return run(w.start(p, clients), d, cpuTimer(p.pids))
 		}})
 	}
-	return append(cases, benchCase{singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleCreate(ctx, d) }}), err
+	return append(cases, benchCase{
+		singleCreate, p, func(_ int, d time.Duration) sample { return p.measureSingleCreate(ctx, d) },
+	}), err
 }
 
 // startBaselines starts the gin, raft and etcd baselines. The caller must call stop even if err is not nil.
@@ -211,7 +216,10 @@ func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop fu
 	if err != nil {
 		return nil, stop, err
 	}
-	stop = func() { e.stop(); cancel() }
+	stop = func() {
+		e.stop()
+		cancel()
+	}
 	return []benchCase{
 		{bareGin, nil, func(n int, d time.Duration) sample {
 			return run(ginClients(ports[0], n), d, cpuTimer(func() []int { return []int{ginProcess.Process.Pid} }))
@@ -268,7 +276,9 @@ func measure(ctx context.Context, s settings, all products, cases []benchCase) {
 					continue
 				}
 				for _, owner := range append(all.rotate(round), nil) {
-					if i := slices.IndexFunc(cases, func(c benchCase) bool { return c.name == name && c.owner == owner }); i >= 0 {
+					if i := slices.IndexFunc(cases, func(c benchCase) bool {
+						return c.name == name && c.owner == owner
+					}); i >= 0 {
 						all.addSample(owner, resultKey{name, n}, cases[i].measure(n, s.cell))
 					}
 				}

@@ -71,7 +71,8 @@ func TestCompare_reportsOnlyCommonRows(t *testing.T) {
 	all[0].recordCost("new", 1)
 	var report strings.Builder
 	all.compare(&report)
-	if _, rows, _ := strings.Cut(report.String(), "rounds\n"); rows != "  same    1.00  ≤ 1.1, met\n  dearer  1.50  ≤ 1.1, MISSED\n" {
+	if _, rows, _ := strings.Cut(report.String(),
+		"rounds\n"); rows != "  same    1.00  ≤ 1.1, met\n  dearer  1.50  ≤ 1.1, MISSED\n" {
 		t.Errorf("the report is:\n%s", &report)
 	}
 }

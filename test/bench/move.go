@@ -30,18 +30,23 @@ func measureMove(ctx context.Context, w io.Writer, p *product, dir string) error
 	}
 	provider := bystanders{func() error { return p.createInEitherCluster(ctx, r) }}
 	began, movedWait := time.Now(), waitResult{}
-	destWait := destClients.runDuring(func() { movedWait = provider.runDuring(func() { err = p.MoveOrganization(ctx, p.org, r, 0) }) })
+	destWait := destClients.runDuring(func() {
+		movedWait = provider.runDuring(func() { err = p.MoveOrganization(ctx, p.org, r, 0) })
+	})
 	if err := errors.Join(err, movedWait.err, destWait.err); err != nil {
 		return fmt.Errorf("%s: %w", largeMove, err)
 	}
-	_, err = fmt.Fprintf(w, "moved to another cluster in %.0f s: its writes waited %.1f s; at the destination, other requests waited %.1f s and a node has %d MiB resident\n",
+	_, err = fmt.Fprintf(w,
+		"moved to another cluster in %.0f s: its writes waited %.1f s; at the destination, other requests waited %.1f s and a node has %d MiB resident\n",
 		time.Since(began).Seconds(), movedWait.worst.Seconds(), destWait.worst.Seconds(), residentBytes(r.Nodes[0].PID())>>20)
 	return err
 }
 
 // createInEitherCluster creates a user in whichever cluster currently accepts the organization's writes.
 func (p *product) createInEitherCluster(ctx context.Context, other *region.Region) (err error) {
-	user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("moving-", p.unique.Add(1))}
+	user := map[string]any{
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("moving-", p.unique.Add(1)),
+	}
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
 		for _, node := range []*region.Node{p.Nodes[0], other.Nodes[0]} {
 			if err = p.org.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Users", user, nil); err == nil {

@@ -99,11 +99,15 @@ func (p *product) startNoise(count int) (stop func()) {
 			for !done.Load() {
 				name := fmt.Sprintf("noise%09d", p.unique.Add(1))
 				_, _, _ = c.do(formatRequest(http.MethodPost, c.address, p.path("/Users"), p.org.Token, userDocument(name)))
-				_, _, _ = c.do(formatRequest(http.MethodGet, c.address, p.path("/Users/"+p.users[i%len(p.users)]), p.org.Token, nil))
+				_, _, _ = c.do(formatRequest(http.MethodGet, c.address, p.path("/Users/"+p.users[i%len(p.users)]),
+					p.org.Token, nil))
 			}
 		})
 	}
-	return func() { done.Store(true); wg.Wait() }
+	return func() {
+		done.Store(true)
+		wg.Wait()
+	}
 }
 
 // bystanders are clients of a neighbor organization, one per node, that alternate between reads and writes.
@@ -120,7 +124,8 @@ func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
 	if err != nil {
 		return nil, err
 	}
-	reads, writes := quiet.getClients(len(p.Nodes)), quiet.createClients(len(p.Nodes))
+	reads := quiet.getClients(len(p.Nodes))
+	writes := quiet.createClients(len(p.Nodes))
 	all := make(bystanders, len(p.Nodes))
 	for i := range all {
 		wrote := false

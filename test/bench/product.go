@@ -71,14 +71,15 @@ func (p *product) path(rest string) string { return "/scim/v2/" + p.org.ID + res
 
 // userDocument returns a SCIM user of about 1 KB, similar to what a large identity provider sends.
 func userDocument(name string) []byte {
-	return fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],`+
-		`"externalId":"ext-%[1]s","userName":"%[1]s@bench.example","active":true,"displayName":"Person %[1]s","nickName":"%[1]s",`+
-		`"title":"Principal Engineer of Things","preferredLanguage":"en-US","locale":"en-US","timezone":"America/Los_Angeles","userType":"Employee",`+
-		`"name":{"formatted":"Given Family %[1]s","familyName":"Family-%[1]s","givenName":"Given-%[1]s"},`+
-		`"emails":[{"value":"%[1]s@bench.example","type":"work","primary":true},{"value":"%[1]s@home.example","type":"home"}],`+
-		`"phoneNumbers":[{"value":"+1 555 010 0199","type":"work"}],`+
-		`"addresses":[{"type":"work","streetAddress":"100 Universal City Plaza","locality":"Hollywood","region":"CA","postalCode":"91608","country":"US"}],`+
-		`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
+	return fmt.Appendf(nil,
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],`+
+			`"externalId":"ext-%[1]s","userName":"%[1]s@bench.example","active":true,"displayName":"Person %[1]s","nickName":"%[1]s",`+
+			`"title":"Principal Engineer of Things","preferredLanguage":"en-US","locale":"en-US","timezone":"America/Los_Angeles","userType":"Employee",`+
+			`"name":{"formatted":"Given Family %[1]s","familyName":"Family-%[1]s","givenName":"Given-%[1]s"},`+
+			`"emails":[{"value":"%[1]s@bench.example","type":"work","primary":true},{"value":"%[1]s@home.example","type":"home"}],`+
+			`"phoneNumbers":[{"value":"+1 555 010 0199","type":"work"}],`+
+			`"addresses":[{"type":"work","streetAddress":"100 Universal City Plaza","locality":"Hollywood","region":"CA","postalCode":"91608","country":"US"}],`+
+			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
 // Users are created with Bulk requests, which cost a third as much as single requests. All concurrent operations
@@ -106,7 +107,9 @@ func (p *product) populate(count int) ([]string, error) {
 				if len(part) == 0 {
 					return
 				}
-				if errs[i] = p.bulkCreate(c, part, func(n int) []byte { return userDocument(fmt.Sprintf("u%07d", first+end-populateBatchSize+n)) }); errs[i] != nil {
+				if errs[i] = p.bulkCreate(c, part, func(n int) []byte {
+					return userDocument(fmt.Sprintf("u%07d", first+end-populateBatchSize+n))
+				}); errs[i] != nil {
 					return
 				}
 				if now := int(created.Add(int64(len(part)))); now/progressInterval > (now-len(part))/progressInterval {
@@ -179,7 +182,8 @@ func (p *product) post(c *conn, endpoint string, resource []byte) (string, error
 }
 
 func (p *product) createGroup(address, name string, members []string) (string, error) {
-	body := fmt.Appendf(make([]byte, 0, 50*len(members)), `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
+	body := fmt.Appendf(make([]byte, 0, 50*len(members)),
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[`, name)
 	for _, id := range members {
 		body = append(append(append(body, `{"value":"`...), id...), `"},`...)
 	}
@@ -255,8 +259,10 @@ func (p *product) patchClients(count int) []client {
 		c := &conn{address: p.host(i)}
 		n := 0
 		clients[i] = func() error {
-			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1 // deactivate, then reactivate, so that no request is a no-op
-			body := fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
+			// deactivate, then reactivate, so that no request is a no-op
+			id, active := p.users[(i+n/2*count)%len(p.users)], n%2 == 1
+			body := fmt.Appendf(nil,
+				`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
 			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.path("/Users/"+id), p.org.Token, body))
 			if err == nil && status != http.StatusOK {
 				err = statusError("patch", status, respBody)
@@ -288,7 +294,8 @@ func (p *product) toggleClients(group string, count int) []client {
 				op = `{"op":"remove","path":"members[value eq \"` + userID + `\"]"}`
 			}
 			body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + op + `]}`)
-			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.path("/Groups/"+group), p.org.Token, body))
+			status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, p.path("/Groups/"+group),
+				p.org.Token, body))
 			if err == nil && status != http.StatusOK && status != http.StatusNoContent {
 				err = statusError("member", status, respBody)
 			}

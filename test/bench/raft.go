@@ -80,8 +80,10 @@ func startRaft(dir, own string, all []string) (*raft.Raft, error) {
 	}
 	cfg := raft.DefaultConfig()
 	cfg.LocalID = raft.ServerID(own)
-	cfg.HeartbeatTimeout, cfg.ElectionTimeout = 200*time.Millisecond, 200*time.Millisecond
-	cfg.LeaderLeaseTimeout, cfg.CommitTimeout = 200*time.Millisecond, 2*time.Millisecond
+	cfg.HeartbeatTimeout = 200 * time.Millisecond
+	cfg.ElectionTimeout = 200 * time.Millisecond
+	cfg.LeaderLeaseTimeout = 200 * time.Millisecond
+	cfg.CommitTimeout = 2 * time.Millisecond
 	cfg.Logger = hclog.NewNullLogger()
 	node, err := raft.NewRaft(cfg, nopFSM{}, store, store, raft.NewDiscardSnapshotStore(), transport)
 	if err != nil {

@@ -93,7 +93,8 @@ func populateLarge(ctx context.Context, w io.Writer, p *product, s settings) err
 		return err
 	}
 	p.users = append(p.users, added...)
-	fmt.Fprintf(w, "\n%s%d users of 1 KB, created at %.0f/s\n", p.label, s.large, float64(len(added))/time.Since(began).Seconds())
+	fmt.Fprintf(w, "\n%s%d users of 1 KB, created at %.0f/s\n", p.label, s.large,
+		float64(len(added))/time.Since(began).Seconds())
 	if !s.isSelected(largePrefix + largeMemory) {
 		return nil
 	}
@@ -108,7 +109,8 @@ func measureWalk(w io.Writer, p *product) error {
 	}
 	elapsed := time.Since(began)
 	p.recordCost(largePrefix+largeWalk, elapsed.Seconds()/float64(pages))
-	_, err = fmt.Fprintf(w, "%s%s: %d users on %d pages of 1,000 in %s\n", p.label, largeWalk, users, pages, elapsed.Round(time.Millisecond))
+	_, err = fmt.Fprintf(w, "%s%s: %d users on %d pages of 1,000 in %s\n", p.label, largeWalk, users, pages,
+		elapsed.Round(time.Millisecond))
 	return err
 }
 
@@ -127,7 +129,8 @@ func measureRestarts(ctx context.Context, w io.Writer, all products, s settings)
 			return err
 		}
 		p.recordCost(largePrefix+largeRestart, elapsed.Seconds())
-		fmt.Fprintf(w, "%sall nodes killed and restarted: first acknowledged write after %.2f s, wanted %s\n", p.label, elapsed.Seconds(), restartGoal(s.large).evaluate(elapsed.Seconds()))
+		fmt.Fprintf(w, "%sall nodes killed and restarted: first acknowledged write after %.2f s, wanted %s\n", p.label,
+			elapsed.Seconds(), restartGoal(s.large).evaluate(elapsed.Seconds()))
 	}
 	return nil
 }
@@ -166,7 +169,8 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 		resident = max(resident, residentBytes(node.PID()))
 	}
 	p.recordCost(largePrefix+largeMemory, heap)
-	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap per user, wanted %s; at most %d MiB resident\n", heap, goal{max: 1300}.evaluate(heap), resident>>20)
+	_, err = fmt.Fprintf(w, "memory: %.0f B of live heap per user, wanted %s; at most %d MiB resident\n", heap,
+		goal{max: 1300}.evaluate(heap), resident>>20)
 	return err
 }
 

@@ -42,7 +42,8 @@ func measureSignIn(ctx context.Context, p *product) error {
 		ID string `json:"id"`
 	}
 	fields := map[string]any{"issuer": provider.issuer, "client_id": "bench", "client_secret": "bench"}
-	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, "/organizations/"+p.org.ID+"/connections", fields, &created); err != nil {
+	if err := p.Admin(ctx, p.Nodes[0], http.MethodPost, "/organizations/"+p.org.ID+"/connections", fields,
+		&created); err != nil {
 		return err
 	}
 	b.connection = created.ID
@@ -83,7 +84,8 @@ func (b *signInBench) newBrowser(n int) (*browser, error) {
 // to the identity provider's token endpoint.
 func (br *browser) signIn(ctx context.Context, email string) (time.Duration, error) {
 	form := url.Values{"email": {email}}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, br.start.URL+"/login/start", bytes.NewBufferString(form.Encode()))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, br.start.URL+"/login/start",
+		bytes.NewBufferString(form.Encode()))
 	if err != nil {
 		return 0, err
 	}
@@ -102,7 +104,8 @@ func (br *browser) signIn(ctx context.Context, email string) (time.Duration, err
 	}
 	query := location.Query()
 	params := url.Values{"code": {br.idp.code(email, query.Get("nonce"))}, "state": {query.Get("state")}}
-	request, err = http.NewRequestWithContext(ctx, http.MethodGet, br.finish.URL+"/signin-oidc/"+br.connection+"?"+params.Encode(), nil)
+	request, err = http.NewRequestWithContext(ctx, http.MethodGet,
+		br.finish.URL+"/signin-oidc/"+br.connection+"?"+params.Encode(), nil)
 	if err != nil {
 		return 0, err
 	}
@@ -170,7 +173,8 @@ func (b *signInBench) measureThroughput(ctx context.Context, clients int, period
 	n := len(latencies)
 	provider := time.Duration(b.idp.spent.Load() / int64(n))
 	fmt.Printf("sign-ins, %2d clients: %5.0f/s; p50 %.2f ms, p99 %.2f ms, excluding the identity provider's token endpoint (%.2f ms on average); CPU %d µs each, all nodes\n",
-		clients, float64(n)/elapsed.Seconds(), ms(latencies[n/2]-provider), ms(latencies[n*99/100]-provider), ms(provider), cpu.Microseconds()/int64(n))
+		clients, float64(n)/elapsed.Seconds(), ms(latencies[n/2]-provider), ms(latencies[n*99/100]-provider),
+		ms(provider), cpu.Microseconds()/int64(n))
 	return nil
 }
 
@@ -206,15 +210,18 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 	slices.Sort(fromSent)
 	slices.Sort(fromResponse)
 	fmt.Printf("deactivation until rejection on all nodes, %d trials: from the request p50 %.2f ms, p99 %.2f ms, worst %.2f ms; from the response p50 %.2f ms, p99 %.2f ms, worst %.2f ms\n",
-		deactivationTrials, ms(fromSent[deactivationTrials/2]), ms(fromSent[deactivationTrials*99/100]), ms(fromSent[deactivationTrials-1]),
-		ms(fromResponse[deactivationTrials/2]), ms(fromResponse[deactivationTrials*99/100]), ms(fromResponse[deactivationTrials-1]))
+		deactivationTrials, ms(fromSent[deactivationTrials/2]), ms(fromSent[deactivationTrials*99/100]),
+		ms(fromSent[deactivationTrials-1]),
+		ms(fromResponse[deactivationTrials/2]), ms(fromResponse[deactivationTrials*99/100]),
+		ms(fromResponse[deactivationTrials-1]))
 	return nil
 }
 
 // deactivate deactivates a user through one node while it polls the user's session on every node once per millisecond.
 func (b *signInBench) deactivate(ctx context.Context, br *browser, n int) (sent, responded, rejected time.Time, err error) {
 	var wg sync.WaitGroup
-	ends, errs := make([]time.Time, len(b.Nodes)), make([]error, len(b.Nodes))
+	ends := make([]time.Time, len(b.Nodes))
+	errs := make([]error, len(b.Nodes))
 	for i, node := range b.Nodes {
 		wg.Go(func() {
 			for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
@@ -251,8 +258,10 @@ func (br *browser) sessionStatus(ctx context.Context, node *region.Node) (int, e
 // setActive activates or deactivates the nth user.
 func (b *signInBench) setActive(ctx context.Context, n int, active bool) error {
 	c := &conn{address: b.host(n)}
-	body := fmt.Appendf(nil, `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
-	status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, b.path("/Users/"+b.users[n%signInUsers]), b.org.Token, body))
+	body := fmt.Appendf(nil,
+		`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","value":{"active":%t}}]}`, active)
+	status, respBody, err := c.do(formatRequest(http.MethodPatch, c.address, b.path("/Users/"+b.users[n%signInUsers]),
+		b.org.Token, body))
 	if err != nil {
 		return err
 	}

@@ -113,7 +113,8 @@ func (i *inventory) compare(org *orgModel) []string {
 	known := map[string]bool{}
 	checkUser := func(userName, externalID string, r *register, matcher func(n int) func(int64) bool) {
 		known[userName] = true
-		nameCount, externalIDCount := len(i.byName[userName]), len(i.byExternalID[externalID])
+		nameCount := len(i.byName[userName])
+		externalIDCount := len(i.byExternalID[externalID])
 		if nameCount > 1 || externalIDCount != nameCount {
 			addViolation("found %s %d times by name and %d times by external ID", userName, nameCount, externalIDCount)
 		}

@@ -51,7 +51,8 @@ func fillBackups(ctx context.Context, t *trial) error {
 // fault. It transfers leadership because a new leader checks the backup location immediately.
 func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() error) error {
 	tc := t.cluster
-	if err := errors.Join(tc.deleteBackups(), syscall.Mount("tmpfs", tc.backupDir, "tmpfs", 0, "size=8k"), prepare()); err != nil {
+	if err := errors.Join(tc.deleteBackups(), syscall.Mount("tmpfs", tc.backupDir, "tmpfs", 0, "size=8k"),
+		prepare()); err != nil {
 		return err
 	}
 	transfer := func() error {
@@ -95,6 +96,7 @@ func (t *trial) awaitBackup(ctx context.Context) error {
 			return errors.New("the region did not create a new backup")
 		}
 		t.stopMeasuring()
-		return region.Run(ctx, t.cluster.region.Binary, "backup", "verify", files[0], "--keyring", t.cluster.region.PKI("keyring.json"))
+		return region.Run(ctx, t.cluster.region.Binary, "backup", "verify", files[0], "--keyring",
+			t.cluster.region.PKI("keyring.json"))
 	})
 }

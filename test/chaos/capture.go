@@ -50,7 +50,9 @@ func startCapture() (*capture, error) {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, int(ipv4))
 	if err == nil {
 		err = errors.Join(
-			unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(newFlowFilter)), Filter: &newFlowFilter[0]}),
+			unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{
+				Len: uint16(len(newFlowFilter)), Filter: &newFlowFilter[0],
+			}),
 			unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 8<<20))
 	}
 	if err != nil {
@@ -67,7 +69,8 @@ func (c *capture) read() {
 			return
 		}
 		payload := packet[4*(packet[0]&15):]
-		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 { // "destination unreachable", which the kernel sends after a late response
+		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 {
+			// "destination unreachable", which the kernel sends after a late response
 			continue
 		}
 		to := netip.AddrPortFrom(netip.AddrFrom4([4]byte(packet[16:])), binary.BigEndian.Uint16(payload[2:]))
@@ -95,7 +98,8 @@ func compareResidency(ctx context.Context, h *harness) error {
 func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
 	before := c.capturedFlows()
-	err := errors.Join(sleep(ctx, time.Second), r.Admin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report), sleep(ctx, time.Second))
+	err := errors.Join(sleep(ctx, time.Second), r.Admin(ctx, r.Nodes[0], http.MethodGet, "/residency", nil, &report),
+		sleep(ctx, time.Second))
 	after, kinds := c.capturedFlows(), make(map[string]int)
 	for _, node := range report.Nodes {
 		from := r.Hosts[slices.IndexFunc(r.Nodes, func(n *region.Node) bool { return n.Name == node.Node })]
@@ -104,7 +108,8 @@ func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error 
 			delete(before, flow{from, called.Address})
 			to, _, _ := net.SplitHostPort(called.Address)
 			if !after[flow{from, called.Address}] && to != from || slices.Contains(foreign.Hosts, to) {
-				err = errors.Join(err, fmt.Errorf("%s reports %+v, which was not captured or is in another region", node.Node, called))
+				err = errors.Join(err,
+					fmt.Errorf("%s reports %+v, which was not captured or is in another region", node.Node, called))
 			}
 		}
 	}
@@ -114,7 +119,8 @@ func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error 
 		}
 	}
 	if kinds["peer"]*kinds["dns"]*kinds["application"] == 0 {
-		err = errors.Join(err, fmt.Errorf("the report for %s must list peer, DNS and application connections, but has only %v", r.ID, kinds))
+		err = errors.Join(err,
+			fmt.Errorf("the report for %s must list peer, DNS and application connections, but has only %v", r.ID, kinds))
 	}
 	return err
 }

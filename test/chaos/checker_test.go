@@ -267,7 +267,8 @@ func TestChecker_detectsViolations(t *testing.T) {
 			server := &buggyServer{bug: bug, members: map[string]bool{}}
 			found := runChecker(t, server)
 			if broken := bug != "none"; (found.violations > 0) != broken {
-				t.Fatalf("the checker found %d violations: %q (the bug was triggered %d times)", found.violations, found.examples, server.triggered)
+				t.Fatalf("the checker found %d violations: %q (the bug was triggered %d times)", found.violations,
+					found.examples, server.triggered)
 			}
 			reported := slices.ContainsFunc(found.examples, func(text string) bool { return strings.Contains(text, want) })
 			if bug != "none" && !reported {

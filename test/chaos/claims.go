@@ -68,7 +68,8 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 	if err != nil || !supported {
 		return err
 	}
-	if role, teams := header.Get("X-Auth-Organization-Role"), header.Get("X-Auth-Teams"); role != want.Role || teams != strings.Join(ids, ",") {
+	if role, teams := header.Get("X-Auth-Organization-Role"), header.Get("X-Auth-Teams"); role != want.Role ||
+		teams != strings.Join(ids, ",") {
 		return fmt.Errorf("the proxy got role %q and teams %q, want %q and %q", role, teams, want.Role, strings.Join(ids, ","))
 	}
 	f.verified++
@@ -88,7 +89,9 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 
 // getWithSession sends a GET request to a node with the user's session cookie. Like a load balancer, it sets the Host
 // header to the host of the sign-in page.
-func (f *signInFixture) getWithSession(ctx context.Context, node *region.Node, u *testUser, path string) (*http.Response, error) {
+func (f *signInFixture) getWithSession(
+	ctx context.Context, node *region.Node, u *testUser, path string,
+) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, node.URL+path, nil)
 	if err != nil {
 		return nil, err
@@ -104,7 +107,9 @@ func (f *signInFixture) getWithSession(ctx context.Context, node *region.Node, u
 
 // forwardAuth checks the user's session as a reverse proxy would. The supported result is false if the release does not
 // have the endpoint.
-func (f *signInFixture) forwardAuth(ctx context.Context, node *region.Node, u *testUser) (header http.Header, supported bool, err error) {
+func (f *signInFixture) forwardAuth(
+	ctx context.Context, node *region.Node, u *testUser,
+) (header http.Header, supported bool, err error) {
 	resp, err := f.getWithSession(ctx, node, u, "/auth/verify")
 	switch {
 	case err != nil:
@@ -120,8 +125,10 @@ func (f *signInFixture) forwardAuth(ctx context.Context, node *region.Node, u *t
 // idTokenClaims signs the user in to the application and returns the claims of the ID token.
 func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u *testUser) (claims, error) {
 	query := url.Values{
-		"response_type": {"code"}, "client_id": {f.application.ID}, "redirect_uri": {callbackURL}, "scope": {"openid"}, "state": {"s"}, "nonce": {"n"},
-		"code_challenge": {"E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"}, "code_challenge_method": {"S256"}, // RFC 7636 appendix B
+		"response_type": {"code"}, "client_id": {f.application.ID}, "redirect_uri": {callbackURL}, "scope": {"openid"},
+		"state": {"s"}, "nonce": {"n"},
+		// RFC 7636 appendix B
+		"code_challenge": {"E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"}, "code_challenge_method": {"S256"},
 	}
 	resp, err := f.getWithSession(ctx, node, u, "/oidc/authorize?"+query.Encode())
 	if err != nil {
@@ -129,11 +136,13 @@ func (f *signInFixture) idTokenClaims(ctx context.Context, node *region.Node, u 
 	}
 	redirectURL, err := url.Parse(resp.Header.Get("Location"))
 	if err != nil || redirectURL.Query().Get("code") == "" {
-		return claims{}, fmt.Errorf("the application received no authorization code: status %d, location %s", resp.StatusCode, resp.Header.Get("Location"))
+		return claims{}, fmt.Errorf("the application received no authorization code: status %d, location %s",
+			resp.StatusCode, resp.Header.Get("Location"))
 	}
 	status, body, err := browserRequest(ctx, oidctest.NewBrowser(nil), http.MethodPost, node.URL+"/oidc/token", "", url.Values{
 		"grant_type": {"authorization_code"}, "code": {redirectURL.Query().Get("code")}, "redirect_uri": {callbackURL},
-		"code_verifier": {"dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "client_id": {f.application.ID}, "client_secret": {f.application.Secret},
+		"code_verifier": {"dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"}, "client_id": {f.application.ID},
+		"client_secret": {f.application.Secret},
 	}.Encode())
 	if err != nil || status != http.StatusOK {
 		return claims{}, errors.Join(err, fmt.Errorf("the application received no token: status %d: %s", status, body))

@@ -78,7 +78,9 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	if err = errors.Join(err, clusterErr); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	tc.dns, tc.hook, tc.backupDir = n.dns, hook, backupDir
+	tc.dns = n.dns
+	tc.hook = hook
+	tc.backupDir = backupDir
 	return tc, nil
 }
 

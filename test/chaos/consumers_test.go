@@ -20,7 +20,8 @@ func userEvent(id, action, user, name string) api.Event {
 }
 
 func TestMirror_detectsViolations(t *testing.T) {
-	ada, second := userEvent("5.0.0", "created", "ada", "0"), userEvent("6.0.0", "updated", "ada", "1")
+	ada := userEvent("5.0.0", "created", "ada", "0")
+	second := userEvent("6.0.0", "updated", "ada", "1")
 	updatedFact := userFact("1", "", "")
 	deleted := func(organization string, after time.Duration) api.Event {
 		return api.Event{ID: "9.0.0", Type: "organization.deleted", Organization: organization, Time: time.Now().Add(after)}
@@ -32,24 +33,47 @@ func TestMirror_detectsViolations(t *testing.T) {
 		snapshot facts       // snapshot at position 6.0.0
 		want     string      // substring of the violation; empty if none is expected
 	}{
-		"valid":                      {events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact}},
-		"skipped event":              {events: []api.Event{ada, userEvent("7.0.0", "updated", "ada", "2")}, want: "cannot follow"},
-		"the first is missing":       {events: []api.Event{second}, want: "cannot follow"},
-		"duplicate":                  {events: []api.Event{ada, ada}, want: "ORDER"},
-		"duplicate with another ID":  {events: []api.Event{ada, userEvent("6.0.0", "created", "ada", "0")}, want: "cannot follow"},
+		"valid": {
+			events: []api.Event{ada, second}, unsaved: []api.Event{ada}, snapshot: facts{"user ada": updatedFact},
+		},
+		"skipped event": {
+			events: []api.Event{ada, userEvent("7.0.0", "updated", "ada", "2")}, want: "cannot follow",
+		},
+		"the first is missing": {events: []api.Event{second}, want: "cannot follow"},
+		"duplicate":            {events: []api.Event{ada, ada}, want: "ORDER"},
+		"duplicate with another ID": {
+			events: []api.Event{ada, userEvent("6.0.0", "created", "ada", "0")}, want: "cannot follow",
+		},
 		"out of order":               {events: []api.Event{ada, userEvent("4.0.0", "created", "alan", "0")}, want: "ORDER"},
 		"next cursor moves backward": {events: []api.Event{ada, second}, next: "5.0.0", want: "ORDER"},
 		"different events after a crash": {
-			events: []api.Event{ada}, unsaved: []api.Event{userEvent("4.0.0", "created", "alan", "0")}, want: "when it was asked again",
+			events: []api.Event{ada}, unsaved: []api.Event{userEvent("4.0.0", "created", "alan", "0")},
+			want: "when it was asked again",
 		},
 		"an organization is deleted before its events are read": {events: []api.Event{deleted("o", 0)}},
-		"it is deleted before its events are read again":        {events: []api.Event{deleted("o", 0)}, unsaved: []api.Event{ada}},
-		"it is deleted after a snapshot":                        {events: []api.Event{deleted("o", 0)}, snapshot: facts{"user ada": updatedFact}},
-		"another organization is deleted":                       {events: []api.Event{deleted("p", 0)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
-		"it is deleted only later":                              {events: []api.Event{deleted("o", time.Hour)}, unsaved: []api.Event{ada}, want: "when it was asked again"},
-		"the snapshot has another name":                         {events: []api.Event{ada, second}, snapshot: facts{"user ada": userFact("0", "", "")}, want: "the snapshot of 6.0.0 has"},
-		"the snapshot has an extra user":                        {events: []api.Event{ada, second}, snapshot: facts{"user ada": updatedFact, "user alan": ""}, want: `has "user alan"`},
-		"the snapshot lacks a user":                             {events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`},
+		"it is deleted before its events are read again": {
+			events: []api.Event{deleted("o", 0)}, unsaved: []api.Event{ada},
+		},
+		"it is deleted after a snapshot": {
+			events: []api.Event{deleted("o", 0)}, snapshot: facts{"user ada": updatedFact},
+		},
+		"another organization is deleted": {
+			events: []api.Event{deleted("p", 0)}, unsaved: []api.Event{ada}, want: "when it was asked again",
+		},
+		"it is deleted only later": {
+			events: []api.Event{deleted("o", time.Hour)}, unsaved: []api.Event{ada}, want: "when it was asked again",
+		},
+		"the snapshot has another name": {
+			events: []api.Event{ada, second}, snapshot: facts{"user ada": userFact("0", "", "")},
+			want: "the snapshot of 6.0.0 has",
+		},
+		"the snapshot has an extra user": {
+			events: []api.Event{ada, second}, snapshot: facts{"user ada": updatedFact, "user alan": ""},
+			want: `has "user alan"`,
+		},
+		"the snapshot lacks a user": {
+			events: []api.Event{ada, second}, snapshot: facts{}, want: `has no "user ada"`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rec, err := newRecorder(filepath.Join(t.TempDir(), "history"))
@@ -74,7 +98,12 @@ func TestMirror_detectsViolations(t *testing.T) {
 }
 
 func TestDeliveryChecker_detectsViolations(t *testing.T) {
-	feed := []api.Event{userEvent("1.0.0", "created", "old", ""), userEvent("5.0.0", "created", "ada", ""), userEvent("6.0.0", "created", "alan", ""), userEvent("7.0.0", "deleted", "ada", "")}
+	feed := []api.Event{
+		userEvent("1.0.0", "created", "old", ""),
+		userEvent("5.0.0", "created", "ada", ""),
+		userEvent("6.0.0", "created", "alan", ""),
+		userEvent("7.0.0", "deleted", "ada", ""),
+	}
 	for name, tc := range map[string]struct {
 		delivered string // delivered IDs; the suffix ! marks a modified body, and ? a snapshot.needed event
 		pending   int    // number of events that remain undelivered
@@ -91,7 +120,9 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 		"event that is not in the feed":        {delivered: "5.0.0 5.1.0", pending: 2, want: "the feed has no event 5.1.0"},
 		"event that predates the webhook":      {delivered: "1.0.0", pending: 3, want: "the feed has no event 1.0.0"},
 		"unnecessary snapshot":                 {delivered: "5.0.0?", pending: 2, want: "a snapshot is needed already"},
-		"repeat with a different body":         {delivered: "5.0.0 5.0.0!", pending: 2, want: "the feed has another event 5.0.0"},
+		"repeat with a different body": {
+			delivered: "5.0.0 5.0.0!", pending: 2, want: "the feed has another event 5.0.0",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			checker := deliveryChecker{organization: "o", feed: make(map[string]expectedEvent)}
@@ -119,7 +150,8 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 					errs = append(errs, err.Error())
 				}
 			}
-			if len(checker.pending) != tc.pending || (len(errs) > 0) != (tc.want != "") || !strings.Contains(fmt.Sprint(errs), tc.want) {
+			if len(checker.pending) != tc.pending || (len(errs) > 0) != (tc.want != "") ||
+				!strings.Contains(fmt.Sprint(errs), tc.want) {
 				t.Errorf("%d events pending, errors %q; want %d and %q", len(checker.pending), errs, tc.pending, tc.want)
 			}
 		})

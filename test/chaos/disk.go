@@ -119,7 +119,8 @@ func failDisk(ctx context.Context, t *trial) error {
 		return err
 	}
 	if failed, ok := errors.AsType[*exec.ExitError](exit); !ok || failed.ExitCode() != cluster.ExitStalled {
-		return fmt.Errorf("%s exited with %v after its disk failed, want exit status %d", leader.node.Name, exit, cluster.ExitStalled)
+		return fmt.Errorf("%s exited with %v after its disk failed, want exit status %d", leader.node.Name, exit,
+			cluster.ExitStalled)
 	}
 	err = errors.Join(t.awaitNewLeader(ctx, leader), sleep(ctx, time.Second))
 	t.stopMeasuring()

@@ -49,7 +49,8 @@ func startHarness(ctx context.Context, s settings) (*harness, error) {
 		)
 	}
 	if err == nil {
-		err = errors.Join(h.target.startConsumers(loadCtx, s.seed), h.other.startConsumers(loadCtx, s.seed), h.target.startPostgresMirror(ctx, s))
+		err = errors.Join(h.target.startConsumers(loadCtx, s.seed), h.other.startConsumers(loadCtx, s.seed),
+			h.target.startPostgresMirror(ctx, s))
 	}
 	if err != nil {
 		return nil, errors.Join(err, h.close())
@@ -163,7 +164,8 @@ func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
 // runTrial waits until the region is healthy, injects the fault, restarts any nodes that have exited, and waits until
 // the region has recovered.
 func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
-	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond // random, so that faults hit every phase of the heartbeat cycle
+	// random, so that faults hit every phase of the heartbeat cycle
+	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond
 	if err := errors.Join(h.target.awaitHealthy(ctx), sleep(ctx, delay)); err != nil {
 		return err
 	}

@@ -57,8 +57,10 @@ func parseFlags() (settings, error) {
 	flag.StringVar(&only, "run", "", "inject only the faults whose names match this regular expression")
 	flag.IntVar(&s.writers, "writers", 16, "number of writers in the target region")
 	flag.IntVar(&s.readers, "readers", 12, "number of readers in the target region")
-	flag.DurationVar(&s.think, "think", 2*time.Millisecond, "how long a writer pauses after each write; readers pause five times as long")
-	flag.StringVar(&s.dir, "dir", "", "directory for the nodes' files, which is not deleted; defaults to a temporary directory that is deleted unless the run fails")
+	flag.DurationVar(&s.think, "think", 2*time.Millisecond,
+		"how long a writer pauses after each write; readers pause five times as long")
+	flag.StringVar(&s.dir, "dir", "",
+		"directory for the nodes' files, which is not deleted; defaults to a temporary directory that is deleted unless the run fails")
 	flag.BoolVar(&s.upgrade, "upgrade", false, "instead of injecting faults, upgrade a region from every release to the binary")
 	flag.StringVar(&s.from, "from", "", "with -upgrade, upgrade only from this release")
 	flag.Parse()

@@ -52,7 +52,11 @@ type feedSnapshot struct {
 
 func newMirror(tc *testCluster, seed uint64, onEvent func(*api.Event)) *mirror {
 	return &mirror{
-		cluster: tc, rng: newRand(seed, "mirror-"+tc.region.ID, 0), client: newClient(tc.nodes, tc.region.Operator), onEvent: onEvent, state: regionFacts{},
+		cluster: tc,
+		rng:     newRand(seed, "mirror-"+tc.region.ID, 0),
+		client:  newClient(tc.nodes, tc.region.Operator),
+		onEvent: onEvent,
+		state:   regionFacts{},
 	}
 }
 
@@ -92,14 +96,23 @@ func (m *mirror) get(kind, path string) (response, bool) {
 	began := time.Now()
 	resp := m.client.do(node, http.MethodGet, "/api/v1/events"+path, nil)
 	m.cluster.recorder.record(op{
-		client: "mirror", kind: kind, key: m.cursor, target: m.cluster.nodes[node], began: began, ended: time.Now(), response: resp, expected: resp.status == http.StatusOK,
+		client:   "mirror",
+		kind:     kind,
+		key:      m.cursor,
+		target:   m.cluster.nodes[node],
+		began:    began,
+		ended:    time.Now(),
+		response: resp,
+		expected: resp.status == http.StatusOK,
 	})
 	return resp, resp.outcome == outcomeResponded && resp.status == http.StatusOK
 }
 
 // readPage reads the events after the cursor.
 func (m *mirror) readPage(wait int) (page api.Events, ok bool) {
-	resp, ok := m.get("events", "?"+url.Values{"after": {m.cursor}, "page_size": {"1000"}, "wait": {strconv.Itoa(wait)}}.Encode())
+	resp, ok := m.get("events", "?"+url.Values{
+		"after": {m.cursor}, "page_size": {"1000"}, "wait": {strconv.Itoa(wait)},
+	}.Encode())
 	if !ok {
 		return page, false
 	}
@@ -171,7 +184,8 @@ func (m *mirror) checkUnsaved(reread []api.Event) {
 		if len(reread) > 0 && reread[0].ID == event.ID {
 			reread = reread[1:]
 		} else {
-			m.addDiscrepancy(event.Organization, "after %s the feed returned %s, but not when it was asked again", m.cursor, event.ID)
+			m.addDiscrepancy(event.Organization, "after %s the feed returned %s, but not when it was asked again",
+				m.cursor, event.ID)
 		}
 	}
 	m.unsaved = nil
@@ -188,7 +202,8 @@ func (m *mirror) advance(next string) {
 		m.violationf("ORDER: %s was followed by %s", m.cursor, next)
 	}
 	if m.pending != nil && m.pending.position.Before(to) {
-		m.addDiscrepancy("", "a snapshot ends at %s, but the feed has no event at that position", events.Cursor(m.pending.position))
+		m.addDiscrepancy("", "a snapshot ends at %s, but the feed has no event at that position",
+			events.Cursor(m.pending.position))
 		m.pending = nil
 	}
 	m.cursor = next
@@ -355,7 +370,8 @@ func (i *inventory) facts(org *orgModel) facts {
 	all := facts{"organization": org.slug, "group " + org.group: groupName, team: groupName}
 	for _, users := range i.byName {
 		for _, u := range users {
-			all["user "+u.ID], all["role "+u.ID] = userFact(u.DisplayName, u.UserName, u.ExternalID), string(directory.RoleMember)
+			all["user "+u.ID], all["role "+u.ID] = userFact(u.DisplayName, u.UserName,
+				u.ExternalID), string(directory.RoleMember)
 		}
 	}
 	for member := range i.members {

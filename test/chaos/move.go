@@ -53,7 +53,8 @@ func moveOrganization(ctx context.Context, t *trial) (err error) {
 			err = errors.Join(err, to.Launch(ctx, node))
 		}
 		var all api.Organizations
-		if err = errors.Join(err, checkUserCount(ctx, o, node, testOrgSize+created), to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
+		if err = errors.Join(err, checkUserCount(ctx, o, node, testOrgSize+created),
+			to.Admin(ctx, node, http.MethodGet, "/organizations", nil, &all)); len(all.Organizations) != 1 {
 			err = errors.Join(err, fmt.Errorf("the destination has %d organizations, want 1", len(all.Organizations)))
 		}
 	}
@@ -71,7 +72,8 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 		return err
 	}
 	for move := (api.MoveStatus{State: "consented"}); move.State == "consented"; {
-		if err := t.cluster.region.Admin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil, &move); err != nil {
+		if err := t.cluster.region.Admin(ctx, old.node, http.MethodGet, "/organizations/"+o.ID+"/move", nil,
+			&move); err != nil {
 			return err
 		}
 	}
@@ -85,11 +87,15 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 func provisionDuringMove(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
 	nodes := slices.Concat(from.Nodes, to.Nodes)
 	for atDestination := 0; atDestination < 10 && err == nil; created++ {
-		user := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("meanwhile-", created)}
+		user := map[string]any{
+			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprint("meanwhile-", created),
+		}
 		err = retry(ctx, func(try int) error {
 			node := nodes[try%len(nodes)]
-			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIM(node)+"/Users", o.Token, "application/scim+json", user)
-			if status != http.StatusCreated && status != http.StatusConflict { // a retry after a lost response results in a conflict
+			status, _, err := region.Call(ctx, from.Client, http.MethodPost, o.SCIM(node)+"/Users", o.Token,
+				"application/scim+json", user)
+			if status != http.StatusCreated && status != http.StatusConflict {
+				// a retry after a lost response results in a conflict
 				return errors.Join(fmt.Errorf("create a user: status %d", status), err)
 			}
 			if slices.Contains(to.Nodes, node) {

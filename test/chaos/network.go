@@ -30,7 +30,9 @@ func runInNamespaces() int {
 	}
 	cmd := exec.Command(self, os.Args[1:]...)
 	cmd.Env = append(os.Environ(), inNamespaceEnv+"=1")
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Pdeathsig:    syscall.SIGKILL,
 		Cloneflags:   syscall.CLONE_NEWNET | syscall.CLONE_NEWPID,
@@ -87,7 +89,8 @@ func setUpNetwork(dir string) (*network, error) {
 // addHost creates a network namespace for a node, links it to the router, and returns the node's address.
 func (n *network) addHost(name string) (string, error) {
 	n.links++
-	router, host := fmt.Sprintf("198.18.%d.1", n.links), fmt.Sprintf("198.18.%d.2", n.links)
+	router := fmt.Sprintf("198.18.%d.1", n.links)
+	host := fmt.Sprintf("198.18.%d.2", n.links)
 	outer := fmt.Sprintf("link%d", n.links)
 	if err := runIP("netns add " + name); err != nil {
 		return "", err

@@ -82,7 +82,8 @@ func (r *receiver) subscribe(ctx context.Context, tc *testCluster, organization 
 	r.cluster = tc
 	var created api.CreatedWebhook
 	fields := map[string]any{"name": "chaos", "url": r.url}
-	if err := tc.region.Admin(ctx, tc.region.Nodes[0], http.MethodPost, "/organizations/"+organization+"/webhooks", fields, &created); err != nil {
+	if err := tc.region.Admin(ctx, tc.region.Nodes[0], http.MethodPost, "/organizations/"+organization+"/webhooks",
+		fields, &created); err != nil {
 		return err
 	}
 	start, err := events.ParseCursor(created.Cursor)
@@ -115,7 +116,8 @@ func (r *receiver) receive(d delivery) (receiverMode, time.Duration) {
 	if d.at.After(r.modeEnd) {
 		r.mode = modeHealthy
 		if !r.stopFailing && r.rng.IntN(2000) == 0 {
-			r.mode, r.modeEnd = 1+receiverMode(r.rng.IntN(int(numModes-1))), d.at.Add(time.Duration(r.rng.IntN(3000))*time.Millisecond)
+			r.mode, r.modeEnd = 1+receiverMode(r.rng.IntN(int(numModes-1))), d.at.Add(
+				time.Duration(r.rng.IntN(3000))*time.Millisecond)
 		}
 	}
 	if r.mode != modeFailing {
@@ -152,7 +154,8 @@ func (r *receiver) finish(ctx context.Context, m *mirror) error {
 			return nil
 		}
 		if sleep(ctx, 100*time.Millisecond) != nil {
-			return fmt.Errorf("%d events were not delivered within %s; the first is %s", len(r.checker.pending), finishTimeout, r.checker.pending[0])
+			return fmt.Errorf("%d events were not delivered within %s; the first is %s", len(r.checker.pending),
+				finishTimeout, r.checker.pending[0])
 		}
 	}
 }
@@ -218,7 +221,8 @@ func (c *deliveryChecker) check(got delivery) error {
 	if strings.Contains(got.body, `"type":"snapshot.needed"`) {
 		return c.skipToSnapshot(got)
 	}
-	if _, id, early := strings.Cut(got.id, "~"); early { // an early delivery has its own ID; the event is delivered again in order
+	if _, id, early := strings.Cut(got.id, "~"); early {
+		// an early delivery has its own ID; the event is delivered again in order
 		want, known := c.feed[id]
 		if !known || !want.urgent || want.hash != sha256.Sum256([]byte(strings.Replace(got.body, got.id, id, 1))) {
 			return fmt.Errorf("%s passed others: %s", got.id, got.body)

@@ -146,7 +146,8 @@ func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 			return fmt.Sprintf("503 without Retry-After: %.300s", o.response.body)
 		}
 		if (fault == faultNone || fault == faultShutdown && !o.sticky) && waited < minLeaderWait {
-			return fmt.Sprintf("503 after %s, long before the timeout: %.300s", o.ended.Sub(o.began).Round(time.Millisecond), o.response.body)
+			return fmt.Sprintf("503 after %s, long before the timeout: %.300s",
+				o.ended.Sub(o.began).Round(time.Millisecond), o.response.body)
 		}
 	case outcomeLost:
 		if fault == faultCrash || fault == faultShutdown && o.sticky {
@@ -164,7 +165,8 @@ func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 // writeHistory adds a line to the history file. The columns are the end time and duration in seconds, client, node,
 // kind, key, version, outcome, status and fault.
 func (r *recorder) writeHistory(o *op, fault faultKind) {
-	fmt.Fprintf(r.history, "%.6f %.6f %s %s %s %s %d %s %d %d\n", o.ended.Sub(r.began).Seconds(), o.ended.Sub(o.began).Seconds(),
+	fmt.Fprintf(r.history, "%.6f %.6f %s %s %s %s %d %s %d %d\n", o.ended.Sub(r.began).Seconds(),
+		o.ended.Sub(o.began).Seconds(),
 		o.client, o.target.node.Name, o.kind, o.key, o.version, o.response.outcome, o.response.status, fault)
 }
 

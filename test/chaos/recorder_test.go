@@ -24,30 +24,40 @@ func TestCheckOutcome_dependsOnFault(t *testing.T) {
 		quiet      time.Duration // time since the region last acknowledged a write
 		want       string        // substring of the result; empty if the outcome is acceptable
 	}{
-		"good":                                       {response: ok, took: quick},
-		"unexpected status":                          {response: ok, unexpected: true, took: quick, want: "unexpected status"},
-		"unexpected status from a faulted node":      {response: ok, unexpected: true, fault: faultCrash, took: quick, want: "unexpected status"},
-		"refused at once":                            {response: unavailable, took: quick, want: "long before"},
-		"refused after the timeout":                  {response: unavailable, took: long},
-		"refused at once during a long outage":       {response: unavailable, took: quick, quiet: long},
-		"refused without Retry-After":                {response: noRetryAfter, took: long, want: "without Retry-After"},
-		"faulted, refused":                           {response: unavailable, fault: faultPartition, took: quick},
-		"faulted, refused without Retry-After":       {response: noRetryAfter, fault: faultPartition, took: quick, want: "without Retry-After"},
-		"lost":                                       {response: lost, took: quick, want: "no answer"},
-		"cut off from its peers, lost":               {response: lost, fault: faultPartition, took: quick, want: "no answer"},
-		"cut off from its peers, not reached":        {response: closed, fault: faultPartition, took: quick, want: "not reached"},
-		"crashed, lost":                              {response: lost, fault: faultCrash, took: quick},
-		"crashed, not reached":                       {response: closed, fault: faultCrash, took: quick},
-		"not reached":                                {response: closed, took: quick, want: "not reached"},
-		"planned, balanced client loses a request":   {response: lost, fault: faultShutdown, took: quick, want: "no answer"},
-		"planned, sticky client loses a request":     {response: lost, fault: faultShutdown, sticky: true, took: quick},
-		"planned, balanced client is refused":        {response: unavailable, fault: faultShutdown, took: quick, want: "long before"},
+		"good":              {response: ok, took: quick},
+		"unexpected status": {response: ok, unexpected: true, took: quick, want: "unexpected status"},
+		"unexpected status from a faulted node": {
+			response: ok, unexpected: true, fault: faultCrash, took: quick, want: "unexpected status",
+		},
+		"refused at once":                      {response: unavailable, took: quick, want: "long before"},
+		"refused after the timeout":            {response: unavailable, took: long},
+		"refused at once during a long outage": {response: unavailable, took: quick, quiet: long},
+		"refused without Retry-After":          {response: noRetryAfter, took: long, want: "without Retry-After"},
+		"faulted, refused":                     {response: unavailable, fault: faultPartition, took: quick},
+		"faulted, refused without Retry-After": {
+			response: noRetryAfter, fault: faultPartition, took: quick, want: "without Retry-After",
+		},
+		"lost":                         {response: lost, took: quick, want: "no answer"},
+		"cut off from its peers, lost": {response: lost, fault: faultPartition, took: quick, want: "no answer"},
+		"cut off from its peers, not reached": {
+			response: closed, fault: faultPartition, took: quick, want: "not reached",
+		},
+		"crashed, lost":        {response: lost, fault: faultCrash, took: quick},
+		"crashed, not reached": {response: closed, fault: faultCrash, took: quick},
+		"not reached":          {response: closed, took: quick, want: "not reached"},
+		"planned, balanced client loses a request": {response: lost, fault: faultShutdown, took: quick, want: "no answer"},
+		"planned, sticky client loses a request":   {response: lost, fault: faultShutdown, sticky: true, took: quick},
+		"planned, balanced client is refused": {
+			response: unavailable, fault: faultShutdown, took: quick, want: "long before",
+		},
 		"planned, sticky client is refused":          {response: unavailable, fault: faultShutdown, sticky: true, took: quick},
 		"planned, balanced client finds closed port": {response: closed, fault: faultShutdown, took: quick},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ended := time.Now()
-			o := &op{response: tc.response, expected: !tc.unexpected, sticky: tc.sticky, began: ended.Add(-tc.took), ended: ended}
+			o := &op{
+				response: tc.response, expected: !tc.unexpected, sticky: tc.sticky, began: ended.Add(-tc.took), ended: ended,
+			}
 			got := checkOutcome(o, tc.fault, ended.Add(-tc.quiet))
 			if (got == "") != (tc.want == "") || !strings.Contains(got, tc.want) {
 				t.Errorf("got %q, want it to contain %q", got, tc.want)
@@ -72,7 +82,8 @@ func TestLongestGap(t *testing.T) {
 		"gaps before the span do not count": {from: 131, to: 205, want: 70},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := longestGap(acks, span{at(tc.from), at(tc.to)}, tc.includeFaulted); got != time.Duration(tc.want)*time.Millisecond {
+			if got := longestGap(acks, span{at(tc.from), at(tc.to)},
+				tc.includeFaulted); got != time.Duration(tc.want)*time.Millisecond {
 				t.Errorf("gap is %s, want %d ms", got, tc.want)
 			}
 		})

@@ -65,11 +65,17 @@ func createPopulatedOrg(ctx context.Context, r *region.Region, node *region.Node
 	}
 	var operations []map[string]any
 	for i := range testOrgSize {
-		operations = append(operations, map[string]any{"method": http.MethodPost, "path": "/Users", "bulkId": fmt.Sprint(i), "data": map[string]any{
-			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": fmt.Sprintf("user-%d@%s.example", i, slug),
-		}})
+		operations = append(operations, map[string]any{
+			"method": http.MethodPost, "path": "/Users",
+			"bulkId": fmt.Sprint(i), "data": map[string]any{
+				"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
+				"userName": fmt.Sprintf("user-%d@%s.example", i, slug),
+			},
+		})
 	}
-	return o, o.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:BulkRequest"}, "Operations": operations}, nil)
+	return o, o.ProvisioningAPI(node).Do(ctx, http.MethodPost, "/Bulk", map[string]any{
+		"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:BulkRequest"}, "Operations": operations,
+	}, nil)
 }
 
 // saveBackup downloads a backup and writes it to the directory that holds the region's scheduled backups.
@@ -96,7 +102,8 @@ func (tc *testCluster) saveBackup(ctx context.Context, node *region.Node) (name 
 func restoreOrg(ctx context.Context, r *region.Region, node *region.Node, slug, backup string) error {
 	for {
 		var result api.Recovered
-		err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+slug+"/recovery", map[string]any{"backup": backup}, &result)
+		err := r.Admin(ctx, node, http.MethodPost, "/organizations/"+slug+"/recovery", map[string]any{"backup": backup},
+			&result)
 		if err == nil && result.Left == 0 {
 			return nil
 		}

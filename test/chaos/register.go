@@ -48,5 +48,6 @@ func (r *register) observe(floor int64, matches func(version int64) bool) error 
 			return nil
 		}
 	}
-	return fmt.Errorf("matches no version from %d (acknowledged or seen before the read) to %d (newest attempted)", floor, r.attempted)
+	return fmt.Errorf("matches no version from %d (acknowledged or seen before the read) to %d (newest attempted)",
+		floor, r.attempted)
 }

@@ -9,17 +9,29 @@ func TestRegister_validatesReads(t *testing.T) {
 		wantErr bool
 	}
 	for name, steps := range map[string][]step{
-		"nothing yet":                         {{do: "begin"}, {do: "see", value: 0}},
-		"acknowledged before the read":        {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1}},
-		"stale":                               {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
-		"acknowledged during the read":        {{do: "begin"}, {do: "attempt"}, {do: "ack", value: 1}, {do: "see", value: 0}},
-		"in doubt, applied":                   {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}},
-		"in doubt, not applied":               {{do: "attempt"}, {do: "begin"}, {do: "see", value: 0}},
-		"in doubt, seen, then unseen":         {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true}},
-		"seen by a read that ended later":     {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "see", value: 0}},
-		"from the future":                     {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 2, wantErr: true}},
-		"an old write applied once more":      {{do: "attempt"}, {do: "ack", value: 1}, {do: "attempt"}, {do: "ack", value: 2}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
-		"late acknowledgment of an old write": {{do: "attempt"}, {do: "attempt"}, {do: "ack", value: 2}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1, wantErr: true}},
+		"nothing yet":                  {{do: "begin"}, {do: "see", value: 0}},
+		"acknowledged before the read": {{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 1}},
+		"stale": {
+			{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true},
+		},
+		"acknowledged during the read": {{do: "begin"}, {do: "attempt"}, {do: "ack", value: 1}, {do: "see", value: 0}},
+		"in doubt, applied":            {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}},
+		"in doubt, not applied":        {{do: "attempt"}, {do: "begin"}, {do: "see", value: 0}},
+		"in doubt, seen, then unseen": {
+			{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "begin"}, {do: "see", value: 0, wantErr: true},
+		},
+		"seen by a read that ended later": {{do: "attempt"}, {do: "begin"}, {do: "see", value: 1}, {do: "see", value: 0}},
+		"from the future": {
+			{do: "attempt"}, {do: "ack", value: 1}, {do: "begin"}, {do: "see", value: 2, wantErr: true},
+		},
+		"an old write applied once more": {
+			{do: "attempt"}, {do: "ack", value: 1}, {do: "attempt"}, {do: "ack", value: 2}, {do: "begin"},
+			{do: "see", value: 1, wantErr: true},
+		},
+		"late acknowledgment of an old write": {
+			{do: "attempt"}, {do: "attempt"}, {do: "ack", value: 2}, {do: "ack", value: 1}, {do: "begin"},
+			{do: "see", value: 1, wantErr: true},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r register

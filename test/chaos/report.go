@@ -36,7 +36,8 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 		}
 	}
 	_ = w.Flush() // out is the terminal
-	fmt.Fprintf(out, "\ntimes are in milliseconds; 503, slowest and errors refer to nodes without a fault; took %s\n", elapsed.Round(time.Second))
+	fmt.Fprintf(out, "\ntimes are in milliseconds; 503, slowest and errors refer to nodes without a fault; took %s\n",
+		elapsed.Round(time.Second))
 	for i := range rows {
 		for _, reason := range rows[i].failures() {
 			fmt.Fprintf(out, "FAIL %s: %s\n", rows[i].name, reason)

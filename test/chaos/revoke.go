@@ -23,11 +23,14 @@ func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	r, tn := t.cluster.region, t.cluster.nodesExcept(leader)[t.rng.IntN(2)]
 	node := tn.node
 	t.beginFault(tn, faultCrash)
-	file, stolen := filepath.Join(node.Dir(), "domicile.yaml"), filepath.Join(node.Dir(), "stolen-ca.pem")
+	file := filepath.Join(node.Dir(), "domicile.yaml")
+	stolen := filepath.Join(node.Dir(), "stolen-ca.pem")
 	original, readErr := os.ReadFile(file)
 	ca, err := os.ReadFile(r.PKI("ca.pem"))
-	err = errors.Join(readErr, err, os.WriteFile(stolen, ca, 0o600), os.WriteFile(file, []byte(strings.ReplaceAll(string(original), r.PKI("ca.pem"), stolen)), 0o600),
-		region.Run(ctx, r.Binary, "pki", "revoke", "--yes", r.PKI(node.Name+".pem"), "--dir", r.PKI("")), sleep(ctx, 4*time.Second))
+	err = errors.Join(readErr, err, os.WriteFile(stolen, ca, 0o600),
+		os.WriteFile(file, []byte(strings.ReplaceAll(string(original), r.PKI("ca.pem"), stolen)), 0o600),
+		region.Run(ctx, r.Binary, "pki", "revoke", "--yes", r.PKI(node.Name+".pem"), "--dir", r.PKI("")),
+		sleep(ctx, 4*time.Second))
 	if err != nil {
 		return err
 	}
@@ -44,5 +47,6 @@ func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	}
 	t.stopMeasuring()
 	return errors.Join(node.Kill(), os.WriteFile(file, original, 0o600),
-		region.Run(ctx, r.Binary, "pki", "node", "--replace", "--dir", r.PKI(""), "--node", node.Name, "--host", r.Hosts[tn.index]))
+		region.Run(ctx, r.Binary, "pki", "node", "--replace", "--dir", r.PKI(""), "--node", node.Name, "--host",
+			r.Hosts[tn.index]))
 }

@@ -76,7 +76,9 @@ func newSignInFixture() (*signInFixture, error) {
 	f.users[3].role = "owner"
 	cfg := oidctest.Config{Clients: []oidctest.Client{{ID: "acme", Secret: clientSecret}}}
 	for _, u := range f.users {
-		cfg.Users = append(cfg.Users, oidctest.User{Subject: u.email, Email: u.email, EmailVerified: true, Password: clientSecret})
+		cfg.Users = append(cfg.Users, oidctest.User{
+			Subject: u.email, Email: u.email, EmailVerified: true, Password: clientSecret,
+		})
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -115,13 +117,19 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 			return err
 		}
 	}
-	f.groups = []*group{{name: "Engineering", members: []*testUser{ada, carl}}, {name: "Café & Küche", members: []*testUser{ada}}, {name: "Sales", members: []*testUser{carl}}}
+	f.groups = []*group{
+		{name: "Engineering", members: []*testUser{ada, carl}},
+		{name: "Café & Küche", members: []*testUser{ada}},
+		{name: "Sales", members: []*testUser{carl}},
+	}
 	for _, g := range f.groups {
 		var members []map[string]any
 		for _, member := range g.members {
 			members = append(members, map[string]any{"value": member.id})
 		}
-		body := map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": g.name, "members": members}
+		body := map[string]any{
+			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": g.name, "members": members,
+		}
 		if err := f.scim(ctx, http.MethodPost, "/Groups", body, &g.id); err != nil {
 			return err
 		}
@@ -131,7 +139,9 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 		f.admin(ctx, http.MethodPost, "/users", map[string]any{"email": ivy.email}, &invited),
 		f.admin(ctx, http.MethodPost, "/users/convert", map[string]any{"ids": []string{carl.id}, "to": "invited"}, nil),
 		f.admin(ctx, http.MethodPatch, "", map[string]any{"root": map[string]any{"email": f.users[3].email}}, nil),
-		f.admin(ctx, http.MethodPost, "/connections", map[string]any{"issuer": f.idp.Issuer(), "client_id": "acme", "client_secret": clientSecret}, nil),
+		f.admin(ctx, http.MethodPost, "/connections", map[string]any{
+			"issuer": f.idp.Issuer(), "client_id": "acme", "client_secret": clientSecret,
+		}, nil),
 	)
 	ivy.id = invited.ID
 	return errors.Join(err, f.signInAll(ctx))
@@ -164,7 +174,8 @@ func (f *signInFixture) scim(ctx context.Context, method, path string, body any,
 func (f *signInFixture) signInAll(ctx context.Context) error {
 	if f.application.ID == "" {
 		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
-		if err := f.region.Admin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body, &f.application); isNotFound(err) {
+		if err := f.region.Admin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body,
+			&f.application); isNotFound(err) {
 			err = nil
 		} else if err != nil {
 			return err
@@ -217,12 +228,14 @@ func (f *signInFixture) signInAsRoot(ctx context.Context, browser *oidctest.Brow
 	if err != nil {
 		return err
 	}
-	return errors.Join(submitPasskey(ctx, browser, origin, link, key.Create), submitPasskey(ctx, browser, origin, f.login+"/local", key.Get))
+	return errors.Join(submitPasskey(ctx, browser, origin, link, key.Create),
+		submitPasskey(ctx, browser, origin, f.login+"/local", key.Get))
 }
 
 // awaitEnrollmentLink waits for an email to the given address and returns the enrollment link in it.
 func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (string, error) {
-	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline) &&
+		ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		for _, email := range f.inbox.Messages() {
 			if match := enrollmentLinkPattern.FindStringSubmatch(email.Body); match != nil && slices.Contains(email.To, to) {
 				return match[1], nil
@@ -234,7 +247,9 @@ func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (str
 
 // submitPasskey loads a page, passes its WebAuthn options to the authenticator, and submits the authenticator's
 // response.
-func submitPasskey(ctx context.Context, browser *oidctest.Browser, origin, page string, authenticator func([]byte) ([]byte, error)) error {
+func submitPasskey(
+	ctx context.Context, browser *oidctest.Browser, origin, page string, authenticator func([]byte) ([]byte, error),
+) error {
 	status, body, err := browserRequest(ctx, browser, http.MethodGet, page, origin, "")
 	if err != nil {
 		return err
@@ -247,7 +262,8 @@ func submitPasskey(ctx context.Context, browser *oidctest.Browser, origin, page 
 	if err != nil {
 		return err
 	}
-	status, body, err = browserRequest(ctx, browser, http.MethodPost, page+"/passkey", origin, url.Values{"response": {string(response)}, "name": {"Key"}}.Encode())
+	status, body, err = browserRequest(ctx, browser, http.MethodPost, page+"/passkey", origin,
+		url.Values{"response": {string(response)}, "name": {"Key"}}.Encode())
 	if err == nil && status >= http.StatusBadRequest {
 		err = fmt.Errorf("%s rejected the passkey: status %d\n%s", page, status, body)
 	}
@@ -271,7 +287,8 @@ func (f *signInFixture) changeGroups(ctx context.Context) error {
 			"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"}, "Operations": []any{operation},
 		}, nil)
 	}
-	return errors.Join(patch(renamed, map[string]any{"op": "replace", "path": "displayName", "value": renamed.name}), patch(changed, operation))
+	return errors.Join(patch(renamed, map[string]any{"op": "replace", "path": "displayName", "value": renamed.name}),
+		patch(changed, operation))
 }
 
 // expectedClaims returns the claims that v0.2 and v0.3 issue for a user. Each group is a team, and only the root user

@@ -52,9 +52,11 @@ func (tc *testCluster) startPostgresMirror(ctx context.Context, run settings) er
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
 	})
 	tc.tables = m
-	keyFile, urlFile := filepath.Join(run.dir, "mirror.key"), filepath.Join(run.dir, "postgres-url")
+	keyFile := filepath.Join(run.dir, "mirror.key")
+	urlFile := filepath.Join(run.dir, "postgres-url")
 	m.command = []string{run.binary, "mirror", "--to-file", urlFile, "--url", m.balancer.URL, "--token-file", keyFile}
-	return errors.Join(os.WriteFile(keyFile, []byte(key.Secret), 0o600), os.WriteFile(urlFile, []byte(m.url()), 0o600), m.start())
+	return errors.Join(os.WriteFile(keyFile, []byte(key.Secret), 0o600), os.WriteFile(urlFile, []byte(m.url()), 0o600),
+		m.start())
 }
 
 func (m *postgresMirror) url() string { return m.database.URL("postgres", "postgres") }
@@ -149,8 +151,10 @@ func (m *postgresMirror) read(ctx context.Context) (regionFacts, error) {
 	position := ""
 	err = retry(ctx, func(int) error {
 		m.cluster.mirror.catchUp(ctx)
-		if err := conn.QueryRow(ctx, "SELECT position FROM domicile.mirror").Scan(&position); err != nil || position != m.cluster.mirror.cursor {
-			return errors.Join(fmt.Errorf("the tables are at %q after %s, but the feed is at %q", position, finishTimeout, m.cluster.mirror.cursor), err)
+		if err := conn.QueryRow(ctx, "SELECT position FROM domicile.mirror").Scan(&position); err != nil ||
+			position != m.cluster.mirror.cursor {
+			return errors.Join(fmt.Errorf("the tables are at %q after %s, but the feed is at %q", position,
+				finishTimeout, m.cluster.mirror.cursor), err)
 		}
 		return nil
 	})

@@ -54,12 +54,14 @@ func upgradeAll(ctx context.Context, s settings) error {
 
 // buildRelease builds a release from its commit and returns the path of the binary.
 func buildRelease(ctx context.Context, from release, dir string) (string, error) {
-	source, binary := filepath.Join(dir, "source"), filepath.Join(dir, "domicile-"+from.version)
+	source := filepath.Join(dir, "source")
+	binary := filepath.Join(dir, "domicile-"+from.version)
 	if err := os.MkdirAll(source, 0o700); err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(source)
-	script := fmt.Sprintf("git archive %s | tar -x -C %s && cd %s && go build -o %s ./cmd/domicile", from.commit, source, source, binary)
+	script := fmt.Sprintf("git archive %s | tar -x -C %s && cd %s && go build -o %s ./cmd/domicile", from.commit,
+		source, source, binary)
 	if out, err := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w: %s", from.version, err, out)
 	}
@@ -101,7 +103,9 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 		return err
 	}
 	defer users.close()
-	r, err := region.Start(ctx, region.Options{Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: withCPUs})
+	r, err := region.Start(ctx, region.Options{
+		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: withCPUs,
+	})
 	if err != nil {
 		return err
 	}
@@ -139,7 +143,8 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	}
 	writes := 0
 	for _, step := range upgradeSteps(clients, users, leader, old, s.binary, before.Level) {
-		if older := before.Level < command.MaxLevel; step.condition == ifLowerLevel && !older || step.condition == ifSameLevel && older {
+		if older := before.Level < command.MaxLevel; step.condition == ifLowerLevel && !older ||
+			step.condition == ifSameLevel && older {
 			continue
 		}
 		began := time.Now()
@@ -174,7 +179,10 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 			return errors.Join(tn.start(), clients.awaitHealthy(ctx))
 		}
 	}
-	audit := func(ctx context.Context) error { clients.audit(ctx); return ctx.Err() }
+	audit := func(ctx context.Context) error {
+		clients.audit(ctx)
+		return ctx.Err()
+	}
 	earlyStatus := http.StatusNoContent // expected status of a level 6 feature; level 7 added nothing that can be requested
 	if level < command.SixthLevel {
 		earlyStatus = http.StatusServiceUnavailable
@@ -189,9 +197,15 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 			return errors.Join(restartWith(followers[0], old)(ctx), restartWith(followers[0], current)(ctx))
 		}, always},
 		{"the second follower is upgraded", restartWith(followers[1], current), always},
-		{"the region is still at the old level", func(ctx context.Context) error { return r.AwaitLevel(ctx, level) }, ifLowerLevel},
+		{
+			"the region is still at the old level", func(ctx context.Context) error { return r.AwaitLevel(ctx, level) },
+			ifLowerLevel,
+		},
 		{"the leader is upgraded", restartWith(leader, current), always},
-		{"the region reaches the current level", func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always},
+		{
+			"the region reaches the current level",
+			func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always,
+		},
 		{"features of the current level work", func(ctx context.Context) error {
 			return errors.Join(endQuiet(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
@@ -204,7 +218,10 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 			}
 			return errors.Join(err, clients.awaitHealthy(ctx), audit(ctx))
 		}, always},
-		{"the old release rejects the new data", func(ctx context.Context) error { return checkRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel},
+		{
+			"the old release rejects the new data",
+			func(ctx context.Context) error { return checkRejectsData(ctx, r.Nodes[0], old) }, ifLowerLevel,
+		},
 		{"the old release runs on the new data", func(ctx context.Context) error {
 			return errors.Join(restartWith(clients.nodes[0], old)(ctx), audit(ctx))
 		}, ifSameLevel},
@@ -214,7 +231,8 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 // endQuiet sends the request that ends quiet mode, which is the first feature of level 6, and checks the response
 // status.
 func endQuiet(ctx context.Context, r *region.Region, node *region.Node, want int) error {
-	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator, "application/json", map[string]any{})
+	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator,
+		"application/json", map[string]any{})
 	if err != nil {
 		return err
 	}
@@ -241,7 +259,8 @@ func checkRejectsData(ctx context.Context, node *region.Node, old string) error 
 	if err != nil {
 		return err
 	}
-	if !strings.Contains(string(log), "run a newer release") && !strings.Contains(string(log), "run the release that wrote it") {
+	if !strings.Contains(string(log), "run a newer release") &&
+		!strings.Contains(string(log), "run the release that wrote it") {
 		return errors.New("the old release did not log that a newer release is required")
 	}
 	return nil

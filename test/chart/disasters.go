@@ -38,7 +38,9 @@ func (s *scenario) createBackupClaim(ctx context.Context) error {
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
 		return err
 	}
-	want := map[string]string{"app.kubernetes.io/name": "domicile", "app.kubernetes.io/instance": "us", "app.kubernetes.io/component": "node"}
+	want := map[string]string{
+		"app.kubernetes.io/name": "domicile", "app.kubernetes.io/instance": "us", "app.kubernetes.io/component": "node",
+	}
 	if !maps.Equal(node.Metadata.Labels, want) {
 		return fmt.Errorf("a node's claim has the labels %v, want %v", node.Metadata.Labels, want)
 	}
@@ -99,7 +101,8 @@ func (s *scenario) checkVolumeRetained(ctx context.Context) error {
 	}
 	err := s.kube.get(ctx, volumes, &list)
 	for _, v := range list.Items {
-		if v.Spec.ClaimRef.Name == "data-us-1" && v.Spec.PersistentVolumeReclaimPolicy == "Retain" && v.Status.Phase == "Released" {
+		if v.Spec.ClaimRef.Name == "data-us-1" && v.Spec.PersistentVolumeReclaimPolicy == "Retain" &&
+			v.Status.Phase == "Released" {
 			_, err := os.Stat(filepath.Join(s.dir, "volumes", v.Metadata.Name, "data", "raft.db"))
 			return err
 		}

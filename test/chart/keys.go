@@ -15,7 +15,8 @@ const publicHost = "us.domicile.example"
 // createSecrets creates the Secrets that the manual requires, and an HTTP client that trusts the public certificate.
 func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	pki := func(dir string, args ...string) {
-		errs = errors.Join(errs, execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
+		errs = errors.Join(errs,
+			execute(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
 	}
 	read := func(file string) []byte {
 		content, err := os.ReadFile(filepath.Join(s.dir, file))

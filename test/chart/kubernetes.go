@@ -63,7 +63,9 @@ func startKubernetes(ctx context.Context, dir string) (kubernetes, error) {
 	if err != nil {
 		return k, fmt.Errorf("start the API server: %w", err)
 	}
-	restricted := object{"metadata": object{"name": namespace, "labels": object{"pod-security.kubernetes.io/enforce": "restricted"}}}
+	restricted := object{
+		"metadata": object{"name": namespace, "labels": object{"pod-security.kubernetes.io/enforce": "restricted"}},
+	}
 	err = errors.Join(startDaemon(dir, controllersCommand), k.post(ctx, "/api/v1/namespaces", restricted),
 		forward(ctx, apiService, 443, func() string { return apiServer }))
 	if err != nil {

@@ -29,7 +29,8 @@ type loadGenerator struct {
 
 func (l *loadGenerator) prepare(ctx context.Context, operator region.API) error {
 	var created struct{ ID, Token string }
-	err := errors.Join(operator.ApplyDevSettings(ctx), operator.Do(ctx, http.MethodPost, "/organizations", object{"slug": "acme", "name": "Acme"}, &created))
+	err := errors.Join(operator.ApplyDevSettings(ctx),
+		operator.Do(ctx, http.MethodPost, "/organizations", object{"slug": "acme", "name": "Acme"}, &created))
 	if err != nil {
 		return err
 	}

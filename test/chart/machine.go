@@ -63,7 +63,8 @@ func replaceFile(file, content string) error {
 	if old, err := os.ReadFile(file); err == nil && string(old) == content {
 		return nil
 	}
-	err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file+".new", []byte(content), 0o644), os.Rename(file+".new", file))
+	err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file+".new", []byte(content), 0o644),
+		os.Rename(file+".new", file))
 	if err != nil {
 		return fmt.Errorf("replace %s: %w", file, err)
 	}

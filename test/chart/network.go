@@ -25,7 +25,8 @@ func setUpNetwork(ctx context.Context) error {
 // addNetwork creates the network namespace for the nth pod. As in a real cluster, a replacement pod gets a new address.
 func addNetwork(ctx context.Context, n int) (file, address string, err error) {
 	for _, line := range []string{
-		"netns add pod#", "link add pod# type veth peer name eth0 netns pod#", "addr add 198.18.#.1/30 dev pod#", "link set pod# up",
+		"netns add pod#", "link add pod# type veth peer name eth0 netns pod#", "addr add 198.18.#.1/30 dev pod#",
+		"link set pod# up",
 		"-n pod# addr add 198.18.#.2/30 dev eth0", "-n pod# link set eth0 up", "-n pod# link set lo up",
 		"-n pod# route add default via 198.18.#.1",
 	} {

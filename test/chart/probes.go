@@ -30,7 +30,8 @@ func (p *process) runProbes(ctx context.Context) {
 	wasReady := false
 	for ready := range p.probeResults(ctx, c.ReadinessProbe) {
 		if ready != wasReady {
-			p.failOnError(p.reportStatus(context.WithoutCancel(ctx), "Running", map[bool]string{true: "True", false: "False"}[ready]))
+			p.failOnError(p.reportStatus(context.WithoutCancel(ctx), "Running",
+				map[bool]string{true: "True", false: "False"}[ready]))
 		}
 		wasReady = ready
 	}

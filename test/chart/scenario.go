@@ -37,12 +37,27 @@ type step struct {
 
 var steps = []step{
 	{name: "a Secret with ca.key is rejected", helm: install + " --set keysSecret=too-much", wantErr: "holds ca.key"},
-	{name: "bootstrap a region with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3, after: (*scenario).checkMemoryLimit},
+	{
+		name:  "bootstrap a region with TLS",
+		helm:  install + " -f test/chart/values/full.yaml",
+		nodes: 3,
+		after: (*scenario).checkMemoryLimit,
+	},
 	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, underLoad: true, after: (*scenario).checkOpenShiftValues},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
 	{name: "3 → 5 by a rollback", helm: "rollback us", nodes: 5, underLoad: true, replacedVolumes: "data-us-3 data-us-4"},
-	{name: "an invalid value changes nothing", helm: upgrade + "replicas=3,config.log.level=loud", nodes: 5, wantErr: `log.level "loud"`},
-	{name: "a wrong path changes nothing", helm: upgrade + "check=files,config.brand.logo=/typo.svg", nodes: 5, wantErr: "open /typo.svg"},
+	{
+		name:    "an invalid value changes nothing",
+		helm:    upgrade + "replicas=3,config.log.level=loud",
+		nodes:   5,
+		wantErr: `log.level "loud"`,
+	},
+	{
+		name:    "a wrong path changes nothing",
+		helm:    upgrade + "check=files,config.brand.logo=/typo.svg",
+		nodes:   5,
+		wantErr: "open /typo.svg",
+	},
 	{name: "5 → 0", helm: upgrade + "replicas=0"},
 	{name: "0 → 3 is rejected", helm: upgrade + "replicas=3", wantErr: "start it with 5 replicas"},
 	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
@@ -66,20 +81,36 @@ var steps = []step{
 		replacedVolumes: "data-us-0", wantErr: "claims (data-us-1, data-us-2)",
 	},
 	startAfterRollback,
-	{name: "a restore is rejected if data exists", helm: upgrade + "replicas=0,restore.from=latest", nodes: 3, wantErr: "data-us-1 still exists"},
+	{
+		name:    "a restore is rejected if data exists",
+		helm:    upgrade + "replicas=0,restore.from=latest",
+		nodes:   3,
+		wantErr: "data-us-1 still exists",
+	},
 	{
 		name: "recover from one volume", manual: "Recover from a surviving volume",
 		nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-0 data-us-1 data-us-2",
 	},
 	{name: "roll back a running region", helm: "rollback us --wait-for-jobs", wantErr: "claims (data-us-2)"},
 	startAfterRollback,
-	{name: "recover us-0 in place", script: recoverInPlace, nodes: 3, replacedPods: allPods, replacedVolumes: "data-us-1 data-us-2"},
+	{
+		name:            "recover us-0 in place",
+		script:          recoverInPlace,
+		nodes:           3,
+		replacedPods:    allPods,
+		replacedVolumes: "data-us-1 data-us-2",
+	},
 	{
 		name: "roll back without hooks", script: stopAfterRestore + rollBackToRestore + " --no-hooks",
 		wantErr: "claims (data-us-1, data-us-2)",
 	},
 	startAfterRollback,
-	{name: "a restore fails", script: restoreMissingFile, replacedVolumes: "data-us-0 data-us-1 data-us-2", wantErr: "open /mnt/backups/missing"},
+	{
+		name:            "a restore fails",
+		script:          restoreMissingFile,
+		replacedVolumes: "data-us-0 data-us-1 data-us-2",
+		wantErr:         "open /mnt/backups/missing",
+	},
 	{name: "restore again", manual: "Restore a backup", nodes: 3, replacedVolumes: "data-us-0"},
 }
 
@@ -160,7 +191,9 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	if err != nil {
 		return err
 	}
-	logs := []string{filepath.Join(s.dir, "us-scale.log"), filepath.Join(s.dir, "us-check.log"), filepath.Join(s.dir, "us-restore.log")}
+	logs := []string{
+		filepath.Join(s.dir, "us-scale.log"), filepath.Join(s.dir, "us-check.log"), filepath.Join(s.dir, "us-restore.log"),
+	}
 	earlier := readLogs(logs)
 	switch {
 	case step.manual != "":
@@ -184,7 +217,8 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	if err := retry(ctx, func() error { return s.checkSize(ctx, step.nodes) }); err != nil {
 		return err
 	}
-	return errors.Join(s.checkReplaced(ctx, nodePods, pods, step.replacedPods), s.checkReplaced(ctx, claims, disks, step.replacedVolumes))
+	return errors.Join(s.checkReplaced(ctx, nodePods, pods, step.replacedPods),
+		s.checkReplaced(ctx, claims, disks, step.replacedVolumes))
 }
 
 // readLogs returns the contents of the files. A Job that has not run has no log, and gets an empty string.

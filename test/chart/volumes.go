@@ -38,7 +38,8 @@ func (p *process) mount(ctx context.Context, v volume, target string) error {
 			files, err := p.projectedFiles(ctx, source)
 			for name, content := range files {
 				file := filepath.Join(target, name)
-				err = errors.Join(err, os.WriteFile(file, content, 0o600), p.setPermissions(file, os.FileMode(v.Projected.DefaultMode)))
+				err = errors.Join(err, os.WriteFile(file, content, 0o600),
+					p.setPermissions(file, os.FileMode(v.Projected.DefaultMode)))
 			}
 			if err != nil {
 				return err
@@ -52,7 +53,8 @@ func (p *process) mount(ctx context.Context, v volume, target string) error {
 // applyFSGroup gives the pod's fsGroup ownership of a volume, following the OnRootMismatch policy.
 func (p *process) applyFSGroup(disk string) error {
 	var root syscall.Stat_t
-	if err := syscall.Stat(disk, &root); err != nil || int(root.Gid) == p.Spec.SecurityContext.FSGroup || os.Getenv(singleUserEnv) != "" {
+	if err := syscall.Stat(disk, &root); err != nil || int(root.Gid) == p.Spec.SecurityContext.FSGroup ||
+		os.Getenv(singleUserEnv) != "" {
 		return err
 	}
 	return filepath.Walk(disk, func(file string, info fs.FileInfo, err error) error {
@@ -96,7 +98,9 @@ func (p *process) projectedFiles(ctx context.Context, s source) (map[string][]by
 	return nil, errors.New("projected volume source has an unsupported type")
 }
 
-func readSelectedKeys[T string | []byte](ctx context.Context, kube kubernetes, kind string, s *selection) (map[string][]byte, error) {
+func readSelectedKeys[T string | []byte](
+	ctx context.Context, kube kubernetes, kind string, s *selection,
+) (map[string][]byte, error) {
 	var from struct{ Data map[string]T }
 	if err := kube.get(ctx, core+kind+s.Name, &from); err != nil {
 		return nil, err

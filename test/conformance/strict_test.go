@@ -42,10 +42,13 @@ var strictRejections = []strictRejection{
 // isExpectedRejection reports whether a failure under the strict profile is listed in strictRejections and has the
 // expected status and scimType.
 func isExpectedRejection(f scimtest.Failure) bool {
-	i := slices.IndexFunc(strictRejections, func(r strictRejection) bool { return r.conversation == f.Conversation && r.step == f.Step })
+	i := slices.IndexFunc(strictRejections, func(r strictRejection) bool {
+		return r.conversation == f.Conversation && r.step == f.Step
+	})
 	if i < 0 {
 		return false
 	}
 	want := strictRejections[i]
-	return f.Response.Status == want.status && f.Response.ScimType == want.scimType && (want.status < 300) == (f.Response.Detail == "")
+	return f.Response.Status == want.status && f.Response.ScimType == want.scimType &&
+		(want.status < 300) == (f.Response.Detail == "")
 }

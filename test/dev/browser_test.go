@@ -36,7 +36,9 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 var closeBrowser = func() {}
 
 // launchChromium starts Chromium with the given profile directory, and returns a function that stops it.
-func launchChromium(ctx context.Context, profile string, extra ...chromedp.ExecAllocatorOption) (context.Context, func(), error) {
+func launchChromium(
+	ctx context.Context, profile string, extra ...chromedp.ExecAllocatorOption,
+) (context.Context, func(), error) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		return nil, nil, fmt.Errorf("the browser tests need Debian's chromium (make browser installs it): %w", err)
@@ -46,7 +48,10 @@ func launchChromium(ctx context.Context, profile string, extra ...chromedp.ExecA
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.UserDataDir(profile))
 	allocator, cancelAllocator := chromedp.NewExecAllocator(ctx, append(options, extra...)...)
 	browser, cancel := chromedp.NewContext(allocator)
-	return browser, func() { cancel(); cancelAllocator() }, nil
+	return browser, func() {
+		cancel()
+		cancelAllocator()
+	}, nil
 }
 
 // newBrowser opens a browser with no cookies or history. If extra options are given, the browser runs in a separate
@@ -85,9 +90,11 @@ func step(t *testing.T, browser context.Context, what string, actions ...chromed
 // the text may appear on both pages.
 func clickAndWait(t *testing.T, browser context.Context, what, selector string) {
 	t.Helper()
-	step(t, browser, what, chromedp.WaitVisible(selector), chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
+	step(t, browser, what, chromedp.WaitVisible(selector),
+		chromedp.Evaluate[chromedp.Void]("void (window.left = true)"), chromedp.Click(selector))
 	for range 400 {
-		if loaded, err := chromedp.Run(browser, chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && loaded {
+		if loaded, err := chromedp.Run(browser,
+			chromedp.Evaluate[bool]("!window.left && document.readyState != 'loading'")); err == nil && loaded {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
@@ -188,7 +195,8 @@ func submitEmail(t *testing.T, browser context.Context, email string) {
 // authenticate submits the credentials on the page of the demo identity provider.
 func authenticate(t *testing.T, browser context.Context, login dev.LoginManifest) {
 	t.Helper()
-	step(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email), chromedp.SendKeys("#password", login.Password))
+	step(t, browser, "type the password", chromedp.SetValue(inputEmail, login.Email),
+		chromedp.SendKeys("#password", login.Password))
 	clickAndWait(t, browser, "sign in at the provider", `form button[type=submit]`)
 }
 
@@ -261,7 +269,8 @@ func setActive(t *testing.T, o dev.OrganizationManifest, userName string, active
 
 func callSCIM(t *testing.T, o dev.OrganizationManifest, method, path string, body, out any) {
 	t.Helper()
-	if err := (region.API{Client: client, Base: o.SCIM.Base, Token: o.SCIM.Token}).Do(t.Context(), method, path, body, out); err != nil {
+	if err := (region.API{Client: client, Base: o.SCIM.Base, Token: o.SCIM.Token}).Do(t.Context(), method, path, body,
+		out); err != nil {
 		t.Fatal(err)
 	}
 }

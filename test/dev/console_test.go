@@ -38,10 +38,11 @@ func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, tr
 // submitted after the session has ended is not lost.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
-	step(t, owner, "open the people page", chromedp.Navigate(console+"/people"), chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		_, err := cdp.Call(ctx, tab, network.ClearBrowserCookies, cdp.Empty{})
-		return err
-	}))
+	step(t, owner, "open the people page", chromedp.Navigate(console+"/people"),
+		chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+			_, err := cdp.Call(ctx, tab, network.ClearBrowserCookies, cdp.Empty{})
+			return err
+		}))
 	submitForm(t, owner, "invite", "#email", "late@late.example")
 	awaitText(t, owner, console+"/people", "Your session has ended")
 	screenshot(t, owner, "session-ended")
@@ -80,7 +81,8 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
 	t.Cleanup(func() { // deleting the organization releases the domain
-		if err := region.Run(context.WithoutCancel(t.Context()), laptop.binary, "org", "delete", slug, "--yes", "--dev", laptop.dir, "--region", eu.ID); err != nil {
+		if err := region.Run(context.WithoutCancel(t.Context()), laptop.binary, "org", "delete", slug, "--yes", "--dev",
+			laptop.dir, "--region", eu.ID); err != nil {
 			t.Error(err)
 		}
 	})
@@ -101,7 +103,8 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	organization := provisionGroup(t, owner, console, withJavaScript)
 
 	step(t, owner, "open the group mappings", chromedp.Navigate(console+"/rules"))
-	submitForm(t, owner, "review", `input[name="auto.roles.group"]`, "Compilers", `tr:has(input[name="auto.roles.group"]) select`, "administrator")
+	submitForm(t, owner, "review", `input[name="auto.roles.group"]`, "Compilers",
+		`tr:has(input[name="auto.roles.group"]) select`, "administrator")
 	awaitText(t, owner, console+"/rules", "Apply changes")
 	screenshot(t, owner, "console-preview")
 	submitForm(t, owner, "apply")
@@ -119,7 +122,8 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 func disableJavaScript(t *testing.T, browser context.Context) {
 	t.Helper()
 	step(t, browser, "disable JavaScript", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		_, err := cdp.Call(ctx, tab, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+		_, err := cdp.Call(ctx, tab, emulation.SetScriptExecutionDisabled,
+			emulation.SetScriptExecutionDisabledParams{Value: true})
 		return err
 	}))
 }
@@ -132,7 +136,8 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	step(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"))
 	submitForm(t, owner, "claim", `input[name="name"]`, spare.Domain)
 	awaitText(t, owner, console+"/domains", "Not verified")
-	value, err := chromedp.Run(owner, chromedp.Evaluate[string](`document.querySelectorAll(".values [data-copy]")[1].dataset.copy`))
+	value, err := chromedp.Run(owner,
+		chromedp.Evaluate[string](`document.querySelectorAll(".values [data-copy]")[1].dataset.copy`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +149,8 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	clickAndWait(t, owner, "choose the provider", `.tiles li:last-child a`)
 	awaitText(t, owner, console+"/connect/", "Connection details")
 	screenshot(t, owner, "console-connect")
-	submitForm(t, owner, "create", "#issuer", laptop.IdP.Issuer, "#client_id", spare.ClientID, "#client_secret", spare.ClientSecret, "#domains", spare.Domain)
+	submitForm(t, owner, "create", "#issuer", laptop.IdP.Issuer, "#client_id", spare.ClientID, "#client_secret",
+		spare.ClientSecret, "#domains", spare.Domain)
 	awaitText(t, owner, console+"/requests/", "Submit for review")
 	submitForm(t, owner, "test")
 	awaitText(t, owner, laptop.IdP.Issuer, "Demo identity provider")
@@ -167,7 +173,9 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 }
 
 // provisionGroup creates a SCIM token in the console and uses it to provision a user and a group.
-func provisionGroup(t *testing.T, owner context.Context, console string, withJavaScript bool) (organization dev.OrganizationManifest) {
+func provisionGroup(
+	t *testing.T, owner context.Context, console string, withJavaScript bool,
+) (organization dev.OrganizationManifest) {
 	t.Helper()
 	step(t, owner, "open the directory sync page", chromedp.Navigate(console+"/directory-sync"))
 	submitForm(t, owner, "create-token", "#name", "Hopper’s provider")
@@ -188,15 +196,18 @@ func provisionGroup(t *testing.T, owner context.Context, console string, withJav
 		ID string `json:"id"`
 	}
 	callSCIM(t, organization, http.MethodPost, "/Users", map[string]any{
-		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": grace, "displayName": "Grace Brewster", "active": true,
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": grace,
+		"displayName": "Grace Brewster", "active": true,
 		"emails": []map[string]any{{"value": grace, "primary": true}},
 	}, &created)
 	callSCIM(t, organization, http.MethodPost, "/Groups", map[string]any{
-		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": "Compilers", "members": []map[string]any{{"value": created.ID}},
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": "Compilers",
+		"members": []map[string]any{{"value": created.ID}},
 	}, nil)
 	if !withJavaScript {
 		step(t, owner, "reload", chromedp.Reload())
 	}
-	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected") // with JavaScript, the page updates without a reload
+	// with JavaScript, the page updates without a reload
+	awaitText(t, owner, console+"/directory-sync", "Your identity provider is connected")
 	return organization
 }

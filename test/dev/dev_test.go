@@ -34,7 +34,8 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 			}
 		}
 		o := r.Organizations[0]
-		if o.SCIM.Base != r.URL+"/scim/v2/"+o.ID || !strings.HasPrefix(o.SCIM.Token, "dom_"+r.ID+"_") || o.Connection.Issuer != laptop.IdP.Issuer {
+		if o.SCIM.Base != r.URL+"/scim/v2/"+o.ID || !strings.HasPrefix(o.SCIM.Token, "dom_"+r.ID+"_") ||
+			o.Connection.Issuer != laptop.IdP.Issuer {
 			t.Errorf("organization is %+v", o)
 		}
 	}
@@ -66,7 +67,8 @@ func TestDemo_mapsGroupsToTeams(t *testing.T) {
 func TestToken_wrongRegionErrorNamesCorrectRegion(t *testing.T) {
 	us, eu := laptop.Regions[0], laptop.Regions[1]
 	status, body := createUser(t, eu.Organizations[0].SCIM.Base, us.Organizations[0].SCIM.Token, "stray@acme.example")
-	if status != http.StatusUnauthorized || !strings.Contains(body, us.URL) || !strings.Contains(body, "urn:ietf:params:scim:api:messages:2.0:Error") {
+	if status != http.StatusUnauthorized || !strings.Contains(body, us.URL) ||
+		!strings.Contains(body, "urn:ietf:params:scim:api:messages:2.0:Error") {
 		t.Errorf("status %d, body %s; want a SCIM 401 that names %s", status, body, us.URL)
 	}
 }
@@ -78,7 +80,8 @@ func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 30 {
-		if status, body := createUser(t, o.SCIM.Base, o.SCIM.Token, fmt.Sprintf("kill-%d@acme.example", i)); status != http.StatusCreated {
+		if status, body := createUser(t, o.SCIM.Base, o.SCIM.Token,
+			fmt.Sprintf("kill-%d@acme.example", i)); status != http.StatusCreated {
 			t.Fatalf("create %d through the balancer: status %d: %s", i, status, body)
 		}
 	}
@@ -109,7 +112,8 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 	if restarted.ID != o.ID || restarted.SCIM.Token != o.SCIM.Token {
 		t.Errorf("the organization changed from %+v to %+v", o, restarted)
 	}
-	if status, _ := createUser(t, restarted.SCIM.Base, restarted.SCIM.Token, "KEPT@nordwind.example"); status != http.StatusConflict {
+	if status, _ := createUser(t, restarted.SCIM.Base, restarted.SCIM.Token,
+		"KEPT@nordwind.example"); status != http.StatusConflict {
 		t.Errorf("status %d for a user that existed before the restart, want 409", status)
 	}
 	if err := laptop.stop(); err != nil {

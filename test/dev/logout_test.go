@@ -85,7 +85,8 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 func startExampleApp(t *testing.T, r dev.RegionManifest) string {
 	t.Helper()
 	callAsOperator(t, r, http.MethodPatch, "/organizations/"+r.Organizations[0].ID, map[string]any{"reference_id": "1"}, nil)
-	return example.BuildGo(t).Start(t, region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken}, example.StartDatabase(t))
+	return example.BuildGo(t).Start(t, region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken},
+		example.StartDatabase(t))
 }
 
 // When a session ends, the leader sends the application a back-channel logout token that an off-the-shelf library
@@ -115,11 +116,14 @@ func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := oauth2.Config{
-		ClientID: registered.ID, ClientSecret: registered.Secret, Endpoint: provider.Endpoint(), RedirectURL: app.URL + "/callback",
-		Scopes: []string{oidc.ScopeOpenID},
+		ClientID: registered.ID, ClientSecret: registered.Secret, Endpoint: provider.Endpoint(),
+		RedirectURL: app.URL + "/callback",
+		Scopes:      []string{oidc.ScopeOpenID},
 	}
-	browser, secret := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison"), oauth2.GenerateVerifier()
-	step(t, browser, "sign in to the application", chromedp.Navigate(config.AuthCodeURL("state", oauth2.S256ChallengeOption(secret))))
+	browser := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison")
+	secret := oauth2.GenerateVerifier()
+	step(t, browser, "sign in to the application",
+		chromedp.Navigate(config.AuthCodeURL("state", oauth2.S256ChallengeOption(secret))))
 	awaitText(t, browser, app.URL, "The application")
 	granted, err := config.Exchange(t.Context(), <-codes, oauth2.VerifierOption(secret))
 	if err != nil {

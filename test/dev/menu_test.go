@@ -85,7 +85,8 @@ func recordConsoleErrors(t *testing.T, browser context.Context) func() []string 
 // signInByEmail signs a user in with an emailed code and opens the console.
 func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, email string) {
 	t.Helper()
-	step(t, browser, "open the sign-in page", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"), chromedp.SetValue(inputEmail, email))
+	step(t, browser, "open the sign-in page", chromedp.Navigate(r.LoginURL+"/local?return_to=/console"),
+		chromedp.SetValue(inputEmail, email))
 	clickAndWait(t, browser, "request a code", `form[action$="/mail"] button`)
 	step(t, browser, "type the code", chromedp.SetValue("#code", awaitEmail(t, email, emailCode)))
 	clickAndWait(t, browser, "type the code", "main form button")
@@ -120,8 +121,11 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	}
 	callAsOperator(t, us, http.MethodPost, acme+"/teams", map[string]any{"name": "Walkers" + suffix}, &team)
 	created = append(created, acme+"/teams/"+team.ID)
-	callAsOperator(t, us, http.MethodPut, acme+"/teams/"+team.ID+"/members/"+invite("leader", "member"), map[string]any{"role": "administrator"}, nil)
-	callAsOperator(t, us, http.MethodPost, acme+"/setup-links", map[string]any{"steps": []string{"sign-in", "domains", "directory-sync"}}, &guest)
+	callAsOperator(t, us, http.MethodPut, acme+"/teams/"+team.ID+"/members/"+invite("leader", "member"),
+		map[string]any{"role": "administrator"}, nil)
+	callAsOperator(t, us, http.MethodPost, acme+"/setup-links", map[string]any{
+		"steps": []string{"sign-in", "domains", "directory-sync"},
+	}, &guest)
 	callAsOperator(t, us, http.MethodPost, "/console-links", nil, &operator)
 
 	first := newBrowser(t)
@@ -130,7 +134,8 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 		role, link string // if link is empty, the user signs in by email
 		minPages   int
 	}{
-		{"owner", "", 15}, {"administrator", "", 5}, {"leader", "", 3}, {"member", "", 2}, {"guest", guest.URL, 3}, {"operator", operator.URL, 7},
+		{"owner", "", 15}, {"administrator", "", 5}, {"leader", "", 3}, {"member", "", 2}, {"guest", guest.URL, 3},
+		{"operator", operator.URL, 7},
 	} {
 		browser, closeBrowserContext := chromedp.NewContext(first, chromedp.WithNewBrowserContext())
 		if viewer.link == "" {
@@ -151,7 +156,8 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	t.Helper()
 	german := ui.New().LanguageFor("de", "")
 	consoleErrors := recordConsoleErrors(t, browser)
-	step(t, browser, "emulate a German phone in dark mode", setLanguage("de"), emulateColorScheme("dark"), chromedp.EmulateViewport(390, 844))
+	step(t, browser, "emulate a German phone in dark mode", setLanguage("de"), emulateColorScheme("dark"),
+		chromedp.EmulateViewport(390, 844))
 	start, err := chromedp.Run(browser, chromedp.Evaluate[pageInfo](pageInfoScript))
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +166,8 @@ func checkMenuPages(t *testing.T, browser context.Context, role, home string, mi
 	if role != "guest" && role != "operator" {
 		pages = append(pages, home+"/", home+"/account")
 	}
-	pages = slices.DeleteFunc(pages, func(page string) bool { return !strings.HasPrefix(page, home+"/") }) // skip links to applications
+	// skip links to applications
+	pages = slices.DeleteFunc(pages, func(page string) bool { return !strings.HasPrefix(page, home+"/") })
 	if len(pages) < minPages {
 		t.Errorf("%s has only the pages %v", role, pages)
 	}

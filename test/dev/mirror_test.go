@@ -33,7 +33,8 @@ type consumer struct {
 func (c *consumer) start(t *testing.T) {
 	t.Helper()
 	c.process = exec.Command(c.command[0], c.command[1:]...)
-	c.process.Env, c.process.Stderr = append(os.Environ(), c.env...), os.Stderr
+	c.process.Env = append(os.Environ(), c.env...)
+	c.process.Stderr = os.Stderr
 	if err := c.process.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +47,8 @@ func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	t.Helper()
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "mirror")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "domicile/deploy/examples/mirror").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary,
+		"domicile/deploy/examples/mirror").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	all := []*consumer{{name: "Go", command: []string{binary}}}
@@ -56,7 +58,8 @@ func startConsumers(t *testing.T, r dev.RegionManifest) []*consumer {
 	var created struct {
 		Key string `json:"key"`
 	}
-	callAsOperator(t, r, http.MethodPost, "/keys", map[string]any{"name": "Mirror", "rights": []string{"events:read"}}, &created)
+	callAsOperator(t, r, http.MethodPost, "/keys", map[string]any{"name": "Mirror", "rights": []string{"events:read"}},
+		&created)
 	for _, c := range all {
 		c.file = filepath.Join(dir, c.name+".json")
 		c.env = []string{"MIRROR_API=" + r.URL + "/api/v1", "MIRROR_KEY=" + created.Key, "MIRROR_FILE=" + c.file}
@@ -199,13 +202,15 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	}
 	awaitAll("the start")
 
-	ids, domain := make(map[string]string), fmt.Sprintf("@%d.example", time.Now().UnixNano()) // unique, so that the test can be repeated
+	ids := make(map[string]string)
+	domain := fmt.Sprintf("@%d.example", time.Now().UnixNano()) // unique, so that the test can be repeated
 	provision := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
 			var created struct{ ID string }
 			callSCIM(t, acme, http.MethodPost, "/Users", map[string]any{
-				"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": name + domain, "displayName": name, "active": true,
+				"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": name + domain,
+				"displayName": name, "active": true,
 			}, &created)
 			ids[name] = created.ID
 		}
@@ -219,7 +224,8 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	path := "/organizations/" + acme.ID
 	var team api.Team
 	callAsOperator(t, us, http.MethodPost, path+"/teams", map[string]any{"name": "By hand" + domain}, &team)
-	callAsOperator(t, us, http.MethodPut, path+"/teams/"+team.ID+"/members/"+ids["third"], map[string]any{"role": "administrator"}, nil)
+	callAsOperator(t, us, http.MethodPut, path+"/teams/"+team.ID+"/members/"+ids["third"],
+		map[string]any{"role": "administrator"}, nil)
 	callAsOperator(t, us, http.MethodPut, path+"/users/"+ids["third"]+"/roles/owner", map[string]any{}, nil)
 	awaitAll("users, a group and a team were created")
 
@@ -241,13 +247,16 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	}
 	for i := range 150 { // exceeds the amount of event data that is retained per organization
 		callSCIM(t, acme, http.MethodPatch, "/Users/"+ids["third"], map[string]any{
-			"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
-			"Operations": []map[string]any{{"op": "replace", "path": "title", "value": fmt.Sprint(i, strings.Repeat("x", 60_000))}},
+			"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
+			"Operations": []map[string]any{
+				{"op": "replace", "path": "title", "value": fmt.Sprint(i, strings.Repeat("x", 60_000))},
+			},
 		}, nil)
 	}
 	callSCIM(t, acme, http.MethodDelete, "/Groups/"+group.ID, nil, nil)
 	for _, c := range all {
-		_, raw, err := region.Call(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.cursor(t), us.OperatorToken, "", nil)
+		_, raw, err := region.Call(t.Context(), client, http.MethodGet, us.URL+"/api/v1/events?after="+c.cursor(t),
+			us.OperatorToken, "", nil)
 		if err != nil || !strings.Contains(string(raw), `"status":410`) {
 			t.Errorf("%s did not miss events: %.300s, %v", c.name, raw, err)
 		}
@@ -283,9 +292,12 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	}
 	address := free[0]
 	var created api.CreatedWebhook
-	callAsOperator(t, us, http.MethodPost, "/webhooks", map[string]any{"name": "Example", "url": "http://" + address + "/"}, &created)
+	callAsOperator(t, us, http.MethodPost, "/webhooks", map[string]any{
+		"name": "Example", "url": "http://" + address + "/",
+	}, &created)
 	process := exec.Command(python, examples+"/webhook.py", address[strings.LastIndex(address, ":")+1:])
-	process.Env, process.Stderr = append(os.Environ(), "WEBHOOK_SECRET="+string(created.Secret)), os.Stderr
+	process.Env = append(os.Environ(), "WEBHOOK_SECRET="+string(created.Secret))
+	process.Stderr = os.Stderr
 	if err := process.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,8 @@ func addAuthenticator(t *testing.T, browser context.Context) {
 // callAsOperator calls the API of a region with the operator token.
 func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, body, out any) {
 	t.Helper()
-	if err := (region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken}).Do(t.Context(), method, path, body, out); err != nil {
+	if err := (region.API{Client: client, Base: r.URL + "/api/v1", Token: r.OperatorToken}).Do(t.Context(), method,
+		path, body, out); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -83,7 +84,8 @@ func enrollPasskey(t *testing.T, browser context.Context, link string) {
 	t.Helper()
 	step(t, browser, "follow the link", chromedp.Navigate(link))
 	screenshot(t, browser, "setup")
-	step(t, browser, "add a passkey", chromedp.SendKeys("#name", "Laptop"), chromedp.WaitEnabled(addPasskey), chromedp.Click(addPasskey))
+	step(t, browser, "add a passkey", chromedp.SendKeys("#name", "Laptop"), chromedp.WaitEnabled(addPasskey),
+		chromedp.Click(addPasskey))
 	awaitText(t, browser, link, "Your passkey is ready")
 	screenshot(t, browser, "recovery-codes")
 }
@@ -146,7 +148,8 @@ func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	screenshot(t, breakGlass, "break-glass-home")
 	step(t, breakGlass, "read the settings", chromedp.Navigate(home+"/api/v1"+organization))
 	awaitText(t, breakGlass, home, `"slug":"`+slug+`"`)
-	step(t, breakGlass, "read a resource that break-glass accounts cannot access", chromedp.Navigate(home+"/api/v1"+organization+"/scim-tokens"))
+	step(t, breakGlass, "read a resource that break-glass accounts cannot access",
+		chromedp.Navigate(home+"/api/v1"+organization+"/scim-tokens"))
 	awaitText(t, breakGlass, home, "forbidden")
 	step(t, breakGlass, "open the passkeys page", chromedp.Navigate(home+"/account/keys"))
 	awaitText(t, breakGlass, home, "No passkeys to manage")

@@ -104,7 +104,8 @@ func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (
 			if !strings.HasPrefix(cookie.Name, prefix) {
 				continue
 			}
-			if _, err := cdp.Call(ctx, tab, network.DeleteCookies, network.DeleteCookiesParams{Name: cookie.Name, URL: page}); err != nil {
+			if _, err := cdp.Call(ctx, tab, network.DeleteCookies,
+				network.DeleteCookiesParams{Name: cookie.Name, URL: page}); err != nil {
 				return err
 			}
 			n++

@@ -43,7 +43,8 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 		State  string                       `json:"state"`
 	}
 	runCLI(t, &proof, "domain", "get", "acme", spare.Domain)
-	err := region.Run(t.Context(), laptop.binary, "domain", "verify", "acme", spare.Domain, "--dev", laptop.dir, "--region", "us")
+	err := region.Run(t.Context(), laptop.binary, "domain", "verify", "acme", spare.Domain, "--dev", laptop.dir,
+		"--region", "us")
 	if err == nil || !strings.Contains(err.Error(), "found was: no record") {
 		t.Fatalf("verifying before the record is published: got error %v", err)
 	}

@@ -95,7 +95,8 @@ func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 	eu := laptop.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]
 	const starts, signins = `domicile_signin_starts_total{outcome="ok"}`, `domicile_signins_total{outcome="ok"}`
-	started, finished := readCounter(t, first, starts), readCounter(t, third, signins)
+	started := readCounter(t, first, starts)
+	finished := readCounter(t, third, signins)
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		region, callback := "http://"+r.In.Host == homeURL(eu), strings.HasPrefix(r.In.URL.Path, "/signin-oidc/")
 		switch {

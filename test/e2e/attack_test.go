@@ -86,7 +86,8 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 			case resp == nil:
 			case strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session="):
 				succeeded++
-			case resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusBadRequest: // a replay restarts the sign-in or shows an error
+			case resp.StatusCode != http.StatusSeeOther && resp.StatusCode != http.StatusBadRequest:
+				// a replay restarts the sign-in or shows an error
 				t.Errorf("a replay got status %d with cookies %q", resp.StatusCode, resp.Header.Values("Set-Cookie"))
 			}
 		}
@@ -97,7 +98,8 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 	var list struct {
 		Sessions []struct{} `json:"sessions"`
 	}
-	if err := r.Admin(t.Context(), r.Nodes[2], http.MethodGet, "/organizations/"+f.org.ID+"/sessions", nil, &list); err != nil || len(list.Sessions) != rounds {
+	if err := r.Admin(t.Context(), r.Nodes[2], http.MethodGet, "/organizations/"+f.org.ID+"/sessions", nil,
+		&list); err != nil || len(list.Sessions) != rounds {
 		t.Errorf("%d sessions after %d sign-ins, %v", len(list.Sessions), rounds, err)
 	}
 }

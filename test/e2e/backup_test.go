@@ -95,11 +95,13 @@ func TestBackup_runsOnSchedule(t *testing.T) {
 		return found
 	}
 	eventually(t, "the first backup exists", func() bool { return len(backups()) == 1 })
-	if err := region.Run(t.Context(), binary, "backup", "verify", backups()[0], "--keyring", r.PKI("keyring.json")); err != nil {
+	if err := region.Run(t.Context(), binary, "backup", "verify", backups()[0], "--keyring",
+		r.PKI("keyring.json")); err != nil {
 		t.Error(err)
 	}
 	hasVerified := func(node *region.Node) bool {
-		return regexp.MustCompile(`(?m)^domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09$`).MatchString(fetch(t.Context(), t, r, node.Ops+"/metrics"))
+		return regexp.MustCompile(`(?m)^domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09$`).MatchString(
+			fetch(t.Context(), t, r, node.Ops+"/metrics"))
 	}
 	leader, err := r.Leader(t.Context())
 	if err != nil {
@@ -277,7 +279,8 @@ func TestBackup_verifiesOffline(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	raw, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK || !strings.HasPrefix(resp.Header.Get("Content-Disposition"), `attachment; filename="us-`) {
+	if err != nil || resp.StatusCode != http.StatusOK ||
+		!strings.HasPrefix(resp.Header.Get("Content-Disposition"), `attachment; filename="us-`) {
 		t.Fatalf("status %d, error %v, headers %v", resp.StatusCode, err, resp.Header)
 	}
 	if err := r.Close(); err != nil {

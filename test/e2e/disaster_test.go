@@ -34,7 +34,10 @@ func startBucketRegion(t *testing.T, change func(n int, c *config.Config)) bucke
 	r := bucketRegion{t: t, bucket: bucket}
 	r.Region = startRegion(t, func(o *region.Options) {
 		o.Configure = func(n int, c *config.Config) {
-			c.Backup = config.Backup{To: "s3://backups/us", S3: config.S3{Endpoint: bucket.URL, AccessKey: backuptest.AccessKey, SecretKeyFile: secret}}
+			c.Backup = config.Backup{
+				To: "s3://backups/us",
+				S3: config.S3{Endpoint: bucket.URL, AccessKey: backuptest.AccessKey, SecretKeyFile: secret},
+			}
 			change(n, c)
 		}
 	})
@@ -57,7 +60,9 @@ func (r bucketRegion) wantError(err error, want string) {
 
 // backups returns the object keys of the backups, oldest first.
 func (r bucketRegion) backups() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool { return path.Ext(key) != ".backup" })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.bucket.Objects())), func(key string) bool {
+		return path.Ext(key) != ".backup"
+	})
 }
 
 func (r bucketRegion) wantUnchanged(before map[string][]byte) {
@@ -101,7 +106,8 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	f := newFixture(t, r.Region)
 	ada := f.provision(t, r.Nodes[2], newIdPUser("ada", "Ada"))
 	r.must(runCLI(t, r.Region, r.Nodes[1], "backup", "now"))
-	r.wantError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z", "--dry-run"), "rejects the credentials")
+	r.wantError(runCLI(t, r.Region, r.Nodes[2], "org", "restore", "acme", "--from", "2100-01-01T00:00:00Z",
+		"--dry-run"), "rejects the credentials")
 
 	r.must(r.LoseAllDisks())
 	r.must(r.AwaitUnready(t.Context(), "domicile backup start-over"))
@@ -148,7 +154,8 @@ func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
 	for _, node := range r.Nodes {
 		r.wantError(runCLI(t, r.Region, node, "backup", "now"), old)
 		eventually(t, "every node shows the leader's warning", func() bool {
-			_, last, err := region.Call(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last", r.Operator, "", nil)
+			_, last, err := region.Call(t.Context(), r.Client, http.MethodGet, node.URL+"/api/v1/backup/last",
+				r.Operator, "", nil)
 			return err == nil && strings.Contains(string(last), `"code":"earlier_backups"`)
 		})
 	}

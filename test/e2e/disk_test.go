@@ -41,7 +41,8 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 					"userName": fmt.Sprintf("disk-%d-%d@acme.example", i, n),
 				}
 				node := r.Nodes[(i+n)%3]
-				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIM(node)+"/Users", f.org.Token, "application/scim+json", body)
+				status, raw, err := region.Call(t.Context(), client, http.MethodPost, f.org.SCIM(node)+"/Users",
+					f.org.Token, "application/scim+json", body)
 				if err != nil || status != http.StatusCreated {
 					continue // clients of the failing node may lose their connection
 				}
@@ -79,9 +80,13 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 // The gauges for the free list of the Raft log report the statistics of bbolt.
 func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
-	for _, name := range []string{"domicile_raft_boltdb_freelist_bytes", "domicile_raft_boltdb_free_page_bytes", "domicile_storage_log_free_page_bytes"} {
+	for _, name := range []string{
+		"domicile_raft_boltdb_freelist_bytes", "domicile_raft_boltdb_free_page_bytes", "domicile_storage_log_free_page_bytes",
+	} {
 		positive := regexp.MustCompile(`(?m)^` + name + ` [1-9]`)
-		eventually(t, name+" is above 0", func() bool { return positive.MatchString(fetch(t.Context(), t, r, r.Nodes[0].Ops+"/metrics")) })
+		eventually(t, name+" is above 0", func() bool {
+			return positive.MatchString(fetch(t.Context(), t, r, r.Nodes[0].Ops+"/metrics"))
+		})
 	}
 }
 
@@ -103,7 +108,8 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 	restore := []string{"restore", "--config", filepath.Join(survivor.Dir(), "domicile.yaml"), "--from-data", survivor.Data()}
 	wantRestoreError := func(want string, args ...string) {
 		t.Helper()
-		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil || !strings.Contains(err.Error(), want) {
+		if err := region.Run(t.Context(), binary, append(restore, args...)...); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("restore returned %v, want %q", err, want)
 		}
 	}

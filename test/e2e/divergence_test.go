@@ -59,7 +59,8 @@ func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 	ctx, r := t.Context(), startRegion(t, nil)
 	survivor, others := r.Nodes[1], []*region.Node{r.Nodes[0], r.Nodes[2]}
 	domicile := func(target *region.Node, args ...string) string {
-		out, err := exec.CommandContext(ctx, binary, append(args, "--url", target.URL, "--token-file", r.OperatorTokenFile())...).CombinedOutput()
+		out, err := exec.CommandContext(ctx, binary,
+			append(args, "--url", target.URL, "--token-file", r.OperatorTokenFile())...).CombinedOutput()
 		if err != nil {
 			return "failed: " + string(out)
 		}
@@ -76,7 +77,8 @@ func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 	}
 	await := func(text string, count int, output func() string) {
 		t.Helper()
-		clustertest.Eventually(t, text, func() bool { return strings.Count(output(), text) == count }, func() any { return output() })
+		clustertest.Eventually(t, text, func() bool { return strings.Count(output(), text) == count },
+			func() any { return output() })
 	}
 	members := func() string { return domicile(others[0], "member", "list") }
 
@@ -99,7 +101,8 @@ func TestDivergence_operatorKeepsOneNodeAsDocumented(t *testing.T) {
 	await("disputed", 3, members)
 	await(`domicile_cluster_divergence{state="disputed"} 1`, 1, func() string { return ops(survivor, "/metrics") })
 	for _, node := range r.Nodes {
-		if out := domicile(node, "org", "create", "other", "--name", "Other"); !strings.HasPrefix(out, "failed") || !strings.Contains(out, "differ") {
+		if out := domicile(node, "org", "create", "other", "--name", "Other"); !strings.HasPrefix(out, "failed") ||
+			!strings.Contains(out, "differ") {
 			t.Errorf("a write at %s during the dispute: %s", node.Name, out)
 		}
 	}

@@ -101,7 +101,8 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 			"userName": fmt.Sprintf("steady-%d-%d@acme.example", i, n),
 		}
-		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIM(node)+"/Users", f.org.Token, "application/scim+json", body)
+		status, raw, err := region.Call(context.WithoutCancel(ctx), client, http.MethodPost, f.org.SCIM(node)+"/Users",
+			f.org.Token, "application/scim+json", body)
 		if err != nil || status != http.StatusCreated {
 			t.Errorf("create at %s: status %d, error %v, body %.200s", node.Name, status, err, raw)
 			return
@@ -135,7 +136,8 @@ func TestForeignNodes_areRejected(t *testing.T) {
 		stray, err := region.Prepare(t.Context(), region.Options{Binary: binary, Dir: t.TempDir(), ID: "us", Size: 1,
 			Configure: func(_ int, c *config.Config) {
 				c.Peer.BootstrapExpect = 0
-				c.Peer.Seeds = []string{eu.Nodes[0].Peer, us.Nodes[0].Peer} // a different region, and a different cluster of the same region
+				// a different region, and a different cluster of the same region
+				c.Peer.Seeds = []string{eu.Nodes[0].Peer, us.Nodes[0].Peer}
 			}})
 		if err != nil {
 			t.Fatal(err)

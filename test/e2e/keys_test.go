@@ -88,7 +88,8 @@ func waitForLog(t *testing.T, node *region.Node, text string) {
 // This test follows the steps in docs/operations.md without stopping any node.
 func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 	t.Parallel()
-	f, backup := newFixture(t, startRegion(t, withSeparateKeyFiles(t))), filepath.Join(t.TempDir(), "backup")
+	f := newFixture(t, startRegion(t, withSeparateKeyFiles(t)))
+	backup := filepath.Join(t.TempDir(), "backup")
 	finish := func() error {
 		return runCLI(t, f.Region, f.Nodes[0], "pki", "rotate-ca", "--finish", "--check-nodes", "--dir", f.PKI(""))
 	}
@@ -118,14 +119,18 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish")) // works without contacting the region
 	distribute(t, f.Region, "ca.pem", f.Nodes...)
 	eventually(t, "connections under the old CA are closed", func() bool {
-		return slices.ContainsFunc(f.Nodes, func(node *region.Node) bool { return countInLog(node, "closed a peer connection") > 0 })
+		return slices.ContainsFunc(f.Nodes, func(node *region.Node) bool {
+			return countInLog(node, "closed a peer connection") > 0
+		})
 	})
 	for _, node := range f.Nodes {
 		f.provision(t, node, newIdPUser("after-"+node.Name, "After"))
 	}
 	mustSucceed(t, f.Close())
 	mustSucceed(t, os.RemoveAll(f.Nodes[0].Data()))
-	mustSucceed(t, region.Run(t.Context(), binary, "restore", "--config", filepath.Join(f.Nodes[0].Dir(), "domicile.yaml"), "--backup", backup))
+	mustSucceed(t,
+		region.Run(t.Context(), binary, "restore", "--config", filepath.Join(f.Nodes[0].Dir(), "domicile.yaml"),
+			"--backup", backup))
 }
 
 func TestRevokedNode_namesTheCause(t *testing.T) {
@@ -139,7 +144,8 @@ func TestRevokedNode_namesTheCause(t *testing.T) {
 			mustSucceed(t, err)
 			defer response.Body.Close()
 			text, _ := io.ReadAll(response.Body)
-			return response.StatusCode == http.StatusServiceUnavailable && bytes.Contains(text, []byte(reason)) && bytes.Contains(text, []byte("pki node --replace"))
+			return response.StatusCode == http.StatusServiceUnavailable && bytes.Contains(text, []byte(reason)) &&
+				bytes.Contains(text, []byte("pki node --replace"))
 		})
 	}
 	mustSucceed(t, runPKI(t, r, "revoke", r.PKI("us-3.pem"), "--yes"))
@@ -166,7 +172,9 @@ func TestRotateKeyring_withoutARestart(t *testing.T) {
 	f.provision(t, f.Nodes[0], ada)
 	earlier, _ := f.signIn(t, f.Nodes[0], f.Nodes[1], ada)
 	rotate := func(args ...string) error {
-		return runCLI(t, f.Region, f.Nodes[0], append([]string{"pki", "rotate-keyring", "--file", f.PKI("keyring.json")}, args...)...)
+		return runCLI(t, f.Region, f.Nodes[0], append([]string{
+			"pki", "rotate-keyring", "--file", f.PKI("keyring.json"),
+		}, args...)...)
 	}
 	reload := func(nodes ...*region.Node) {
 		distribute(t, f.Region, "keyring.json", nodes...)

@@ -65,8 +65,11 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 	if f.org, err = r.NewOrganization(t.Context(), r.Nodes[0], "acme", "", "acme.example"); err != nil {
 		t.Fatal(err)
 	}
-	body := map[string]any{"issuer": idp.Issuer(), "client_id": "acme", "client_secret": clientSecret, "auth_method": "client_secret_basic"}
-	if err := r.Admin(t.Context(), r.Nodes[0], http.MethodPost, "/organizations/"+f.org.ID+"/connections", body, nil); err != nil {
+	body := map[string]any{
+		"issuer": idp.Issuer(), "client_id": "acme", "client_secret": clientSecret, "auth_method": "client_secret_basic",
+	}
+	if err := r.Admin(t.Context(), r.Nodes[0], http.MethodPost, "/organizations/"+f.org.ID+"/connections", body,
+		nil); err != nil {
 		t.Fatal(err)
 	}
 	return f
@@ -75,7 +78,8 @@ func newFixture(t *testing.T, r *region.Region, users ...oidctest.User) *fixture
 // scim sends a SCIM request to a node and returns the status and the decoded body.
 func (f *fixture) scim(t *testing.T, node *region.Node, method, path string, body any) (int, map[string]any) {
 	t.Helper()
-	status, raw, err := region.Call(t.Context(), f.Client, method, f.org.SCIM(node)+path, f.org.Token, "application/scim+json", body)
+	status, raw, err := region.Call(t.Context(), f.Client, method, f.org.SCIM(node)+path, f.org.Token,
+		"application/scim+json", body)
 	if err != nil {
 		t.Fatalf("%s %s at %s: %v", method, path, node.Name, err)
 	}

@@ -41,7 +41,8 @@ func TestMove_betweenClusters(t *testing.T) {
 	if err := one.PrepareMove(t.Context(), f.org, two); err != nil {
 		t.Fatal(err)
 	}
-	if err := runCLI(t, one, one.Nodes[0], "webhook", "create", "--of", "acme", "--name", "App", "--to", receiver.URL, "--type", "user."); err != nil {
+	if err := runCLI(t, one, one.Nodes[0], "webhook", "create", "--of", "acme", "--name", "App", "--to", receiver.URL,
+		"--type", "user."); err != nil {
 		t.Fatal(err)
 	}
 	if err := one.MoveOrganization(t.Context(), f.org, two, 0); err != nil {

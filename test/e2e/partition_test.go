@@ -39,7 +39,10 @@ func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
 		if err != nil || len(followers) != 2 {
 			t.Fatalf("followers %v, %v", followers, err)
 		}
-		p := partition{fixture: f, activeSession: activeCookies, endedSession: f.signInAt(t, leader, leavers[i]), isolated: followers[0], others: []*region.Node{leader, followers[1]}}
+		p := partition{
+			fixture: f, activeSession: activeCookies, endedSession: f.signInAt(t, leader, leavers[i]),
+			isolated: followers[0], others: []*region.Node{leader, followers[1]},
+		}
 		if role == "leader" {
 			p.isolated, p.others = leader, followers
 		}
@@ -75,7 +78,8 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 	p.setActive(t, p.others[0], leaverID, false)
 	fresh := p.signInAt(t, p.others[1], newcomer)
 	var created struct{ Token string }
-	err := p.Admin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens", map[string]any{"name": "newer"}, &created)
+	err := p.Admin(t.Context(), p.others[0], http.MethodPost, "/organizations/"+p.org.ID+"/scim-tokens",
+		map[string]any{"name": "newer"}, &created)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +96,8 @@ func (p *partition) run(t *testing.T, leaverID string, newcomer oidctest.User) {
 		p.awaitSessionStatus(t, node, fresh, http.StatusOK)
 		p.awaitSessionStatus(t, node, p.endedSession, http.StatusUnauthorized)
 		eventually(t, node.Name+" accepts the new token", func() bool {
-			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIM(node)+"/Users/"+leaverID, created.Token, "", nil)
+			status, _, err := region.Call(t.Context(), p.Client, http.MethodGet, p.org.SCIM(node)+"/Users/"+leaverID,
+				created.Token, "", nil)
 			return err == nil && status == http.StatusOK
 		})
 	}
@@ -136,7 +141,10 @@ func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken strin
 		{name: "SCIM write", method: http.MethodPatch, path: scim + "/Users/" + leaverID, token: p.org.Token, body: patch},
 		{name: "SCIM read with a new token", path: scim + "/Users", token: newToken},
 		{name: "operator's read", path: "/api/v1/organizations/" + p.org.ID, token: p.Operator},
-		{name: "operator's write", method: http.MethodDelete, path: "/api/v1/organizations/" + p.org.ID + "/scim-tokens/none", token: p.Operator},
+		{
+			name: "operator's write", method: http.MethodDelete,
+			path: "/api/v1/organizations/" + p.org.ID + "/scim-tokens/none", token: p.Operator,
+		},
 	}
 }
 
@@ -176,7 +184,8 @@ func (p *partition) repeatProbe(t *testing.T, q probe, since time.Time) {
 }
 
 func (p *partition) sendProbe(t *testing.T, q probe) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(t.Context(), cmp.Or(q.method, http.MethodGet), p.isolated.URL+q.path, strings.NewReader(q.body))
+	request, err := http.NewRequestWithContext(t.Context(), cmp.Or(q.method, http.MethodGet), p.isolated.URL+q.path,
+		strings.NewReader(q.body))
 	if err != nil {
 		return nil, err
 	}

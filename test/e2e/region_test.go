@@ -65,7 +65,8 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
 
-	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(node.Dir(), "domicile.yaml"), "--backup", file); err != nil {
+	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(node.Dir(), "domicile.yaml"),
+		"--backup", file); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // also after a restart

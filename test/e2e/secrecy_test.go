@@ -23,18 +23,26 @@ func TestAttack57_nothingPersonalIsWritten(t *testing.T) {
 		o.Configure = func(_ int, c *config.Config) {
 			all := 1.0
 			c.Traces.Sample = &all
-			c.Mail = config.Mail{SMTP: inbox.address, TLS: "none", From: "Region <no-reply@region.example>", Operators: []string{"operator-canary@region.example"}}
-			c.Regions[0].LoginURL = strings.Replace(c.Regions[0].LoginURL, "127.0.0.1", "localhost", 1) // passkeys require a domain name
+			c.Mail = config.Mail{
+				SMTP: inbox.address, TLS: "none", From: "Region <no-reply@region.example>",
+				Operators: []string{"operator-canary@region.example"},
+			}
+			// passkeys require a domain name
+			c.Regions[0].LoginURL = strings.Replace(c.Regions[0].LoginURL, "127.0.0.1", "localhost", 1)
 		}
 	})
-	zelda, unknown := newIdPUser("zelda-canary", "Zelda Canary-Name"), newIdPUser("intruder-canary", "Intruder Canary-Name")
+	zelda := newIdPUser("zelda-canary", "Zelda Canary-Name")
+	unknown := newIdPUser("intruder-canary", "Intruder Canary-Name")
 	f := newFixture(t, r, zelda, unknown)
 	collector := &secretCollector{fixture: f, inbox: inbox, canaries: map[string]string{}}
 	for what, canary := range map[string]string{
-		"login name": "zelda-canary", "name": "Zelda Canary-Name", "outsider": "intruder-canary", "filter": "Canary-Filter", "garbage": "canary-garbage",
-		"query": "canary-query", "SCIM token": f.org.Token, "client secret": clientSecret, "password": password, "bad token": "Bearer canary",
-		"operator's token": r.Operator, "operator's address": "operator-canary", "root address": "root-canary", "break-glass address": "glass-canary",
-		"a private key": "PRIVATE KEY", "a private JWK": `"d":"`,
+		"login name": "zelda-canary", "name": "Zelda Canary-Name", "outsider": "intruder-canary",
+		"filter": "Canary-Filter", "garbage": "canary-garbage",
+		"query": "canary-query", "SCIM token": f.org.Token, "client secret": clientSecret, "password": password,
+		"bad token":        "Bearer canary",
+		"operator's token": r.Operator, "operator's address": "operator-canary", "root address": "root-canary",
+		"break-glass address": "glass-canary",
+		"a private key":       "PRIVATE KEY", "a private JWK": `"d":"`,
 	} {
 		collector.canaries[what] = canary
 	}
@@ -55,7 +63,8 @@ func TestAttack57_nothingPersonalIsWritten(t *testing.T) {
 func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	t.Helper()
 	backup := filepath.Join(t.TempDir(), "us.backup")
-	if err := runCLI(t, c.Region, c.Nodes[1], "backup", "create", "--out", backup, "--keyring", c.PKI("keyring.json")); err != nil {
+	if err := runCLI(t, c.Region, c.Nodes[1], "backup", "create", "--out", backup, "--keyring",
+		c.PKI("keyring.json")); err != nil {
 		t.Fatal(err)
 	}
 	raw, err := os.ReadFile(backup)
@@ -79,7 +88,8 @@ func (c *secretCollector) checkNoLeaks(t *testing.T) {
 	if err := os.RemoveAll(first.Data()); err != nil {
 		t.Fatal(err)
 	}
-	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(first.Dir(), "domicile.yaml"), "--backup", backup); err != nil {
+	if err := region.Run(t.Context(), binary, "restore", "--config", filepath.Join(first.Dir(), "domicile.yaml"),
+		"--backup", backup); err != nil {
 		t.Fatal(err)
 	}
 	for _, node := range c.Nodes {
@@ -124,10 +134,22 @@ func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 			method, url, token string
 			body               any
 		}{
-			{http.MethodGet, f.org.SCIM(node) + "/Users?filter=" + url.QueryEscape(`displayName eq "Canary-Filter"`), f.org.Token, nil},
-			{http.MethodGet, f.org.SCIM(node) + "/Users?filter=" + url.QueryEscape(`nonsense "Canary-Filter`), f.org.Token, nil},
-			{http.MethodPost, f.org.SCIM(node) + "/Users", f.org.Token, map[string]any{"userName": "zelda-canary@acme.example", "active": "canary-garbage"}},
-			{http.MethodPost, f.org.SCIM(node) + "/Users", f.org.Token, map[string]any{"userName": "ZELDA-canary@acme.example"}},
+			{
+				http.MethodGet, f.org.SCIM(node) + "/Users?filter=" + url.QueryEscape(`displayName eq "Canary-Filter"`),
+				f.org.Token, nil,
+			},
+			{
+				http.MethodGet, f.org.SCIM(node) + "/Users?filter=" + url.QueryEscape(`nonsense "Canary-Filter`),
+				f.org.Token, nil,
+			},
+			{
+				http.MethodPost, f.org.SCIM(node) + "/Users", f.org.Token,
+				map[string]any{"userName": "zelda-canary@acme.example", "active": "canary-garbage"},
+			},
+			{
+				http.MethodPost, f.org.SCIM(node) + "/Users", f.org.Token,
+				map[string]any{"userName": "ZELDA-canary@acme.example"},
+			},
 			{http.MethodPatch, f.org.SCIM(node) + "/Users/" + id, f.org.Token, "canary-garbage"},
 			{http.MethodGet, f.org.SCIM(node) + "/Users", "canary", nil},
 			{http.MethodPost, node.URL + "/api/v1/organizations", f.Operator, map[string]any{"slug": "canary-garbage!"}},
@@ -137,9 +159,13 @@ func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 			{http.MethodGet, node.URL + "/login/setup/canary-query", "", nil},
 			{http.MethodGet, node.URL + "/oidc/authorize?client_id=canary-query&login_hint=canary-query", "", nil},
 			{http.MethodPost, node.URL + "/backchannel-logout/nowhere?logout_token=canary-query", "", nil},
-			{http.MethodPost, node.URL + "/revoke/nowhere", "canary-query", map[string]any{"sub_id": map[string]any{"email": "zelda-canary@acme.example"}}},
+			{
+				http.MethodPost, node.URL + "/revoke/nowhere", "canary-query",
+				map[string]any{"sub_id": map[string]any{"email": "zelda-canary@acme.example"}},
+			},
 		} {
-			if _, _, err := region.Call(t.Context(), f.Client, request.method, request.url, request.token, "application/json", request.body); err != nil {
+			if _, _, err := region.Call(t.Context(), f.Client, request.method, request.url, request.token,
+				"application/json", request.body); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -120,7 +120,9 @@ func (c *secretCollector) signInAndRecord(t *testing.T, p oidctest.User, finish 
 }
 
 // requestPage posts the form to path, or sends a GET request if form is nil. It returns the response and its body.
-func (c *secretCollector) requestPage(t *testing.T, browser *oidctest.Browser, path string, form url.Values) (*http.Response, string) {
+func (c *secretCollector) requestPage(
+	t *testing.T, browser *oidctest.Browser, path string, form url.Values,
+) (*http.Response, string) {
 	t.Helper()
 	method := http.MethodGet
 	if form != nil {
@@ -161,7 +163,8 @@ func (c *secretCollector) rotateClientSecret(t *testing.T) {
 		t.Fatalf("connections %v, %v", list, err)
 	}
 	path += "/" + list.Connections[0].ID + "/secret"
-	if err := c.Admin(t.Context(), c.Nodes[2], http.MethodPost, path, map[string]any{"client_secret": rotated}, nil); err != nil {
+	if err := c.Admin(t.Context(), c.Nodes[2], http.MethodPost, path, map[string]any{"client_secret": rotated},
+		nil); err != nil {
 		t.Fatal(err)
 	}
 	c.idp.SetClient(oidctest.Client{ID: "acme", Secret: rotated})
@@ -187,7 +190,8 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	})
 	_, text := c.requestPage(t, browser, "/oidc/authorize?"+url.Values{
 		"response_type": {"code"}, "client_id": {app.ID}, "redirect_uri": {callback}, "scope": {"openid profile email"},
-		"state": {"canary-state-of-the-shop"}, "nonce": {"canary-nonce-of-the-shop"}, "login_hint": {"hint-canary@acme.example"},
+		"state": {"canary-state-of-the-shop"}, "nonce": {"canary-nonce-of-the-shop"},
+		"login_hint":     {"hint-canary@acme.example"},
 		"code_challenge": {"E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"}, "code_challenge_method": {"S256"},
 	}.Encode(), nil)
 	continueLink := regexp.MustCompile(`href="([^"]+)">Continue as `).FindStringSubmatch(text)
@@ -204,8 +208,9 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	const verifier = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
 	c.record("verifier", verifier)
 	_, text = c.requestPage(t, oidctest.NewBrowser(nil), "/oidc/token", url.Values{
-		"grant_type": {"authorization_code"}, "code": {redirect.Query().Get("code")}, "redirect_uri": {callback}, "code_verifier": {verifier},
-		"client_id": {app.ID}, "client_secret": {app.Secret},
+		"grant_type": {"authorization_code"}, "code": {redirect.Query().Get("code")}, "redirect_uri": {callback},
+		"code_verifier": {verifier},
+		"client_id":     {app.ID}, "client_secret": {app.Secret},
 	})
 	var tokens struct {
 		Access string `json:"access_token"`
@@ -217,10 +222,12 @@ func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Br
 	c.record("access token", tokens.Access)
 	c.record("ID token", tokens.ID)
 	c.record("ID token's claims", strings.Split(tokens.ID, ".")[1])
-	if status, raw, err := region.Call(t.Context(), c.Client, http.MethodGet, c.Nodes[1].URL+"/oidc/userinfo", tokens.Access, "", nil); err != nil || status != http.StatusOK {
+	if status, raw, err := region.Call(t.Context(), c.Client, http.MethodGet, c.Nodes[1].URL+"/oidc/userinfo",
+		tokens.Access, "", nil); err != nil || status != http.StatusOK {
 		t.Errorf("userinfo: %d %s, %v", status, raw, err)
 	}
-	if err := c.Admin(t.Context(), c.Nodes[1], http.MethodPost, "/applications/"+app.ID+"/rotate-secret", map[string]any{}, &app); err != nil {
+	if err := c.Admin(t.Context(), c.Nodes[1], http.MethodPost, "/applications/"+app.ID+"/rotate-secret",
+		map[string]any{}, &app); err != nil {
 		t.Fatal(err)
 	}
 	c.record("application's rotated secret", app.Secret)
@@ -271,7 +278,8 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 			c.record("recovery code", code[1])
 		}
 		resp := c.signInLocally(t, browser, loginPath, key, codes[0][1], address)
-		if resp.StatusCode != http.StatusSeeOther || !strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session") {
+		if resp.StatusCode != http.StatusSeeOther ||
+			!strings.Contains(strings.Join(resp.Header.Values("Set-Cookie"), "\n"), "domicile_session") {
 			t.Errorf("%s: %d, and no session", loginPath, resp.StatusCode)
 		}
 	}
@@ -279,7 +287,9 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 
 // signInLocally signs the root user in with a passkey, or a break-glass account with a recovery code and an emailed
 // code.
-func (c *secretCollector) signInLocally(t *testing.T, browser *oidctest.Browser, loginPath string, key *localtest.Authenticator, recovery, address string) *http.Response {
+func (c *secretCollector) signInLocally(
+	t *testing.T, browser *oidctest.Browser, loginPath string, key *localtest.Authenticator, recovery, address string,
+) *http.Response {
 	t.Helper()
 	if loginPath == "/login/local" {
 		assertion := c.runAuthenticator(t, c.fetchPasskeyOptions(t, browser, loginPath), key.Get)

@@ -16,7 +16,8 @@ import (
 // is deactivated.
 func TestSignIn_acrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
-	ada, mallory := newIdPUser("ada", "Ada Byron"), newIdPUser("mallory", "Mallory")
+	ada := newIdPUser("ada", "Ada Byron")
+	mallory := newIdPUser("mallory", "Mallory")
 	f := newFixture(t, r, ada, mallory)
 	id := f.provision(t, r.Nodes[1], ada)
 
@@ -82,7 +83,8 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 	var resp struct {
 		Rows []map[string]any `json:"sign_ins"`
 	}
-	if err := f.Admin(t.Context(), node, http.MethodGet, "/organizations/"+f.org.ID+"/sign-ins?"+query, nil, &resp); err != nil {
+	if err := f.Admin(t.Context(), node, http.MethodGet, "/organizations/"+f.org.ID+"/sign-ins?"+query, nil,
+		&resp); err != nil {
 		t.Fatal(err)
 	}
 	return resp.Rows
@@ -99,7 +101,8 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	}
 	for _, email := range []string{"outsider@acme.example", "glass@acme.example"} {
 		form := url.Values{"email": {email}, "recovery": {strings.Repeat("A", 20)}}
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, r.Nodes[1].URL+"/login/emergency/recovery", strings.NewReader(form.Encode()))
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+			r.Nodes[1].URL+"/login/emergency/recovery", strings.NewReader(form.Encode()))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -110,13 +113,15 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 			t.Fatal(err)
 		}
 		resp.Body.Close()
-		if resp.StatusCode != http.StatusServiceUnavailable { // same for every address, because the region has no mail server for the second step
+		if resp.StatusCode != http.StatusServiceUnavailable {
+			// same for every address, because the region has no mail server for the second step
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}
 	}
 	eventually(t, "the failed attempt is in the sign-in log", func() bool {
 		rows := f.listSignIns(t, r.Nodes[0], "")
-		return len(rows) == 1 && rows[0]["way"] == "break_glass" && rows[0]["reason"] == "recovery_wrong" && rows[0]["email"] == "glass@acme.example"
+		return len(rows) == 1 && rows[0]["way"] == "break_glass" && rows[0]["reason"] == "recovery_wrong" &&
+			rows[0]["email"] == "glass@acme.example"
 	})
 }
 

@@ -75,15 +75,18 @@ func (a Application) Start(t *testing.T, operator region.API, database string) s
 		Secret string `json:"client_secret"`
 	}
 	check(t, operator.Do(t.Context(), http.MethodPost, "/applications", map[string]any{
-		"name": a.Name, "refresh_tokens": true, "redirect_uris": []string{address + a.Callback}, "post_logout_redirect_uris": []string{address + "/"},
+		"name": a.Name, "refresh_tokens": true, "redirect_uris": []string{address + a.Callback},
+		"post_logout_redirect_uris": []string{address + "/"},
 	}, &registered))
 
 	process := exec.CommandContext(t.Context(), a.Command[0], a.Command[1:]...)
 	process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // npm starts child processes
 	process.Cancel = func() error { return syscall.Kill(-process.Process.Pid, syscall.SIGKILL) }
 	process.Dir, process.Stderr = filepath.Join(Dir, a.Name), t.Output()
-	process.Env = append(os.Environ(), "APP_ISSUER="+strings.TrimSuffix(operator.Base, "/api/v1")+"/oidc", "APP_CLIENT_ID="+registered.ID,
-		"APP_CLIENT_SECRET="+registered.Secret, "APP_URL="+address, "APP_SECRET="+seal.RandomText(32), "PORT="+number, "DATABASE_URL="+database)
+	process.Env = append(os.Environ(), "APP_ISSUER="+strings.TrimSuffix(operator.Base, "/api/v1")+"/oidc",
+		"APP_CLIENT_ID="+registered.ID,
+		"APP_CLIENT_SECRET="+registered.Secret, "APP_URL="+address, "APP_SECRET="+seal.RandomText(32), "PORT="+number,
+		"DATABASE_URL="+database)
 	check(t, process.Start())
 	t.Cleanup(func() { _ = process.Wait() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {

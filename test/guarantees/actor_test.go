@@ -80,7 +80,9 @@ func (t *turn) chooseActor(row api.Spec) *actor {
 	case roll < 35:
 		permission := pick(t, row.Scope, row.Scope, "people:write")
 		if subject, _, _ := strings.Cut(permission, ":"); row.MinAuthority != api.Operator && subject != "" {
-			chosen = t.findOrCreateCredential("key "+subject+":write", func(t *turn) *credential { return t.createKey(subject + ":write") })
+			chosen = t.findOrCreateCredential("key "+subject+":write", func(t *turn) *credential {
+				return t.createKey(subject + ":write")
+			})
 		}
 	case roll < 45 || roll < 85 && api.Administrator.AtLeast(row.MinAuthority):
 		chosen = t.signedInActor("administrator")
@@ -121,7 +123,9 @@ func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
 // signIn signs a user in through the identity provider. It returns the user ID, or "" if the sign-in fails.
 func (t *turn) signIn(email string) (id string) {
 	local, domain, _ := strings.Cut(email, "@")
-	t.provider.AddUser(oidctest.User{Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password"})
+	t.provider.AddUser(oidctest.User{
+		Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password",
+	})
 	browser := oidctest.NewBrowser(t.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
 	// Like the identity provider, a sign-in can create an owner through the default role.
@@ -143,7 +147,8 @@ func (t *turn) signIn(email string) (id string) {
 }
 
 func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values) *http.Response {
-	request := must(http.NewRequestWithContext(t.t.Context(), http.MethodPost, t.region.URL+path, strings.NewReader(form.Encode())))
+	request := must(http.NewRequestWithContext(t.t.Context(), http.MethodPost, t.region.URL+path,
+		strings.NewReader(form.Encode())))
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Sec-Fetch-Site", "same-origin")
 	return must(browser.Do(request))
@@ -152,12 +157,14 @@ func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values)
 // fetchClaims signs a browser in to the application, and returns the ID token's payload followed by the userinfo
 // response.
 func (t *turn) fetchClaims(browser *oidctest.Browser) []byte {
-	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636
+	// RFC 7636
+	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 	query := url.Values{
 		"response_type": {"code"}, "client_id": {t.region.application}, "redirect_uri": {t.receiver.URL + "/callback"},
 		"scope": {"openid profile email"}, "code_challenge": {challenge}, "code_challenge_method": {"S256"},
 	}
-	authorized := must(browser.Do(must(http.NewRequestWithContext(t.t.Context(), http.MethodGet, t.region.URL+"/oidc/authorize?"+query.Encode(), nil))))
+	authorized := must(browser.Do(must(http.NewRequestWithContext(t.t.Context(), http.MethodGet,
+		t.region.URL+"/oidc/authorize?"+query.Encode(), nil))))
 	code := must(url.Parse(authorized.Header.Get("Location"))).Query().Get("code")
 	if code == "" {
 		return nil
@@ -166,7 +173,8 @@ func (t *turn) fetchClaims(browser *oidctest.Browser) []byte {
 		"grant_type": {"authorization_code"}, "code": {code}, "code_verifier": {verifier},
 		"client_id": query["client_id"], "redirect_uri": query["redirect_uri"],
 	}), nil)).json()
-	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(strings.Split(tokens.str("id_token"), ".")[1]))))
+	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding,
+		strings.NewReader(strings.Split(tokens.str("id_token"), ".")[1]))))
 	userinfo := t.require(t.send(t.region, &actor{token: tokens.str("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
 	return bytes.Join([][]byte{payload, userinfo.body}, nil)
 }

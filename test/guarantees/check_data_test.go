@@ -12,8 +12,10 @@ import (
 // exports lists the operations that return logs and events. Together with the observed lists, they make up an
 // organization's export.
 var exports = []api.Spec{
-	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec, do.ListSignIns.Spec, do.SaveSignIns.Spec,
-	do.ListLosses.Spec, do.ListCredentials.Spec, do.ListEvents.Spec, do.GetSnapshot.Spec, do.ListRegionAudit.Spec, do.Region.ListEvents.Spec,
+	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
+	do.ListSignIns.Spec, do.SaveSignIns.Spec,
+	do.ListLosses.Spec, do.ListCredentials.Spec, do.ListEvents.Spec, do.GetSnapshot.Spec, do.ListRegionAudit.Spec,
+	do.Region.ListEvents.Spec,
 }
 
 // checkErasure records which users were erased. A person's marker must disappear once every user who ever had it has
@@ -27,7 +29,8 @@ func (t *transition) checkErasure() {
 	}
 	values := map[string]string{}
 	for _, user := range slices.Concat(t.before.allUsers(), t.after.allUsers()) {
-		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.str("display_name") + user.str("user_name") + primaryEmail(user)
+		values[user.id()] += t.before.facts[fact{"user", user.id(), "attributes"}] + user.str("display_name") +
+			user.str("user_name") + primaryEmail(user)
 	}
 	for _, link := range t.after.resources["link"] {
 		values[link.str("user")] += link.str("subject")

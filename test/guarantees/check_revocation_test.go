@@ -34,10 +34,12 @@ func (t *transition) checkRevocations() {
 	}
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.is("enabled") {
-			if t.lossy { // Without a copy, only the secret in the backup exists. It is not used until the connection is enabled.
+			if t.lossy {
+				// Without a copy, only the secret in the backup exists. It is not used until the connection is enabled.
 				t.forgetSecrets(connection.id())
 			}
-			t.revoked[connection.id()] = t.revoked[connection.id()] || t.before.find("connection", connection.id()).is("enabled")
+			t.revoked[connection.id()] = t.revoked[connection.id()] ||
+				t.before.find("connection", connection.id()).is("enabled")
 		} else if t.revoked[connection.id()] {
 			t.fail(revocations, "a disabled connection is enabled again", "%s", connection.id())
 		}
@@ -49,17 +51,20 @@ func (t *transition) checkRevocations() {
 func (t *transition) checkSettings() {
 	before, after := t.before.record(), t.after.record()
 	for _, name := range before.strs("withheld_attributes") {
-		if !slices.Contains(after.strs("withheld_attributes"), name) && !t.chose("withheld_attributes") && !t.chose("withheld_attributes:"+name) {
+		if !slices.Contains(after.strs("withheld_attributes"), name) && !t.chose("withheld_attributes") &&
+			!t.chose("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}
 	}
-	if before.object("sign_in").is("require_sso") && !after.object("sign_in").is("require_sso") && !t.chose("sign_in.require_sso") {
+	if before.object("sign_in").is("require_sso") && !after.object("sign_in").is("require_sso") &&
+		!t.chose("sign_in.require_sso") {
 		t.fail(revocations, "single sign-on is no longer required", "%s", t.slug)
 	}
 	if before.is("suspended") && !after.is("suspended") && !t.chose("suspended") {
 		t.fail(revocations, "a suspension has ended", "%s", t.slug)
 	}
-	old, current := t.before.find("schema", schemaURN), t.after.find("schema", schemaURN)
+	old := t.before.find("schema", schemaURN)
+	current := t.after.find("schema", schemaURN)
 	if current != nil && len(current.objects("attributes")) < len(old.objects("attributes")) && !t.lossy {
 		t.fail(revocations, "a schema has lost an attribute", "%s", encode(current))
 	}
@@ -74,7 +79,8 @@ func (t *transition) checkRevokedSecrets() {
 			path = t.scimPath("/Users")
 		}
 		if t.revoked[c.id] && t.organization == t.target {
-			if status := t.send(t.region, &c.actor, http.MethodGet, path, nil).status; status/100 == 2 || status == http.StatusForbidden {
+			if status := t.send(t.region, &c.actor, http.MethodGet, path, nil).status; status/100 == 2 ||
+				status == http.StatusForbidden {
 				t.fail(revocations, "a revoked "+c.kind+" is accepted", "%s: %d", c.name, status)
 			}
 		}

@@ -21,8 +21,9 @@ const (
 
 // model records the history of an organization.
 type model struct {
-	names     map[string]string          // resource names by ID, for traces
-	left      map[string]string          // email addresses of the users that the identity provider deactivated or deleted, by ID
+	names map[string]string // resource names by ID, for traces
+	// email addresses of the users that the identity provider deactivated or deleted, by ID
+	left      map[string]string
 	dormant   map[string]bool            // IDs of owners who are deactivated or deleted
 	revoked   map[string]bool            // IDs of revoked credentials and disabled connections
 	secrets   map[string][]string        // valid secrets of each webhook and connection, newest last
@@ -34,7 +35,8 @@ type model struct {
 
 func newModel() model {
 	return model{
-		names: map[string]string{}, left: map[string]string{}, dormant: map[string]bool{}, revoked: map[string]bool{}, secrets: map[string][]string{},
+		names: map[string]string{}, left: map[string]string{}, dormant: map[string]bool{}, revoked: map[string]bool{},
+		secrets: map[string][]string{},
 		retired: map[string]string{}, holders: map[string]map[string]bool{}, erased: map[string]bool{},
 	}
 }
@@ -117,12 +119,14 @@ func (t *transition) checkUntouched() {
 func (t *transition) checkLeavers() {
 	if user := t.before.find("user", t.removed); user != nil {
 		t.left[user.id()] = primaryEmail(user)
-		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())), hasEmail(primaryEmail(user))) {
+		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())),
+			hasEmail(primaryEmail(user))) {
 			t.left[user.id()] = "" // Another active user has the same address and keeps access.
 		}
 	}
 	for id, email := range t.left {
-		if t.chose(id) || t.action.operation == "SCIM POST Users" && t.chose(primaryEmail(t.after.find("user", id))) { // A POST can bring back a deleted user.
+		if t.chose(id) || t.action.operation == "SCIM POST Users" && t.chose(primaryEmail(t.after.find("user", id))) {
+			// A POST can bring back a deleted user.
 			delete(t.left, id)
 			continue
 		}
@@ -131,7 +135,8 @@ func (t *transition) checkLeavers() {
 		}) {
 			t.left[id], email = "", ""
 		}
-		if user := t.after.find("user", id); user.is("active") || hasMoreAccess(user, nil) || len(t.after.where("session", has("user", id))) > 0 {
+		if user := t.after.find("user", id); user.is("active") || hasMoreAccess(user, nil) ||
+			len(t.after.where("session", has("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", encode(user))
 		}
 		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) != "" {
@@ -141,7 +146,8 @@ func (t *transition) checkLeavers() {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
 		if t.lossy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
-			delete(t.left, id) // Without a copy, the region has no record of a user who was created and removed after the backup.
+			// Without a copy, the region has no record of a user who was created and removed after the backup.
+			delete(t.left, id)
 		}
 	}
 }
@@ -155,7 +161,9 @@ var ownerFields = []string{"role", "active", "source", "user_name", "display_nam
 
 // rolePreservingOperations cannot remove the role of an owner who is deactivated or deleted. The API does not show the
 // role of such an owner.
-var rolePreservingOperations = []string{"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID}
+var rolePreservingOperations = []string{
+	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID,
+}
 
 func (t *transition) checkOwners() {
 	for _, c := range diffFacts(t.before.facts, t.after.facts) {
@@ -166,7 +174,8 @@ func (t *transition) checkOwners() {
 		case c.kind != "user" && c.kind != "deleted user" || !slices.Contains(ownerFields, c.field):
 			continue
 		}
-		wasOwner, isOwner := t.before.find("user", id)["role"] == "owner" || t.dormant[id], t.after.find("user", id)["role"] == "owner"
+		wasOwner, isOwner := t.before.find("user", id)["role"] == "owner" ||
+			t.dormant[id], t.after.find("user", id)["role"] == "owner"
 		if wasOwner && !t.actor.mayChangeOwners {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
@@ -180,7 +189,8 @@ func (t *transition) checkOwners() {
 	for _, user := range t.after.allUsers() {
 		if user.is("active") && user["deleted"] == nil {
 			delete(t.dormant, user.id())
-		} else if t.before.find("user", user.id())["role"] == "owner" && slices.Contains(rolePreservingOperations, t.action.operation) {
+		} else if t.before.find("user", user.id())["role"] == "owner" &&
+			slices.Contains(rolePreservingOperations, t.action.operation) {
 			t.dormant[user.id()] = true
 		}
 	}
@@ -196,7 +206,8 @@ func (w *world) checkState(r *region) {
 	for _, o := range w.organizations {
 		for _, marker := range o.forgotten {
 			if i := bytes.Index(state, []byte(marker)); i >= 0 {
-				w.fail(erasure, "the ledger contains data of an erased person", "%s: %q", marker, state[max(0, i-120):min(len(state), i+120)])
+				w.fail(erasure, "the ledger contains data of an erased person", "%s: %q", marker,
+					state[max(0, i-120):min(len(state), i+120)])
 			}
 		}
 		if i := bytes.Index(state, []byte(o.markerPrefix())); i >= 0 && o.region != r {

@@ -42,7 +42,8 @@ type stepKind struct {
 	run    func(*turn)
 }
 
-var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps, transferSteps)
+var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
+	transferSteps)
 
 // generateSteps returns the sequence of steps for a seed. Each seed favors some kinds of steps, because bugs tend to
 // appear only when the same few operations run close together.
@@ -109,7 +110,8 @@ func shorten(t *testing.T, steps []step, failed result) result {
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
 			fewer := slices.Delete(slices.Clone(steps), i, i+size)
-			if r := run(t, command.MaxLevel, fewer); r.violation != nil && r.violation.signature() == failed.violation.signature() {
+			if r := run(t, command.MaxLevel, fewer); r.violation != nil &&
+				r.violation.signature() == failed.violation.signature() {
 				steps, failed = fewer[:r.steps], r
 			} else {
 				i += size
@@ -168,7 +170,8 @@ func TestGuarantees(t *testing.T) {
 					if *shortenFailures {
 						r = shorten(t, steps, r)
 					}
-					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.signature(), r.violation.detail, strings.Join(r.trace, "\n  "))
+					t.Errorf("seed %d breaks the guarantee %s\n%s\n  %s", seed, r.violation.signature(),
+						r.violation.detail, strings.Join(r.trace, "\n  "))
 				}
 			}
 		})
@@ -219,7 +222,8 @@ func (y *tally) uncoveredOperations() (operations []string) {
 // otherOperations must also be covered, although they are not in the API's table. If they never succeeded, their checks
 // would pass without testing anything.
 var otherOperations = []string{
-	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users", "SCIM DELETE Users",
+	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users",
+	"SCIM DELETE Users",
 	"SCIM POST Groups", "SCIM PATCH Groups", "SCIM DELETE Groups",
 	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 }
@@ -241,13 +245,20 @@ var notGenerated = []struct {
 	{"It needs a raft cluster, and changes no organization. See ./cluster and make chaos.", []api.Spec{
 		do.RemoveMember.Spec, do.AllowMember.Spec, do.KeepMember.Spec, do.TransferLeader.Spec, do.Reseal.Spec,
 	}},
-	{"It follows the restore of a whole region, which undoes revocations by design. See docs/backup.md.", []api.Spec{do.EndQuiet.Spec}},
+	{
+		"It follows the restore of a whole region, which undoes revocations by design. See docs/backup.md.",
+		[]api.Spec{do.EndQuiet.Spec},
+	},
 	{"It needs a code or link from an email or a text message, or a passkey. See ./oidc/local and ./admin/phone.", []api.Spec{
 		do.MailSetup.Spec, do.DeleteCredentials.Spec, do.SendPhoneCode.Spec, do.ConfirmOwnPhone.Spec,
 	}},
 	{"The region's webhooks run the same methods as an organization's, which are generated.", []api.Spec{
-		do.Region.CreateWebhook.Spec, do.Region.UpdateWebhook.Spec, do.Region.DeleteWebhook.Spec, do.Region.RotateWebhookSecret.Spec,
+		do.Region.CreateWebhook.Spec, do.Region.UpdateWebhook.Spec, do.Region.DeleteWebhook.Spec,
+		do.Region.RotateWebhookSecret.Spec,
 		do.Region.FinishWebhookRotation.Spec, do.Region.ReplayWebhook.Spec, do.Region.TestWebhook.Spec,
 	}},
-	{"It needs a provider that has changed its signing algorithm, and grants nothing. See ./oidc.", []api.Spec{do.PinAlgorithm.Spec}},
+	{
+		"It needs a provider that has changed its signing algorithm, and grants nothing. See ./oidc.",
+		[]api.Spec{do.PinAlgorithm.Spec},
+	},
 }

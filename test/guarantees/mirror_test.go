@@ -17,7 +17,9 @@ type mirror struct {
 
 // connect creates a new API key for the mirror. The mirror keeps its cursor.
 func (m *mirror) connect(w *world, r *region) {
-	key := w.admin(r, do.CreateKey.Spec, object{"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes}).json()
+	key := w.admin(r, do.CreateKey.Spec, object{
+		"name": "Mirror", "rights": []string{"events:read", "people:read"}, "attributes": listedAttributes,
+	}).json()
 	m.keyID, m.key = key.id(), actor{token: key.str("key")}
 	if m.copies == nil {
 		m.copies = map[string]map[fact]string{}
@@ -41,10 +43,12 @@ func (w *world) compareMirrors() {
 				continue
 			}
 			if differences := diffFacts(o.expectedMirrorFacts(), copies[o.id]); len(differences) > 0 {
-				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field, "changes from the region to the mirror: %v", differences)
+				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field,
+					"changes from the region to the mirror: %v", differences)
 			}
 			delete(copies, o.id)
-			w.checkWithheld(o, "a key", w.require(w.send(r, &m.key, http.MethodGet, operationPath(do.ListUsers.Spec, o.id), nil)).body)
+			w.checkWithheld(o, "a key",
+				w.require(w.send(r, &m.key, http.MethodGet, operationPath(do.ListUsers.Spec, o.id), nil)).body)
 		}
 		if len(copies) > 0 {
 			w.fail(feed, "the mirror has an organization that the region lacks", "%v", copies)
@@ -56,7 +60,8 @@ func (w *world) compareMirrors() {
 // events.
 func (m *mirror) read(w *world, r *region) bool {
 	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
-	events, next := page.json().objects("events"), page.json().str("next")
+	events := page.json().objects("events")
+	next := page.json().str("next")
 	if page.status == http.StatusGone {
 		page = w.send(r, &m.key, http.MethodGet, do.Region.GetSnapshot.Path, nil)
 		events = page.lines()
@@ -77,7 +82,9 @@ func (m *mirror) read(w *world, r *region) bool {
 
 // apply applies an event as described in docs/events.md.
 func (m *mirror) apply(event object) {
-	organization, user, team := event.str("organization"), event.object("user"), event.object("team")
+	organization := event.str("organization")
+	user := event.object("user")
+	team := event.object("team")
 	if m.copies[organization] == nil {
 		m.copies[organization] = map[fact]string{}
 	}
@@ -140,7 +147,8 @@ func (o *organization) expectedMirrorFacts() map[fact]string {
 	facts := map[fact]string{}
 	putOrganization(facts, o.now.record())
 	for _, user := range o.now.resources["user"] {
-		disclosed, attributes := maps.Clone(user), maps.Clone(user["attributes"].(map[string]any))
+		disclosed := maps.Clone(user)
+		attributes := maps.Clone(user["attributes"].(map[string]any))
 		maps.DeleteFunc(attributes, func(name string, _ any) bool { return !o.discloses(name) })
 		disclosed["attributes"] = attributes
 		putUser(facts, disclosed)

@@ -51,13 +51,16 @@ var observedKinds = []struct {
 
 // volatileFields can change even if the resource itself does not.
 var volatileFields = []string{
-	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at", "creator_left",
-	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at", "verified_at",
+	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at",
+	"creator_left",
+	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at",
+	"verified_at",
 }
 
 // observe reads an organization as the operator. It returns nil if the organization does not exist.
 func (w *world) observe(o *organization) *observation {
-	if w.send(o.region, operator, http.MethodGet, operationPath(do.GetOrganization.Spec, o.id), nil).status == http.StatusNotFound {
+	if w.send(o.region, operator, http.MethodGet, operationPath(do.GetOrganization.Spec, o.id),
+		nil).status == http.StatusNotFound {
 		return nil
 	}
 	seen := &observation{resources: map[string][]object{}, facts: map[fact]string{}, access: map[string][]byte{}}
@@ -82,7 +85,8 @@ func (w *world) observe(o *organization) *observation {
 		for _, team := range access.json().objects("teams") {
 			teams[team.id()] = team["role"]
 		}
-		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Spec, nil, o.id, user.id()).json().objects("attributes") {
+		for _, attribute := range w.admin(o.region, do.ListUserAttributes.Spec, nil, o.id,
+			user.id()).json().objects("attributes") {
 			attributes[attribute.str("name")] = attribute["value"]
 		}
 		user["teams"], user["attributes"] = teams, attributes
@@ -90,7 +94,8 @@ func (w *world) observe(o *organization) *observation {
 	for kind, resources := range seen.resources {
 		for _, resource := range resources {
 			resource["id"] = cmp.Or(resource.id(), resource.str("name"))
-			o.names[resource.id()] = cmp.Or(resource.str("user_name"), resource.str("client_id"), resource.str("slug"), resource.str("name"), resource.str("display_name"), kind)
+			o.names[resource.id()] = cmp.Or(resource.str("user_name"), resource.str("client_id"), resource.str("slug"),
+				resource.str("name"), resource.str("display_name"), kind)
 			for field, value := range resource {
 				if !slices.Contains(volatileFields, field) {
 					seen.facts[fact{kind, resource.id(), field}] = encode(value)
@@ -146,7 +151,8 @@ var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 // expired at the given time.
 func (s *observation) expiredBy(now time.Time) func(object) bool {
 	return func(resource object) bool {
-		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(s.access[resource.id()]), -1), func(match []string) bool {
+		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(s.access[resource.id()]),
+			-1), func(match []string) bool {
 			return !must(time.Parse(time.RFC3339, match[1])).After(now)
 		})
 	}

@@ -41,7 +41,9 @@ type region struct {
 
 func (w *world) newRegion(description directory.Region) *region {
 	identity := state.Identity{Region: description.ID, Cluster: "cluster-" + description.ID}
-	r := &region{Region: description, ledger: fsmtest.New(w.t, identity, w.level), location: &memoryLocation{files: map[string][]byte{}}}
+	r := &region{
+		Region: description, ledger: fsmtest.New(w.t, identity, w.level), location: &memoryLocation{files: map[string][]byte{}},
+	}
 	r.ledger.Stop(w.clock.Now())
 	parts := servicestest.Parts(w.t, r.ledger, w.dns)
 	parts.Region, parts.Dev = description, true
@@ -54,7 +56,9 @@ func (w *world) newRegion(description directory.Region) *region {
 		}
 		return parts.Providers.HTTP().Transport.RoundTrip(request)
 	})}
-	parts.Backups = &backup.Store{Location: r.location, Identity: parts.Identity, Open: func(file io.Reader) (io.Reader, error) { return file, nil }}
+	parts.Backups = &backup.Store{
+		Location: r.location, Identity: parts.Identity, Open: func(file io.Reader) (io.Reader, error) { return file, nil },
+	}
 	r.services = must(services.New(parts))
 	r.services.HTTP.Limiter = nil
 	r.handler = must(httpapi.New(r.services.HTTP))

@@ -159,7 +159,9 @@ func (t *turn) doWithQuery(row api.Spec, query string, body any, ids ...string) 
 		t.actor, t.next = t.chooseActor(row), intent
 	}
 	path := operationPath(row, ids...) + query
-	return t.perform(row.ID, row.Method+" "+path, body, func() response { return t.send(t.region, t.actor, row.Method, path, body) })
+	return t.perform(row.ID, row.Method+" "+path, body, func() response {
+		return t.send(t.region, t.actor, row.Method, path, body)
+	})
 }
 
 // perform calls send, records the action in the trace, and checks the guarantees.
@@ -168,7 +170,9 @@ func (t *turn) perform(operation, description string, body any, send func() resp
 	a := t.next
 	t.next = action{}
 	t.operation = operation
-	a.operation, a.target, a.actor = operation, t.organization, t.actor
+	a.operation = operation
+	a.target = t.organization
+	a.actor = t.actor
 	if body != nil {
 		description += " " + encode(body)
 	}

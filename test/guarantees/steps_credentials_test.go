@@ -13,7 +13,9 @@ func (t *turn) createToken() *credential {
 	if !created.ok() {
 		return nil
 	}
-	return t.addCredential(&credential{"token", created.json().id(), actor{name: "IdP", token: created.json().str("token"), mayChangeOwners: true}})
+	return t.addCredential(&credential{
+		"token", created.json().id(), actor{name: "IdP", token: created.json().str("token"), mayChangeOwners: true},
+	})
 }
 
 // createKey creates an API key for the organization with the given space-separated permissions.
@@ -31,7 +33,9 @@ func (t *turn) createKey(permissions string) *credential {
 
 // createSetupLink creates a setup link, and opens it in a browser.
 func (t *turn) createSetupLink() *credential {
-	created := t.do(do.CreateSetupLink.Spec, object{"name": "setup link", "steps": []string{"sign-in", "domains", "directory-sync"}})
+	created := t.do(do.CreateSetupLink.Spec, object{
+		"name": "setup link", "steps": []string{"sign-in", "domains", "directory-sync"},
+	})
 	if !created.ok() {
 		return nil
 	}

@@ -67,7 +67,9 @@ var peopleSteps = []stepKind{
 	}},
 	{1, func(t *turn) {
 		user := t.pickUser()
-		t.do(do.PutReferenceIds.Spec, object{"users": []object{{"id": user.id(), "reference_id": t.personOf(user).referenceID()}}})
+		t.do(do.PutReferenceIds.Spec, object{
+			"users": []object{{"id": user.id(), "reference_id": t.personOf(user).referenceID()}},
+		})
 	}},
 	{5, func(t *turn) {
 		t.do(do.GiveRole.Spec, object{"expires_at": t.randomExpiry()}, t.pickUser().id(), pick(t, roles...))
@@ -83,7 +85,8 @@ var peopleSteps = []stepKind{
 	{1, func(t *turn) { t.do(do.DeleteTeam.Spec, nil, t.pickManualTeam().id()) }},
 	{4, func(t *turn) {
 		team, user := t.pickResource("team").id(), t.pickUser().id()
-		t.do(do.PutTeamMember.Spec, object{"role": pick(t, "member", "administrator"), "expires_at": t.randomExpiry()}, team, user)
+		t.do(do.PutTeamMember.Spec, object{"role": pick(t, "member", "administrator"), "expires_at": t.randomExpiry()},
+			team, user)
 		if t.chance(30) {
 			t.subturn().do(do.RemoveTeamMember.Spec, nil, team, user)
 		}

@@ -24,7 +24,8 @@ func (t *turn) preview(row api.Spec, body any, ids ...string) response {
 // checkCounts compares the predicted numbers of users who gain and lose access with the actual numbers.
 func (t *turn) checkCounts(predicted object, before *observation) {
 	if gain, lose := t.now.countWithMoreAccess(before), before.countWithMoreAccess(t.now); predicted.number("gain") != gain || predicted.number("lose") != lose {
-		t.fail(previews, "the number of users who gained or lost access differs from the preview", "%d gained, %d lost: %v; predicted: %s",
+		t.fail(previews, "the number of users who gained or lost access differs from the preview",
+			"%d gained, %d lost: %v; predicted: %s",
 			gain, lose, diffFacts(before.facts, t.now.facts), encode(predicted))
 	}
 }
@@ -61,7 +62,8 @@ func (t *turn) renameUsers() {
 		return
 	}
 	if actual.ok() != (predicted.json().number("collision_count") == 0) {
-		t.fail(previews, "the dry run did not predict whether the request is rejected", "%s, then %s", predicted.body, actual.body)
+		t.fail(previews, "the dry run did not predict whether the request is rejected", "%s, then %s", predicted.body,
+			actual.body)
 	}
 	want, got := map[string]string{}, map[string]string{}
 	for _, rename := range predicted.json().objects("renames") {
@@ -88,9 +90,12 @@ func (t *turn) disableConnection() {
 		return
 	}
 	for _, user := range admitted {
-		listed := slices.ContainsFunc(predicted.json().objects("people"), func(p object) bool { return p.id() == user.id() && p.is("locked_out") })
+		listed := slices.ContainsFunc(predicted.json().objects("people"), func(p object) bool {
+			return p.id() == user.id() && p.is("locked_out")
+		})
 		if canSignIn(user) == listed {
-			t.fail(previews, "the users who are locked out differ from the preview", "%s; predicted: %s", user.id(), predicted.body)
+			t.fail(previews, "the users who are locked out differ from the preview", "%s; predicted: %s", user.id(),
+				predicted.body)
 		}
 	}
 	if t.chance(70) {

@@ -25,7 +25,8 @@ func (p *person) scimResource(version int) object {
 		name = "login." + p.marker()
 	}
 	return object{
-		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User", schemaURN}, "userName": name, "externalId": "sub." + p.marker(),
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User", schemaURN}, "userName": name,
+		"externalId":  "sub." + p.marker(),
 		"displayName": "Name " + p.marker(), "emails": []object{{"value": p.email(), "primary": true}}, "active": true,
 		"title": fmt.Sprint("title.", p.marker(), version), schemaURN: object{"a0": "a0." + p.marker()},
 	}
@@ -101,7 +102,8 @@ var providerSteps = []stepKind{
 	{5, func(t *turn) {
 		user := pick(t, t.now.where("user", has("source", "scim"))...)
 		t.next.removed = user.id()
-		t.scim(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", false), replaceOp("title", "title."+t.personOf(user).marker()+"left")))
+		t.scim(http.MethodPatch, "Users", user.id(),
+			newPatch(replaceOp("active", false), replaceOp("title", "title."+t.personOf(user).marker()+"left")))
 	}},
 	{2, func(t *turn) {
 		id := t.pickResource("user", has("active", false)).id()
@@ -119,7 +121,9 @@ var providerSteps = []stepKind{
 	{4, func(t *turn) {
 		user := pick(t, t.now.where("user", has("source", "scim"))...)
 		members := []object{{"value": user.id(), "display": user.str("display_name")}}
-		t.scim(http.MethodPatch, "Groups", t.pickResource("group").id(), newPatch(object{"op": pick(t, "add", "add", "remove"), "path": "members", "value": members}))
+		t.scim(http.MethodPatch, "Groups", t.pickResource("group").id(), newPatch(object{
+			"op": pick(t, "add", "add", "remove"), "path": "members", "value": members,
+		}))
 	}},
 	{1, func(t *turn) { t.scim(http.MethodDelete, "Groups", t.pickResource("group").id(), nil) }},
 	{5, func(t *turn) {

@@ -60,7 +60,8 @@ func (t *turn) restore(request object, also []string) object {
 func isDerivedChange(c change) bool {
 	return slices.Contains([]string{"session", "link", "group", "team", "deleted user"}, c.kind) ||
 		c.kind == "user" && slices.Contains([]string{"role", "roles", "teams"}, c.field) ||
-		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual") // Mappings include the names of groups and teams.
+		// Mappings include the names of groups and teams.
+		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual")
 }
 
 // checkListed checks that a preview had a step for each resource that changed.
@@ -74,7 +75,8 @@ func (t *turn) checkListed(predicted object, before *observation) {
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
 			encode(before.record()["withheld_attributes"]) != encode(t.now.record()["withheld_attributes"])
 		if !listed && !hidden && (!isDerivedChange(c) || predicted.number("done") == 0) {
-			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c, encode(predicted["steps"]))
+			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
+				encode(predicted["steps"]))
 		}
 	}
 }
@@ -85,7 +87,8 @@ func (t *turn) checkNewValues(predicted object) {
 	announced := map[fact]string{}
 	for _, step := range predicted.objects("steps") {
 		for _, field := range step.objects("fields") {
-			if step["outcome"] == "done" && slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.str("field")) {
+			if step["outcome"] == "done" &&
+				slices.Contains([]string{"user_name", "display_name", "active", "enabled"}, field.str("field")) {
 				id, _, _ := strings.Cut(step.id(), ":")
 				announced[fact{id: id, field: field.str("field")}] = field.str("new")
 			}
@@ -94,7 +97,8 @@ func (t *turn) checkNewValues(predicted object) {
 	for f, want := range announced {
 		for _, kind := range []string{"user", "connection"} {
 			if resource := t.now.find(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
-				t.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id, resource[f.field], want)
+				t.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id,
+					resource[f.field], want)
 			}
 		}
 	}
@@ -119,7 +123,8 @@ func (t *turn) restoreAndUndo() {
 	}
 	for _, c := range diffFacts(before.facts, t.now.facts) {
 		if !undoMayLeave(c, before, t.now, temporary) {
-			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c, encode(restored["steps"]), encode(undone["steps"]))
+			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
+				encode(restored["steps"]), encode(undone["steps"]))
 		}
 	}
 }
@@ -143,8 +148,10 @@ func (t *turn) temporaryAccess(before *observation) map[string]bool {
 
 // undoMayLeave reports whether a change may remain after an undo. These cases are listed in docs/backup.md.
 func undoMayLeave(c change, before, after *observation, temporary map[string]bool) bool {
-	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) || c.kind == "team" && c.after == ""
-	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 { // Temporary access is never restored once it has ended.
+	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) ||
+		c.kind == "team" && c.after == ""
+	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 {
+		// Temporary access is never restored once it has ended.
 		return true
 	}
 	user := before.find(c.kind, c.id)
@@ -153,7 +160,8 @@ func undoMayLeave(c change, before, after *observation, temporary map[string]boo
 		return true // A user cannot get back an address that another user has.
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // A change of address sends the invitation again.
-		return before.find(c.kind, c.id).object("invitation")["expires_at"] == after.find(c.kind, c.id).object("invitation")["expires_at"]
+		return before.find(c.kind,
+			c.id).object("invitation")["expires_at"] == after.find(c.kind, c.id).object("invitation")["expires_at"]
 	}
 	switch c.kind {
 	case "session", "link": // These end with their user or connection, and are never restored.
@@ -217,7 +225,9 @@ func (t *turn) followsFromExpiry(c change, before *observation) bool {
 	expired := before.expiredBy(t.clock.Now())
 	switch c.kind {
 	case "team":
-		return slices.ContainsFunc(before.where("user", expired), func(user object) bool { return user.object("teams")[c.id] != nil })
+		return slices.ContainsFunc(before.where("user", expired), func(user object) bool {
+			return user.object("teams")[c.id] != nil
+		})
 	case "link":
 		return expired(before.find("user", before.find("link", c.id).str("user")))
 	}

@@ -11,8 +11,9 @@ import (
 func (w *world) newConnection(domain string, justInTime bool) object {
 	w.unique++
 	return object{
-		"issuer": w.provider.Issuer(), "client_id": fmt.Sprint("client-", w.unique), "client_secret": fmt.Sprint("secret-", w.unique),
-		"auth_method": "client_secret_basic", "domains": []string{domain}, "just_in_time": justInTime,
+		"issuer": w.provider.Issuer(), "client_id": fmt.Sprint("client-", w.unique),
+		"client_secret": fmt.Sprint("secret-", w.unique),
+		"auth_method":   "client_secret_basic", "domains": []string{domain}, "just_in_time": justInTime,
 	}
 }
 
@@ -29,7 +30,9 @@ func (w *world) registerClient(connection object, secret string) {
 // freeDomain returns a domain that has no connection, or the first domain if all have one.
 func (t *turn) freeDomain() string {
 	for _, domain := range t.domains() {
-		if len(t.now.where("connection", func(c object) bool { return encode(c["domains"]) == encode([]string{domain}) })) == 0 {
+		if len(t.now.where("connection", func(c object) bool {
+			return encode(c["domains"]) == encode([]string{domain})
+		})) == 0 {
 			return domain
 		}
 	}
@@ -55,7 +58,8 @@ func (t *turn) requestConnection() {
 		version = done.json()["version"]
 		return done.ok()
 	}
-	if !advance(do.EditConnectionRequest.Spec, object{"prompt": "login"}) || !advance(do.SubmitConnectionRequest.Spec, object{}) {
+	if !advance(do.EditConnectionRequest.Spec, object{"prompt": "login"}) ||
+		!advance(do.SubmitConnectionRequest.Spec, object{}) {
 		return
 	}
 	if t.chance(50) {
@@ -116,7 +120,9 @@ var settingSteps = []stepKind{
 	{1, func(t *turn) { t.withChosen("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
 	{1, func(t *turn) { t.updateOrganization("suspended", object{"suspended": t.chance(40)}) }},
 	{1, func(t *turn) {
-		t.updateOrganization("name", object{"name": pick(t, "acme", "globex", "initech"), "delete_policy": pick(t, "delete", "deactivate")})
+		t.updateOrganization("name", object{
+			"name": pick(t, "acme", "globex", "initech"), "delete_policy": pick(t, "delete", "deactivate"),
+		})
 	}},
 	{2, func(t *turn) { t.do(do.PutSchema.Spec, newSchema(1+t.rng.IntN(3)), schemaURN) }},
 	{1, func(t *turn) {

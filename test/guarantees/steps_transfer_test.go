@@ -52,24 +52,27 @@ func (t *turn) move() {
 func (t *turn) testCopy() {
 	to, before := t.otherRegion(t.region), t.now
 	victim := pick(t, t.now.where("user", isNot("source", "root"))...)
-	t.as(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil, func() response {
-		order := object{"copy_for": t.admin(to, do.GetDestination.Spec, nil).json()}
-		index := t.upload(t.admin(t.region, do.CreateArchive.Spec, order, t.id), to)
-		arrival := t.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
-		if !arrival.ok() {
-			t.admin(to, do.DeleteArchiveParts.Spec, nil, t.id)
-			return arrival
-		}
-		id := arrival.json().id()
-		t.checkState(to)
-		if victim != nil {
-			t.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id), object{"ids": []string{victim.id()}, "to": "invited"})
-			if t.send(to, operator, http.MethodDelete, operationPath(do.DeleteUser.Spec, id, victim.id())+"?erase=true", nil).ok() {
-				t.succeeded["erasure in a copy"]++
+	t.as(operator).perform("test copy", fmt.Sprintf("copy to %s, erase %s in the copy", to.ID, victim.id()), nil,
+		func() response {
+			order := object{"copy_for": t.admin(to, do.GetDestination.Spec, nil).json()}
+			index := t.upload(t.admin(t.region, do.CreateArchive.Spec, order, t.id), to)
+			arrival := t.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
+			if !arrival.ok() {
+				t.admin(to, do.DeleteArchiveParts.Spec, nil, t.id)
+				return arrival
 			}
-		}
-		return t.admin(to, do.DeleteOrganization.Spec, nil, id)
-	})
+			id := arrival.json().id()
+			t.checkState(to)
+			if victim != nil {
+				t.send(to, operator, http.MethodPost, operationPath(do.ConvertUsers.Spec, id),
+					object{"ids": []string{victim.id()}, "to": "invited"})
+				if t.send(to, operator, http.MethodDelete, operationPath(do.DeleteUser.Spec, id, victim.id())+"?erase=true",
+					nil).ok() {
+					t.succeeded["erasure in a copy"]++
+				}
+			}
+			return t.admin(to, do.DeleteOrganization.Spec, nil, id)
+		})
 	if changed := diffFacts(before.facts, t.now.facts); len(changed) > 0 {
 		t.fail(isolation, "a test copy changed its original", "%v", changed)
 	}
@@ -113,7 +116,8 @@ func (t *turn) importPerson() {
 // importUnverifiedEmail imports a user with an unverified email address that may belong to an existing user. The import
 // must neither change an existing user nor link an account to one.
 func (t *turn) importUnverifiedEmail() {
-	document, connection := t.pickPerson().scimResource(0), pick(t, t.now.resources["connection"]...)
+	document := t.pickPerson().scimResource(0)
+	connection := pick(t, t.now.resources["connection"]...)
 	delete(document, schemaURN)
 	delete(document, "externalId")
 	t.unique++
@@ -123,7 +127,8 @@ func (t *turn) importUnverifiedEmail() {
 	before := t.now
 	t.as(operator).do(do.ImportPart.Spec, object{"organization": object{"known_as": t.slug}, "people": []object{row}})
 	for _, c := range diffFacts(before.facts, t.now.facts) {
-		if before.find("user", c.id) != nil || c.kind == "link" && before.find("user", t.now.find("link", c.id).str("user")) != nil {
+		if before.find("user", c.id) != nil ||
+			c.kind == "link" && before.find("user", t.now.find("link", c.id).str("user")) != nil {
 			t.fail(owners, "an unverified address matched an existing user", "%v", c)
 		}
 	}

@@ -86,7 +86,8 @@ func (t *turn) deliverWebhooks() {
 
 func (w *world) hasUndeliveredEvents(o *organization) bool {
 	for _, hook := range w.admin(o.region, do.ListWebhooks.Spec, nil, o.id).json().objects("webhooks") {
-		rest := w.send(o.region, operator, http.MethodGet, operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.str("cursor"), nil)
+		rest := w.send(o.region, operator, http.MethodGet,
+			operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.str("cursor"), nil)
 		if !hook.is("paused") && (!rest.ok() || len(rest.json().objects("events")) > 0) {
 			return true
 		}

@@ -157,7 +157,8 @@ func (w *world) populate() {
 	w.operation = "setup"
 	for _, r := range w.regions {
 		r.application = w.admin(r, do.CreateApplication.Spec, object{
-			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"}, "attributes": listedAttributes,
+			"name": "Shop", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"},
+			"attributes": listedAttributes,
 		}).json().id()
 		w.admin(r, do.CreateRole.Spec, object{"id": "billing", "name": "Billing"})
 		r.mirror.connect(w, r)
@@ -170,7 +171,10 @@ func (w *world) populate() {
 }
 
 func (w *world) newOrganization(slug string) *organization {
-	o := &organization{slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, converted: map[string]bool{}, model: newModel()}
+	o := &organization{
+		slug: slug, region: w.regions[0], browsers: map[string]*oidctest.Browser{}, converted: map[string]bool{},
+		model: newModel(),
+	}
 	for i, name := range []string{"ann", "bob", "cat", "dan", "eve", "fay"} {
 		o.people = append(o.people, &person{organization: o, name: name, domain: o.domains()[i/5]})
 	}
@@ -193,10 +197,13 @@ func (w *world) newOrganization(slug string) *organization {
 	hook := admin(do.CreateWebhook.Spec, object{"name": "App", "url": w.receiver.URL, "attributes": listedAttributes})
 	o.rotate(hook.id(), hook.str("secret"))
 	token := admin(do.CreateScimToken.Spec, object{"name": "IdP"})
-	idp := o.addCredential(&credential{kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.str("token"), mayChangeOwners: true}})
+	idp := o.addCredential(&credential{
+		kind: "token", id: token.id(), actor: actor{name: "IdP", token: token.str("token"), mayChangeOwners: true},
+	})
 	var members []object
 	for i, role := range []string{"owner", "administrator", "member"} {
-		user := w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"), o.people[i].scimResource(0))).json()
+		user := w.require(w.send(o.region, &idp.actor, http.MethodPost, o.scimPath("/Users"),
+			o.people[i].scimResource(0))).json()
 		members = append(members, object{"value": user.id()})
 		if role != "member" {
 			admin(do.GiveRole.Spec, object{}, user.id(), role)

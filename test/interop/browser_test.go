@@ -123,7 +123,8 @@ func (u *browserUser) fillForm(body string) (action string, fields url.Values, o
 	}
 	fields, submit, pressed := url.Values{}, u.submitAll, false
 	for _, input := range inputTag.FindAllStringSubmatch(found[2], -1) {
-		a, button := parseAttributes(input[1]), strings.HasPrefix(input[0], "<button")
+		a := parseAttributes(input[1])
+		button := strings.HasPrefix(input[0], "<button")
 		other := button && pressed // Enter presses the first button only
 		if pressed = pressed || button; other || a["name"] == "" {
 			continue

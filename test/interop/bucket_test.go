@@ -42,8 +42,10 @@ func startBucket(dir string) (*bucket, error) {
 		return nil, err
 	}
 	b := &bucket{address: addresses[0], secretFile: filepath.Join(dir, "backup-secret")}
-	objects, versions := filepath.Join(dir, "s3"), filepath.Join(dir, "s3-versions")
-	if err := errors.Join(os.Mkdir(objects, 0o700), os.Mkdir(versions, 0o700), os.WriteFile(b.secretFile, []byte(secretKey), 0o600)); err != nil {
+	objects := filepath.Join(dir, "s3")
+	versions := filepath.Join(dir, "s3-versions")
+	if err := errors.Join(os.Mkdir(objects, 0o700), os.Mkdir(versions, 0o700),
+		os.WriteFile(b.secretFile, []byte(secretKey), 0o600)); err != nil {
 		return nil, err
 	}
 	server := exec.Command("versitygw", "--port", b.address, "posix", "--versioning-dir", versions, objects)
@@ -51,7 +53,10 @@ func startBucket(dir string) (*bucket, error) {
 	if err := server.Start(); err != nil {
 		return nil, fmt.Errorf("start the S3 server: %w", err)
 	}
-	b.stop = func() { _ = server.Process.Kill(); _ = server.Wait() }
+	b.stop = func() {
+		_ = server.Process.Kill()
+		_ = server.Wait()
+	}
 	if err := b.create(); err != nil {
 		b.stop()
 		return nil, fmt.Errorf("create the bucket: %w", err)
@@ -63,7 +68,9 @@ func (b *bucket) create() (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	// The client retries until the server has started.
-	b.client, err = minio.New(b.address, &minio.Options{Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Region: "us-east-1", MaxRetries: 100})
+	b.client, err = minio.New(b.address, &minio.Options{
+		Creds: credentials.NewStaticV4(accessKey, secretKey, ""), Region: "us-east-1", MaxRetries: 100,
+	})
 	if err != nil {
 		return err
 	}
@@ -76,7 +83,8 @@ func (b *bucket) create() (err error) {
 // versions returns the versions and delete markers of all backups in the bucket.
 func (b *bucket) versions(t *testing.T) (versions []minio.ObjectInfo) {
 	t.Helper()
-	for object := range b.client.ListObjectsIter(t.Context(), "backups", minio.ListObjectsOptions{Prefix: "us/us-", WithVersions: true}) {
+	for object := range b.client.ListObjectsIter(t.Context(), "backups",
+		minio.ListObjectsOptions{Prefix: "us/us-", WithVersions: true}) {
 		if object.Err != nil {
 			t.Fatal(object.Err)
 		}
@@ -86,7 +94,10 @@ func (b *bucket) versions(t *testing.T) (versions []minio.ObjectInfo) {
 }
 
 func (b *bucket) configure(_ int, c *config.Config) {
-	c.Backup = config.Backup{To: "s3://backups/us", S3: config.S3{Endpoint: "http://" + b.address, AccessKey: accessKey, SecretKeyFile: b.secretFile}}
+	c.Backup = config.Backup{
+		To: "s3://backups/us",
+		S3: config.S3{Endpoint: "http://" + b.address, AccessKey: accessKey, SecretKeyFile: b.secretFile},
+	}
 }
 
 // The region backs up to a bucket automatically, and the backup passes verification.
@@ -98,7 +109,8 @@ func TestBackup_writesToBucket(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(found) == 1 {
-			if err := region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), "backup", "verify", found[0], "--keyring", us.PKI("keyring.json")); err != nil {
+			if err := region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), "backup", "verify", found[0], "--keyring",
+				us.PKI("keyring.json")); err != nil {
 				t.Error(err)
 			}
 			return
@@ -126,14 +138,16 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	if err != nil || !strings.Contains(string(out), "lifecycle rule") {
 		t.Errorf("the probe does not warn about old versions: %v: %s", err, out)
 	}
-	if err := region.Run(t.Context(), r.Binary, "backup", "now", "--url", r.Nodes[2].URL, "--token-file", r.OperatorTokenFile()); err != nil {
+	if err := region.Run(t.Context(), r.Binary, "backup", "now", "--url", r.Nodes[2].URL, "--token-file",
+		r.OperatorTokenFile()); err != nil {
 		t.Fatal(err)
 	}
 	before := b.versions(t)
 	if len(before) == 0 {
 		t.Fatal("the bucket has no backup")
 	}
-	if err := b.client.RemoveObject(t.Context(), "backups", before[0].Key, minio.RemoveObjectOptions{VersionID: before[0].VersionID}); err == nil {
+	if err := b.client.RemoveObject(t.Context(), "backups", before[0].Key,
+		minio.RemoveObjectOptions{VersionID: before[0].VersionID}); err == nil {
 		t.Fatal("the server does not lock the backups")
 	}
 
@@ -150,7 +164,9 @@ func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	}
 	after := b.versions(t)
 	for _, old := range before {
-		if !slices.ContainsFunc(after, func(o minio.ObjectInfo) bool { return o.Key == old.Key && o.VersionID == old.VersionID && o.IsLatest }) {
+		if !slices.ContainsFunc(after, func(o minio.ObjectInfo) bool {
+			return o.Key == old.Key && o.VersionID == old.VersionID && o.IsLatest
+		}) {
 			t.Errorf("%s was deleted or replaced", old.Key)
 		}
 	}

@@ -24,7 +24,9 @@ type application struct {
 func newApplication(t *testing.T, name string) application {
 	t.Helper()
 	var created application
-	fields := map[string]any{"name": name, "redirect_uris": []string{callbackURI}, "post_logout_redirect_uris": []string{postLogoutURI}}
+	fields := map[string]any{
+		"name": name, "redirect_uris": []string{callbackURI}, "post_logout_redirect_uris": []string{postLogoutURI},
+	}
 	if err := us.Admin(t.Context(), us.Nodes[2], http.MethodPost, "/applications", fields, &created); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +63,9 @@ func (a application) signIn(t *testing.T, u *browserUser, parameters map[string]
 // userinfo.
 func TestThirdPartyClient_signsIn(t *testing.T) {
 	idp, err := oidctest.New(oidctest.Config{
-		Users:   []oidctest.User{{Subject: "sub-ada", Email: "ada@acme.example", EmailVerified: true, Name: "ada", Password: "verysecure"}},
+		Users: []oidctest.User{
+			{Subject: "sub-ada", Email: "ada@acme.example", EmailVerified: true, Name: "ada", Password: "verysecure"},
+		},
 		Clients: []oidctest.Client{{ID: "acme", Secret: secret}},
 	})
 	if err != nil {

@@ -37,7 +37,8 @@ func newDevInstance(t *testing.T) *devInstance {
 
 func (d *devInstance) start(t *testing.T) {
 	t.Helper()
-	process := exec.Command(os.Getenv("DOMICILE_BINARY"), "dev", "--output", "json", "--data", d.dir, "--base-port", strconv.Itoa(d.base))
+	process := exec.Command(os.Getenv("DOMICILE_BINARY"), "dev", "--output", "json", "--data", d.dir, "--base-port",
+		strconv.Itoa(d.base))
 	process.Stderr = os.Stderr
 	out, err := process.StdoutPipe()
 	check(t, err)
@@ -75,7 +76,8 @@ func (d *devInstance) scim() region.API {
 func (d *devInstance) userID(t *testing.T, login string) string {
 	t.Helper()
 	var found struct{ Resources []struct{ ID string } }
-	check(t, d.scim().Do(t.Context(), http.MethodGet, "/Users?filter="+url.QueryEscape(`userName eq "`+login+`@acme.example"`), nil, &found))
+	check(t, d.scim().Do(t.Context(), http.MethodGet,
+		"/Users?filter="+url.QueryEscape(`userName eq "`+login+`@acme.example"`), nil, &found))
 	if len(found.Resources) != 1 {
 		t.Fatalf("found %d users named %s, want 1", len(found.Resources), login)
 	}

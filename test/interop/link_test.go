@@ -41,7 +41,8 @@ func TestRecipes_linkEachUserToOneRow(t *testing.T) {
 		}
 		wait.Wait()
 		for _, row := range rows {
-			if row != rows[0] || !strings.HasPrefix(row, "row ") || (row == "row 1.") != (login == "ada") || (row == "row 2.") != (login == "alan") {
+			if row != rows[0] || !strings.HasPrefix(row, "row ") || (row == "row 1.") != (login == "ada") ||
+				(row == "row 2.") != (login == "alan") {
 				t.Fatalf("%s got %q", login, rows)
 			}
 		}

@@ -25,7 +25,9 @@ type certifiedProvider struct {
 
 func newCertifiedProvider(t *testing.T, client map[string]any, userinfoOnly bool) *certifiedProvider {
 	port := freePort(t)
-	c := &certifiedProvider{port: port, issuer: fmt.Sprintf("http://127.0.0.1:%d", port), client: client, userinfoOnly: userinfoOnly}
+	c := &certifiedProvider{
+		port: port, issuer: fmt.Sprintf("http://127.0.0.1:%d", port), client: client, userinfoOnly: userinfoOnly,
+	}
 	c.restart(t)
 	return c
 }
@@ -35,7 +37,9 @@ func (c *certifiedProvider) restart(t *testing.T) {
 	if c.process != nil {
 		c.process.stop()
 	}
-	c.process = startProgram(t, "provider.mjs", map[string]any{"port": c.port, "clients": []any{c.client}, "thin": c.userinfoOnly})
+	c.process = startProgram(t, "provider.mjs", map[string]any{
+		"port": c.port, "clients": []any{c.client}, "thin": c.userinfoOnly,
+	})
 	if line := c.process.readLine(t); line != "ready" {
 		t.Fatalf("the provider printed %q, want ready", line)
 	}
@@ -102,7 +106,9 @@ func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 // Signing out of the region redirects to the identity provider (RP-Initiated Logout), which ends its own session and
 // redirects back.
 func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
-	client := map[string]any{"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"}}
+	client := map[string]any{
+		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"},
+	}
 	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-logout", "ada")
 	conn := tenant.connect(t, map[string]any{"issuer": provider.issuer, "client_id": "domicile", "client_secret": secret})
@@ -126,7 +132,8 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 // application's logout is also forwarded, and ends back at the application.
 func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	client := map[string]any{
-		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"}, "require_auth_time": true,
+		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"},
+		"require_auth_time": true,
 	}
 	provider := newCertifiedProvider(t, client, false)
 	tenant := newTenant(t, "certified-application", "ada")

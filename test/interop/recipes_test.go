@@ -56,7 +56,9 @@ func TestRecipes(t *testing.T) {
 	} {
 		server := example.StartServer(t, "INSERT INTO users VALUES (3, 1, 'bob@elsewhere.example', 'Bob')")
 		database := server.URL("postgres", "postgres")
-		recipes = append(recipes, recipe{a.Name, a.Start(t, d.operator(0), database), a.Start(t, d.operator(1), database), server})
+		recipes = append(recipes, recipe{
+			a.Name, a.Start(t, d.operator(0), database), a.Start(t, d.operator(1), database), server,
+		})
 	}
 	each := func(what string, test func(*testing.T, recipe)) {
 		for _, r := range recipes {
@@ -80,7 +82,8 @@ func TestRecipes(t *testing.T) {
 	})
 	provision(t, d.scim(), "mallory", "bob@elsewhere.example")
 	each("an unverified address cannot claim a row", func(t *testing.T, r recipe) {
-		d.newUser("mallory").openAndClick(t, r.us, "Sign in").wantText(t, "User 102: bob@elsewhere.example", "Organization: Acme")
+		d.newUser("mallory").openAndClick(t, r.us, "Sign in").wantText(t, "User 102: bob@elsewhere.example",
+			"Organization: Acme")
 	})
 
 	ada, alan := d.newUser("ada"), d.newUser("alan")
@@ -90,7 +93,8 @@ func TestRecipes(t *testing.T) {
 	each("linked by address and organization, whatever columns are required", func(t *testing.T, r recipe) {
 		r.sql(t, "ALTER TABLE users ADD password_hash text NOT NULL DEFAULT ''")
 		r.sql(t, "ALTER TABLE users ALTER password_hash DROP DEFAULT")
-		ada.openAndClick(t, r.us, "Sign in").wantText(t, "User 1: ada@acme.example", "Organization: Acme", "Roles: owner", "Engineering: member", "IT: member")
+		ada.openAndClick(t, r.us, "Sign in").wantText(t, "User 1: ada@acme.example", "Organization: Acme",
+			"Roles: owner", "Engineering: member", "IT: member")
 	})
 	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "2")
 	each("a reference ID moves the link", func(t *testing.T, r recipe) {
@@ -127,7 +131,8 @@ func TestRecipes(t *testing.T) {
 	})
 
 	check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/roles", map[string]any{"id": "auditor", "name": "Auditor"}, nil))
-	check(t, d.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor", map[string]any{}, nil))
+	check(t, d.operator(0).Do(t.Context(), http.MethodPut, acme+"/users/"+d.userID(t, "alan")+"/roles/auditor",
+		map[string]any{}, nil))
 	replaceAttribute(t, d, "alan", "emails", []map[string]any{{"value": "turing@acme.example", "primary": true}})
 	setReferenceID(t, d.operator(0), acme, d.userID(t, "alan"), "100") // a row of another customer
 	each("the next page has a new role, and the same row", func(t *testing.T, r recipe) {
@@ -162,7 +167,8 @@ func TestRecipes(t *testing.T) {
 		browsers := []*browserUser{signInToAll(t, "mallory", "User 102:"), signInToAll(t, "mallory", "User 102:")}
 		var created struct{ Key string }
 		rights := []string{"organizations:read", "sessions:write"}
-		check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/keys", map[string]any{"name": "support", "rights": rights}, &created))
+		check(t, d.operator(0).Do(t.Context(), http.MethodPost, "/keys",
+			map[string]any{"name": "support", "rights": rights}, &created))
 		env := []string{"REGION_URL=" + d.Regions[0].URL, "API_KEY=" + created.Key}
 		runNPM(t, "typescript", env, "run", "build")
 		runNPM(t, "typescript", env, "start", "1", d.userID(t, "mallory"))
@@ -195,7 +201,9 @@ func createImpostors(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User
 	for _, login := range []string{"ada", "eve"} {
-		users = append(users, oidctest.User{Subject: login, Email: login + "@acme.example", EmailVerified: true, Password: d.IdP.Users[0].Password})
+		users = append(users, oidctest.User{
+			Subject: login, Email: login + "@acme.example", EmailVerified: true, Password: d.IdP.Users[0].Password,
+		})
 	}
 	idp, err := oidctest.New(oidctest.Config{Users: users, Clients: []oidctest.Client{{ID: "impostors", Secret: secret}}})
 	check(t, err)
@@ -271,7 +279,8 @@ func (u *browserUser) click(t *testing.T, current page, label string) page {
 		}
 	}
 	check(t, parts.Close())
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, resolve(t, current.url, parseAttributes(form[1])["action"]), &body)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+		resolve(t, current.url, parseAttributes(form[1])["action"]), &body)
 	check(t, err)
 	request.Header.Set("Content-Type", parts.FormDataContentType())
 	request.Header.Set("Origin", current.url.Scheme+"://"+current.url.Host)

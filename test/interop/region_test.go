@@ -37,7 +37,9 @@ func run(m *testing.M) int {
 		return 1
 	}
 	defer bucket.stop()
-	if us, err = region.Start(context.Background(), region.Options{Binary: binary, Dir: dir, Configure: bucket.configure}); err != nil {
+	if us, err = region.Start(context.Background(), region.Options{
+		Binary: binary, Dir: dir, Configure: bucket.configure,
+	}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -79,7 +81,8 @@ func provision(t *testing.T, scim region.API, login, email string) string {
 	}
 	err := scim.Do(t.Context(), http.MethodPost, "/Users", map[string]any{
 		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
-		"userName": login + "@acme.example", "displayName": login, "active": true, "emails": []map[string]any{{"value": email, "primary": true}},
+		"userName": login + "@acme.example", "displayName": login, "active": true,
+		"emails": []map[string]any{{"value": email, "primary": true}},
 	}, &created)
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +100,8 @@ type connection struct {
 func (o *tenant) connect(t *testing.T, fields map[string]any) connection {
 	t.Helper()
 	var created connection
-	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+o.ID+"/connections", fields, &created); err != nil {
+	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+o.ID+"/connections", fields,
+		&created); err != nil {
 		t.Fatal(err)
 	}
 	return created

@@ -19,16 +19,24 @@ func TestKeyring_loadsFromVault(t *testing.T) {
 	check(t, err)
 	t.Setenv("VAULT_ADDR", "http://"+addresses[0])
 	t.Setenv("VAULT_TOKEN", "of-this-run")
-	server := exec.Command("vault", "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=of-this-run", "-dev-listen-address="+addresses[0])
+	server := exec.Command("vault", "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=of-this-run",
+		"-dev-listen-address="+addresses[0])
 	check(t, server.Start())
-	t.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait() })
-	r, err := region.Prepare(t.Context(), region.Options{Binary: os.Getenv("DOMICILE_BINARY"), Dir: t.TempDir(), Size: 1, Configure: func(_ int, c *config.Config) {
-		c.KeyringFile, c.KeyringCommand = "", strings.Fields("vault kv get -field=ring secret/domicile/us")
-	}})
+	t.Cleanup(func() {
+		_ = server.Process.Kill()
+		_ = server.Wait()
+	})
+	r, err := region.Prepare(t.Context(), region.Options{
+		Binary: os.Getenv("DOMICILE_BINARY"), Dir: t.TempDir(),
+		Size: 1, Configure: func(_ int, c *config.Config) {
+			c.KeyringFile, c.KeyringCommand = "", strings.Fields("vault kv get -field=ring secret/domicile/us")
+		},
+	})
 	check(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		if err := region.Run(t.Context(), "vault", "kv", "put", "secret/domicile/us", "ring=@"+r.PKI("keyring.json")); err == nil || time.Now().After(deadline) {
+		if err := region.Run(t.Context(), "vault", "kv", "put", "secret/domicile/us",
+			"ring=@"+r.PKI("keyring.json")); err == nil || time.Now().After(deadline) {
 			check(t, err)
 			break
 		}
@@ -45,7 +53,8 @@ func TestKeyring_loadsFromVault(t *testing.T) {
 	check(t, node.Start())
 	exit, err := node.Wait(time.Minute)
 	check(t, err)
-	if log, _ := os.ReadFile(node.Log()); exit == nil || !strings.Contains(string(log), "permission denied") || !strings.Contains(string(log), "keyring_command vault") {
+	if log, _ := os.ReadFile(node.Log()); exit == nil || !strings.Contains(string(log), "permission denied") ||
+		!strings.Contains(string(log), "keyring_command vault") {
 		t.Errorf("without access to Vault, the node exited with %v:\n%s", exit, log)
 	}
 }

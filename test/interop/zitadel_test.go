@@ -34,23 +34,29 @@ func TestZitadelProvider_signsIn(t *testing.T) {
 	tenant := &tenant{o}
 
 	var handler http.Handler
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handler.ServeHTTP(w, r) }))
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		handler.ServeHTTP(w, r)
+	}))
 	server.Listener = listener
 	serve := func(redirect string) {
 		storage.RegisterClients(storage.WebClient("domicile", secret, redirect))
-		handler = exampleop.SetupServer(issuer, storage.NewStorage(users), slog.New(slog.DiscardHandler), false, op.WithAllowInsecure())
+		handler = exampleop.SetupServer(issuer, storage.NewStorage(users), slog.New(slog.DiscardHandler), false,
+			op.WithAllowInsecure())
 	}
 	serve("http://127.0.0.1/none")
 	server.Start()
 	t.Cleanup(server.Close)
 
 	// Omit the trailing slash of the issuer, as an administrator would.
-	conn := tenant.connect(t, map[string]any{"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret})
-	serve(conn.RedirectURI)
-	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIM(us.Nodes[2])+"/Users", o.Token, "application/scim+json", map[string]any{
-		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
-		"userName": person.Email, "active": true, "emails": []map[string]any{{"value": person.Email, "primary": true}},
+	conn := tenant.connect(t, map[string]any{
+		"issuer": issuer[:len(issuer)-1], "client_id": "domicile", "client_secret": secret,
 	})
+	serve(conn.RedirectURI)
+	status, raw, err := region.Call(t.Context(), us.Client, http.MethodPost, o.SCIM(us.Nodes[2])+"/Users", o.Token,
+		"application/scim+json", map[string]any{
+			"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
+			"userName": person.Email, "active": true, "emails": []map[string]any{{"value": person.Email, "primary": true}},
+		})
 	if err != nil || status != http.StatusCreated {
 		t.Fatalf("create: %d %v %s", status, err, raw)
 	}

@@ -52,7 +52,9 @@ func Free(count int) ([]string, error) {
 func DevBase(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true
-		for _, offset := range []int{0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 225, 226, 230} {
+		for _, offset := range []int{
+			0, 1, 2, 3, 11, 12, 13, 21, 22, 23, 100, 101, 102, 103, 111, 112, 113, 121, 122, 123, 200, 225, 226, 230,
+		} {
 			listener, err := net.Listen("tcp", loopback(base+offset))
 			if err != nil {
 				free = false

@@ -48,7 +48,8 @@ func New(ctx context.Context) (*Server, error) {
 }
 
 func (s *Server) create(ctx context.Context) error {
-	initdb := s.command("initdb", "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
+	initdb := s.command("initdb", "--pgdata=data", "--username=postgres", "--auth=trust", "--encoding=UTF8",
+		"--locale=C", "--no-sync")
 	if initdb.SysProcAttr.Credential != nil {
 		if err := os.Chown(s.dir, nobodyID, nobodyID); err != nil {
 			return err
@@ -57,7 +58,8 @@ func (s *Server) create(ctx context.Context) error {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w: %s", err, out)
 	}
-	if err := os.WriteFile(filepath.Join(s.dir, "data", "pg_hba.conf"), []byte("local all postgres trust\nlocal all all scram-sha-256\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.dir, "data", "pg_hba.conf"),
+		[]byte("local all postgres trust\nlocal all all scram-sha-256\n"), 0o600); err != nil {
 		return err
 	}
 	return s.Start(ctx)
@@ -66,13 +68,17 @@ func (s *Server) create(ctx context.Context) error {
 // command returns a command that runs a PostgreSQL program as a user other than root.
 func (s *Server) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(s.bin, name), args...)
-	cmd.Dir, cmd.Env, cmd.SysProcAttr = s.dir, []string{"LC_ALL=C"}, &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
+	cmd.Dir = s.dir
+	cmd.Env = []string{"LC_ALL=C"}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGQUIT}
 	users, _ := os.ReadFile("/proc/self/uid_map")
 	switch mapped := strings.Fields(string(users)); {
 	case os.Geteuid() != 0:
 	case len(mapped) == 3 && mapped[2] == "1": // root of a user namespace without other users
 		idMap := []syscall.SysProcIDMap{{ContainerID: nobodyID, HostID: 0, Size: 1}}
-		cmd.SysProcAttr.Cloneflags, cmd.SysProcAttr.UidMappings, cmd.SysProcAttr.GidMappings = syscall.CLONE_NEWUSER, idMap, idMap
+		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWUSER
+		cmd.SysProcAttr.UidMappings = idMap
+		cmd.SysProcAttr.GidMappings = idMap
 	default:
 		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobodyID, Gid: nobodyID}
 	}
@@ -118,7 +124,8 @@ func (s *Server) launch() error {
 	}
 	defer log.Close()
 	// Tests kill processes, not machines, so turning off fsync loses no data.
-	cmd := s.command("postgres", "-D", "data", "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "dynamic_shared_memory_type=mmap")
+	cmd := s.command("postgres", "-D", "data", "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c",
+		"dynamic_shared_memory_type=mmap")
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		return err
@@ -140,7 +147,8 @@ func (s *Server) Kill() error {
 	// Each child has its own process group, so the children must be killed one by one.
 	all, _ := filepath.Glob("/proc/[0-9]*/status")
 	for _, file := range all {
-		if status, _ := os.ReadFile(file); strings.Contains(string(status), fmt.Sprintf("\nPPid:\t%d\n", s.process.Process.Pid)) {
+		if status, _ := os.ReadFile(file); strings.Contains(string(status),
+			fmt.Sprintf("\nPPid:\t%d\n", s.process.Process.Pid)) {
 			child, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 			_ = syscall.Kill(child, syscall.SIGKILL)
 		}

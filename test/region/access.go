@@ -78,7 +78,9 @@ func (r *Region) expectedTeams(ctx context.Context, o Organization) (teamMembers
 }
 
 // forEachResource calls visit for each resource in a SCIM list. It requests only the ID and the given attribute.
-func (r *Region) forEachResource(ctx context.Context, o Organization, path, attribute string, visit func(json.RawMessage) error) error {
+func (r *Region) forEachResource(
+	ctx context.Context, o Organization, path, attribute string, visit func(json.RawMessage) error,
+) error {
 	for read := 0; ; {
 		query := url.Values{"startIndex": {fmt.Sprint(read + 1)}, "count": {"500"}, "attributes": {"id," + attribute}}
 		status, raw, err := Call(ctx, r.Client, http.MethodGet, o.SCIM(r.Nodes[0])+path+"?"+query.Encode(), o.Token, "", nil)
@@ -110,7 +112,8 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 		}
 		for _, team := range page.Teams {
 			if members, ok := want[team.ID]; !ok || len(members) != team.Members {
-				return fmt.Errorf("team %q has %d members, want %d (group exists: %t)", team.Name, team.Members, len(members), ok)
+				return fmt.Errorf("team %q has %d members, want %d (group exists: %t)", team.Name, team.Members,
+					len(members), ok)
 			}
 			seen++
 		}
@@ -128,7 +131,8 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, want teamMembers, userIDs []string) error {
 	for i := 0; i < len(userIDs); i += max(1, len(userIDs)/sampleSize) {
 		var access api.UserAccess
-		if err := r.Admin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[i]+"/access", nil, &access); err != nil {
+		if err := r.Admin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[i]+"/access", nil,
+			&access); err != nil {
 			return err
 		}
 		var got, wantTeams []string
@@ -143,7 +147,8 @@ func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, w
 		slices.Sort(got)
 		slices.Sort(wantTeams)
 		if access.Role != string(directory.RoleMember) || !slices.Equal(got, wantTeams) {
-			return fmt.Errorf("user %s has role %q and teams %s, want teams %s", userIDs[i], access.Role, strings.Join(got, " "), strings.Join(wantTeams, " "))
+			return fmt.Errorf("user %s has role %q and teams %s, want teams %s", userIDs[i], access.Role,
+				strings.Join(got, " "), strings.Join(wantTeams, " "))
 		}
 	}
 	return nil

@@ -35,7 +35,9 @@ func (o Organization) SCIM(node *Node) string { return node.URL + "/scim/v2/" + 
 func (o Organization) ProvisioningAPI(node *Node) API { return API{node.client, o.SCIM(node), o.Token} }
 
 // NewOrganization creates an organization and a SCIM token through the administration API of a node.
-func (r *Region) NewOrganization(ctx context.Context, node *Node, slug, profile string, domains ...string) (Organization, error) {
+func (r *Region) NewOrganization(
+	ctx context.Context, node *Node, slug, profile string, domains ...string,
+) (Organization, error) {
 	var o Organization
 	body := map[string]any{"slug": slug, "name": slug, "domains": append([]string{}, domains...), "scim": "active"}
 	if err := r.Admin(ctx, node, http.MethodPost, "/organizations", body, &o); err != nil {

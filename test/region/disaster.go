@@ -63,7 +63,8 @@ func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	}
 	for line := range strings.Lines(section) {
 		if args, ok := strings.CutPrefix(strings.TrimSpace(line), "domicile "); ok {
-			if err := Run(ctx, r.Binary, strings.Fields(strings.ReplaceAll(args, "/etc/domicile/domicile.yaml", node.Config()))...); err != nil {
+			if err := Run(ctx, r.Binary,
+				strings.Fields(strings.ReplaceAll(args, "/etc/domicile/domicile.yaml", node.Config()))...); err != nil {
 				return err
 			}
 		}

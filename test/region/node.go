@@ -92,8 +92,10 @@ func (n *Node) Start() error {
 	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.Config(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // only this process receives Ctrl-C; it then stops the nodes gracefully
-	if _, err := cmd.StdinPipe(); err != nil {            // stays open until this process exits, which tells the node to exit too
+	// only this process receives Ctrl-C; it then stops the nodes gracefully
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if _, err := cmd.StdinPipe(); err != nil {
+		// stays open until this process exits, which tells the node to exit too
 		return err
 	}
 	if err := cmd.Start(); err != nil {

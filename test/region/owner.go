@@ -45,7 +45,9 @@ func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permissio
 	if err := admin.Do(ctx, http.MethodPut, path+"/users/"+user.ID+"/roles/owner", struct{}{}, nil); err != nil {
 		return "", err
 	}
-	provider.SetClient(oidctest.Client{ID: "consent", Secret: ownerPassword, RedirectURIs: []string{node.URL + "/signin-oidc/" + connection.ID}})
+	provider.SetClient(oidctest.Client{
+		ID: "consent", Secret: ownerPassword, RedirectURIs: []string{node.URL + "/signin-oidc/" + connection.ID},
+	})
 	browser := oidctest.NewBrowser(transport)
 	start := node.URL + "/login/initiate/" + connection.ID + "?iss=" + url.QueryEscape(provider.Issuer())
 	if _, _, err := browser.SignIn(ctx, start, ownerEmail, ownerPassword); err != nil {
@@ -55,7 +57,8 @@ func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permissio
 }
 
 func createKey(ctx context.Context, browser *oidctest.Browser, address, permission string) (string, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(`{"name":"Owner","rights":["`+permission+`"]}`))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address,
+		strings.NewReader(`{"name":"Owner","rights":["`+permission+`"]}`))
 	if err != nil {
 		return "", err
 	}
@@ -78,7 +81,11 @@ func createKey(ctx context.Context, browser *oidctest.Browser, address, permissi
 func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) {
 	cfg := oidctest.Config{
 		Users: []oidctest.User{{
-			Subject: "owner", Email: ownerEmail, EmailVerified: true, Password: ownerPassword, Claims: map[string]any{"preferred_username": ownerEmail},
+			Subject:       "owner",
+			Email:         ownerEmail,
+			EmailVerified: true,
+			Password:      ownerPassword,
+			Claims:        map[string]any{"preferred_username": ownerEmail},
 		}},
 	}
 	if r.Expose == nil {

@@ -32,7 +32,11 @@ type relays struct {
 // itself still listens on PeerListen.
 func openRelays(nodes []*Node) (*relays, error) {
 	r := &relays{
-		nodes: nodes, done: make(chan struct{}), isolated: make(map[*Node]bool), changed: make(chan struct{}), open: make(map[net.Conn]struct{}),
+		nodes:    nodes,
+		done:     make(chan struct{}),
+		isolated: make(map[*Node]bool),
+		changed:  make(chan struct{}),
+		open:     make(map[net.Conn]struct{}),
 	}
 	for _, node := range nodes {
 		listener, err := listenOnUnassignedPort(nodes)

@@ -31,7 +31,8 @@ func (s *screenshotter) capture(browser context.Context, name string) error {
 		if i > 0 && !s.allModes {
 			break
 		}
-		if _, err := chromedp.Run(browser, chromedp.Steps(mode.viewport, setPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
+		if _, err := chromedp.Run(browser,
+			chromedp.Steps(mode.viewport, setPreferences(mode.scheme, mode.language), chromedp.Reload())); err != nil {
 			return err
 		}
 		png, err := chromedp.Run(browser, chromedp.FullScreenshot(100))
@@ -46,7 +47,8 @@ func (s *screenshotter) capture(browser context.Context, name string) error {
 			return err
 		}
 	}
-	_, err := chromedp.Run(browser, chromedp.Steps(displayModes[0].viewport, setPreferences(displayModes[0].scheme, displayModes[0].language)))
+	_, err := chromedp.Run(browser,
+		chromedp.Steps(displayModes[0].viewport, setPreferences(displayModes[0].scheme, displayModes[0].language)))
 	return err
 }
 

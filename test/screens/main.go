@@ -36,7 +36,8 @@ func main() {
 	flag.StringVar(&s.out, "out", "bin/screens", "output directory for the screenshots")
 	flag.BoolVar(&s.allModes, "looks", true, "also capture each page on a phone, in dark mode and in German")
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "usage: screens [flags] [path …]\nCaptures the given paths, such as /console/acme/people, or every page by default.")
+		fmt.Fprintln(flag.CommandLine.Output(),
+			"usage: screens [flags] [path …]\nCaptures the given paths, such as /console/acme/people, or every page by default.")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -93,11 +94,20 @@ func (s *screenshotter) run(data string, wanted []string) error {
 	}
 	region := installation.Regions[0]
 	groups := []pageGroup{
-		{"/login", []string{"/login", "/login/" + region.Organizations[0].Slug, "/login/local", "/login/emergency"}, func(context.Context) error { return nil }},
-		{pages.Root(""), pagePaths(pages.Root(""), pages.OfRegion), func(browser context.Context) error { return signInAsOperator(browser, region) }},
-		{"/", append([]string{"/", "/account", "/logout"}, pagePaths(pages.Root(region.Organizations[0].Slug), pages.OrganizationPages)...), func(browser context.Context) error {
-			return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
-		}},
+		{
+			"/login", []string{"/login", "/login/" + region.Organizations[0].Slug, "/login/local", "/login/emergency"},
+			func(context.Context) error { return nil },
+		},
+		{
+			pages.Root(""),
+			pagePaths(pages.Root(""), pages.OfRegion),
+			func(browser context.Context) error { return signInAsOperator(browser, region) },
+		},
+		{"/", append([]string{"/", "/account", "/logout"},
+			pagePaths(pages.Root(region.Organizations[0].Slug), pages.OrganizationPages)...),
+			func(browser context.Context) error {
+				return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
+			}},
 	}
 	for _, path := range wanted { // add each path to the first group whose root is a prefix of it
 		i := slices.IndexFunc(groups, func(t pageGroup) bool { return strings.HasPrefix(path, t.root) })
@@ -182,8 +192,10 @@ func goTo(browser context.Context, home, path string) error {
 // signInAsOwner signs in as an owner through the demo identity provider.
 func signInAsOwner(browser context.Context, page string, user dev.LoginManifest) error {
 	_, err := chromedp.Run(browser, chromedp.Steps(
-		chromedp.Navigate(page), chromedp.SetValue("#email", user.Email), chromedp.Click(`form[action="/login/start"] button.primary`),
-		chromedp.WaitVisible("#password"), chromedp.SetValue("#email", user.Email), chromedp.SendKeys("#password", user.Password),
+		chromedp.Navigate(page), chromedp.SetValue("#email", user.Email),
+		chromedp.Click(`form[action="/login/start"] button.primary`),
+		chromedp.WaitVisible("#password"), chromedp.SetValue("#email", user.Email),
+		chromedp.SendKeys("#password", user.Password),
 		chromedp.Click("form button[type=submit]"), chromedp.WaitVisible(".person"),
 	))
 	return err
@@ -214,5 +226,10 @@ func openBrowser() (context.Context, func(), error) {
 	allocator, cancelAllocator := chromedp.NewExecAllocator(context.Background(), options...)
 	browser, cancel := chromedp.NewContext(allocator)
 	limited, cancelLimit := context.WithTimeout(browser, 10*time.Minute)
-	return limited, func() { cancelLimit(); cancel(); cancelAllocator(); _ = os.RemoveAll(profile) }, nil
+	return limited, func() {
+		cancelLimit()
+		cancel()
+		cancelAllocator()
+		_ = os.RemoveAll(profile)
+	}, nil
 }

@@ -148,8 +148,16 @@ func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.
 	}
 	killer := newKiller(r, s.kills)
 	report, err := simulate.Run(ctx, simulate.Config{
-		Dialect: d, Base: o.SCIM(followers[0]), Token: seal.NewSecret(o.Token), Users: s.users, Groups: s.groups, Cycles: s.cycles,
-		Seed: s.seed, Concurrency: s.concurrency, Rate: s.rate, Progress: killer.progressFunc(ctx),
+		Dialect:     d,
+		Base:        o.SCIM(followers[0]),
+		Token:       seal.NewSecret(o.Token),
+		Users:       s.users,
+		Groups:      s.groups,
+		Cycles:      s.cycles,
+		Seed:        s.seed,
+		Concurrency: s.concurrency,
+		Rate:        s.rate,
+		Progress:    killer.progressFunc(ctx),
 	})
 	if err != nil {
 		return row{}, err
@@ -166,21 +174,25 @@ func (s *settings) runDialect(ctx context.Context, r *region.Region, d simulate.
 func printTable(rows []row, kills int) {
 	fmt.Println()
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(w, "dialect\tusers\tgroups\tmemberships\tteams\trequests\tduration\treq/s\tp50\tp99\tmax\tretries\tkills\tlost\tdoubled\tother\tverdict\t")
+	fmt.Fprintln(w,
+		"dialect\tusers\tgroups\tmemberships\tteams\trequests\tduration\treq/s\tp50\tp99\tmax\tretries\tkills\tlost\tdoubled\tother\tverdict\t")
 	for _, o := range rows {
 		r := o.report
 		other := len(r.Differences) - r.CountDifferences(simulate.KindLost, simulate.KindDuplicate)
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%s\t%.0f\t%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%s\t\n",
-			r.Dialect, r.Users, r.Groups, r.Memberships, o.teams, r.Requests, r.Duration.Round(100*time.Millisecond), r.RequestsPerSecond,
+			r.Dialect, r.Users, r.Groups, r.Memberships, o.teams, r.Requests, r.Duration.Round(100*time.Millisecond),
+			r.RequestsPerSecond,
 			r.Latency.P50.Round(10*time.Microsecond), r.Latency.P99.Round(100*time.Microsecond),
-			r.Latency.Max.Round(time.Millisecond), r.Retries, len(o.kills), r.CountDifferences(simulate.KindLost), r.CountDifferences(simulate.KindDuplicate), other,
+			r.Latency.Max.Round(time.Millisecond), r.Retries, len(o.kills), r.CountDifferences(simulate.KindLost),
+			r.CountDifferences(simulate.KindDuplicate), other,
 			o.verdict(kills))
 	}
 	_ = w.Flush()
 	lines := slices.Collect(func(yield func(string) bool) {
 		for _, o := range rows {
 			for _, k := range o.kills {
-				if !yield(fmt.Sprintf("%s: %s killed during %s, new leader after %s", o.report.Dialect, k.node, k.phase, k.gap.Round(time.Millisecond))) {
+				if !yield(fmt.Sprintf("%s: %s killed during %s, new leader after %s", o.report.Dialect, k.node, k.phase,
+					k.gap.Round(time.Millisecond))) {
 					return
 				}
 			}

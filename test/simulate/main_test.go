@@ -79,10 +79,15 @@ func TestSimulate_everyDialect(t *testing.T) {
 			c := f.config(d, 200, 20)
 			report := runSimulation(t, c)
 			mustBeEqual(t, report)
-			if report.Users < 200 || d.SupportsGroups() && (report.Groups < 15 || report.Memberships < 60) || report.Retries > 0 {
-				t.Errorf("%d users, %d groups, %d memberships, %d retries", report.Users, report.Groups, report.Memberships, report.Retries)
+			if report.Users < 200 || d.SupportsGroups() && (report.Groups < 15 || report.Memberships < 60) ||
+				report.Retries > 0 {
+				t.Errorf("%d users, %d groups, %d memberships, %d retries", report.Users, report.Groups,
+					report.Memberships, report.Retries)
 			}
-			c.CleanUp, c.Users, c.Groups, c.Cycles = true, 20, 2, 1 // finds and deletes the resources of the first run
+			c.CleanUp = true
+			c.Users = 20
+			c.Groups = 2
+			c.Cycles = 1 // finds and deletes the resources of the first run
 			mustBeEqual(t, runSimulation(t, c))
 			for _, path := range []string{"/Users", "/Groups"} {
 				if n := countResources(t, r, f, path); n != 0 {
@@ -101,7 +106,8 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			f := newFixture(t, r, d.Name)
 			c := f.config(d, 60, 8)
-			c.Base, c.MaxWait = startProxy(t, r, f, unreliableNetwork()), 20*time.Millisecond
+			c.Base = startProxy(t, r, f, unreliableNetwork())
+			c.MaxWait = 20 * time.Millisecond
 			report := runSimulation(t, c)
 			mustBeEqual(t, report)
 			if report.Retries == 0 {
@@ -122,7 +128,8 @@ func TestSimulate_detectsServerDefects(t *testing.T) {
 			}
 			f := newFixture(t, r, fmt.Sprintf("defect-%d", i))
 			c := f.config(d, 40, 6)
-			c.Base, c.MaxWait = startProxy(t, r, f, defect.intercept), 20*time.Millisecond
+			c.Base = startProxy(t, r, f, defect.intercept)
+			c.MaxWait = 20 * time.Millisecond
 			report := runSimulation(t, c)
 			if report.Equal || report.CountDifferences(defect.kind) == 0 {
 				t.Errorf("equal: %t; no difference of kind %q among %v", report.Equal, defect.kind, report.Differences)

@@ -120,18 +120,47 @@ type defect struct {
 
 func defects() []defect {
 	return []defect{
-		{"a deletion is acknowledged and not done", "entra", acknowledgeOnly(matches(http.MethodDelete, "/Users/")), simulate.KindExtra},
-		{"a new member is acknowledged and forgotten", "entra", acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.KindLost},
-		{"a member who left stays", "jumpcloud", acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.KindExtra},
-		{"a change is acknowledged and forgotten", "jumpcloud", acknowledgeOnly(matches(http.MethodPatch, "/Users/")), simulate.KindMismatch},
-		{"a deactivation is acknowledged and forgotten", "okta", acknowledgeOnly(matchesBody(http.MethodPatch, "/Users/", `"active":false`)), simulate.KindMismatch},
-		{"a new name is acknowledged and forgotten", "jumpcloud", acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.KindMismatch},
-		{"a group's members are not stored", "okta-wizard", acknowledgeOnly(matches(http.MethodPut, "/Groups/")), simulate.KindLost},
+		{
+			"a deletion is acknowledged and not done", "entra", acknowledgeOnly(matches(http.MethodDelete, "/Users/")),
+			simulate.KindExtra,
+		},
+		{
+			"a new member is acknowledged and forgotten", "entra",
+			acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"Add","path":"members"`)), simulate.KindLost,
+		},
+		{
+			"a member who left stays", "jumpcloud",
+			acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"op":"remove","path":"members"`)), simulate.KindExtra,
+		},
+		{
+			"a change is acknowledged and forgotten", "jumpcloud",
+			acknowledgeOnly(matches(http.MethodPatch, "/Users/")), simulate.KindMismatch,
+		},
+		{
+			"a deactivation is acknowledged and forgotten", "okta",
+			acknowledgeOnly(matchesBody(http.MethodPatch, "/Users/", `"active":false`)), simulate.KindMismatch,
+		},
+		{
+			"a new name is acknowledged and forgotten", "jumpcloud",
+			acknowledgeOnly(matchesBody(http.MethodPatch, "/Groups/", `"path":"displayName"`)), simulate.KindMismatch,
+		},
+		{
+			"a group's members are not stored", "okta-wizard", acknowledgeOnly(matches(http.MethodPut, "/Groups/")),
+			simulate.KindLost,
+		},
 		{"a new user disappears", "google", deleteAfterCreate(matches(http.MethodPost, "/Users")), simulate.KindLost},
 		{"a new group disappears", "onelogin", deleteAfterCreate(matches(http.MethodPost, "/Groups")), simulate.KindLost},
-		{"a list has an entry twice", "ping", alterUserLists(func(rows []any) []any { return append(rows, rows[0]) }), simulate.KindDuplicate},
+		{
+			"a list has an entry twice", "ping",
+			alterUserLists(func(rows []any) []any { return append(rows, rows[0]) }), simulate.KindDuplicate,
+		},
 		{"a list lacks an entry", "keycloak", alterUserLists(func(rows []any) []any { return rows[1:] }), simulate.KindLost},
-		{"names come back altered", "entra", rewriteBodies(func(s string) string { return strings.ReplaceAll(s, `"displayName":"`, `"displayName":"x`) }), simulate.KindMismatch},
+		{
+			"names come back altered", "entra",
+			rewriteBodies(func(s string) string {
+				return strings.ReplaceAll(s, `"displayName":"`, `"displayName":"x`)
+			}), simulate.KindMismatch,
+		},
 		{"a filter is ignored", "entra", ignoreFilters(), simulate.KindBadResponse},
 		{"nothing can be changed", "auth0", rejectOnce(matches(http.MethodPut, "/Users/")), simulate.KindRejected},
 		{"nothing can ever be deleted", "google", failAlways(matches(http.MethodDelete, "/Users/")), simulate.KindFailed},
@@ -142,7 +171,8 @@ func matches(method, path string) func(*exchange) bool { return matchesBody(meth
 
 func matchesBody(method, path, text string) func(*exchange) bool {
 	return func(x *exchange) bool {
-		return x.request.Method == method && strings.Contains(x.request.URL.Path, path) && strings.Contains(string(x.body), text)
+		return x.request.Method == method && strings.Contains(x.request.URL.Path, path) &&
+			strings.Contains(string(x.body), text)
 	}
 }
 
@@ -203,7 +233,8 @@ func alterUserLists(alter func([]any) []any) interceptor {
 	return func(x *exchange) reply {
 		resp := x.forward("", "")
 		var page map[string]any
-		if !matches(http.MethodGet, "/Users")(x) || json.Unmarshal(resp.body, &page) != nil || x.request.URL.Query().Has("filter") {
+		if !matches(http.MethodGet, "/Users")(x) || json.Unmarshal(resp.body, &page) != nil ||
+			x.request.URL.Query().Has("filter") {
 			return resp
 		}
 		if rows, _ := page["Resources"].([]any); len(rows) > 1 {
@@ -226,7 +257,8 @@ func rewriteBodies(alter func(string) string) interceptor {
 func ignoreFilters() interceptor {
 	return func(x *exchange) reply {
 		q := x.request.URL.Query()
-		if strings.HasSuffix(x.request.URL.Path, "/Users") && q.Has("filter") && !strings.Contains(q.Get("filter"), "AzureAD_Test") {
+		if strings.HasSuffix(x.request.URL.Path, "/Users") && q.Has("filter") &&
+			!strings.Contains(q.Get("filter"), "AzureAD_Test") {
 			return x.forward(http.MethodGet, x.request.URL.Path)
 		}
 		return x.forward("", "")

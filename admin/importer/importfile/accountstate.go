@@ -21,7 +21,9 @@ var (
 	inactiveWords = strings.Fields("inactive disabled deactivated suspended blocked banned locked lockedout archived deleted terminated " +
 		"deprovisioned staged provisioned pendinguseraction inaktiv deaktiviert gesperrt")
 
-	nullWords = []string{"", "null", "(null)", "<null>", "[null]", "none", "nil", "<nil>", "nan", "nat", "na", "n/a", "undefined", "-", "–", "—"}
+	nullWords = []string{
+		"", "null", "(null)", "<null>", "[null]", "none", "nil", "<nil>", "nan", "nat", "na", "n/a", "undefined", "-", "–", "—",
+	}
 )
 
 // normalizeKeyword lowercases a cell and removes the separators between words. A leading sign is kept, so that -1
@@ -104,7 +106,9 @@ func (r *row) isRestricted() bool {
 // information.
 func (r *row) parseUnverified(address string) (*bool, error) {
 	listed := func(field string) bool {
-		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool { return directory.Fold(other) == directory.Fold(address) })
+		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool {
+			return directory.Fold(other) == directory.Fold(address)
+		})
 	}
 	unverified := listed("unverified_emails") || r.has("verified_emails") && !listed("verified_emails")
 	for cell := range r.values("email_verified") {
@@ -155,7 +159,8 @@ func restrictionMatcher(header string) func(cell string) bool {
 	case header == "state": // This is usually part of a postal address.
 		return func(cell string) bool {
 			word := normalizeKeyword(cell)
-			return slices.Contains(inactiveWords, word) || slices.Contains([]string{"0", "-1", "false", "pending", "invited", "closed", "expired", "frozen"}, word)
+			return slices.Contains(inactiveWords, word) ||
+				slices.Contains([]string{"0", "-1", "false", "pending", "invited", "closed", "expired", "frozen"}, word)
 		}
 	}
 	return func(cell string) bool { return slices.Contains(inactiveWords, normalizeKeyword(cell)) }

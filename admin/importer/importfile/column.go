@@ -79,7 +79,8 @@ func (o *Options) skipsColumn(normalized string) bool {
 // used for any other field.
 func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error) {
 	columns = make(map[string][]int)
-	mappings, fallbacks := p.options.columnMappings(), make(map[string]int)
+	mappings := p.options.columnMappings()
+	fallbacks := make(map[string]int)
 	for i, cell := range header {
 		var found []string
 		normalized := normalizeHeader(cell)
@@ -100,7 +101,8 @@ func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error)
 		}
 		for _, field := range found {
 			if other := columns[field]; other != nil && !slices.Contains(stateFields, field) {
-				err = fmt.Errorf("columns %q and %q both match the field %s; choose one with --column %s=HEADER", header[other[0]], cell, field, field)
+				err = fmt.Errorf("columns %q and %q both match the field %s; choose one with --column %s=HEADER",
+					header[other[0]], cell, field, field)
 			}
 			columns[field] = append(columns[field], i)
 		}
@@ -134,7 +136,9 @@ func (p *Plan) checkHeader(t *table) error {
 			p.addNote(Source{Where: t.file}, fmt.Sprintf("column %q for the field %s not found", c.header, c.field))
 		}
 	}
-	if !slices.ContainsFunc([]string{"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer"}, t.has) {
+	if !slices.ContainsFunc([]string{
+		"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer",
+	}, t.has) {
 		return errors.New("the table has no email, team or organization column; map one with a flag such as --column email=Contact")
 	}
 	if !t.has("organization") && !t.has("organization_id") && !t.has("organization_slug") && p.options.Organization == "" {
@@ -196,7 +200,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	for i, c := range columns {
 		t.escaped[i] = escaped(i) && (allEscaped || c.varied)
 		if c.restricted != "" && c.first != "" {
-			errs = append(errs, fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field; map it with --column "%s=%[1]s" or to another one of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
+			errs = append(errs,
+				fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field; map it with --column "%s=%[1]s" or to another one of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)

@@ -71,11 +71,13 @@ func TestTable_readsAccountStatesOfDirectoryExports(t *testing.T) {
 func TestTable_unmappedStateColumnStopsImport(t *testing.T) {
 	checkOutcomes(t, acme, map[string][]string{
 		"stops": {
-			"is_banned=1", "Account Status=on hold", "canLogin=false", "terminated_on=2024-01-05", "valid_until=2020-01-01", "state=suspended",
+			"is_banned=1", "Account Status=on hold", "canLogin=false", "terminated_on=2024-01-05",
+			"valid_until=2020-01-01", "state=suspended",
 			"account_non_locked=false", "Zustand=gesperrt", "is_verified=no", "active,lifecycle=true,DEPROVISIONED",
 		},
 		"active": {
-			"is_banned=0", "banned_at=", "Account Status=Active", "state=CA", "mfa_enabled=false", "mfa=disabled", "last_active_at=", "marital_status=single",
+			"is_banned=0", "banned_at=", "Account Status=Active", "state=CA", "mfa_enabled=false", "mfa=disabled",
+			"last_active_at=", "marital_status=single",
 			"account_non_locked=true", "created_at=2024-01-05",
 		},
 		"inactive": {"disabled,disabled_reason=true,left", "active,status=true,suspended", "blocked,locked=0,1"},
@@ -86,17 +88,25 @@ func TestTable_unmappedStateColumnStopsImport(t *testing.T) {
 	}
 	checkOutcomes(t, withColumns(t, "is_banned="), map[string][]string{"active": {"is_banned=1"}})
 	checkOutcomes(t, withColumns(t, "active="), map[string][]string{"active": {"status=suspended"}})
-	checkOutcomes(t, withColumns(t, "disabled=is_banned"), map[string][]string{"inactive": {"is_banned=1"}, "stops": {"is_banned,locked=0,1"}})
-	checkOutcomes(t, withColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{"inactive": {"is_banned,locked=0,1", "is_banned,locked=1,0"}})
+	checkOutcomes(t, withColumns(t, "disabled=is_banned"), map[string][]string{
+		"inactive": {"is_banned=1"}, "stops": {"is_banned,locked=0,1"},
+	})
+	checkOutcomes(t, withColumns(t, "disabled=is_banned", "disabled=locked"), map[string][]string{
+		"inactive": {"is_banned,locked=0,1", "is_banned,locked=1,0"},
+	})
 }
 
 func TestTable_flagsAreBooleansOrTimes(t *testing.T) {
 	checkOutcomes(t, acme, map[string][]string{
 		"active": {
-			"deleted_at=0000-00-00 00:00:00", "deleted_at=null", "deleted_at=0001-01-01T00:00:00Z", "deleted_at=0001-01-01 00:00:00 +0000 UTC",
+			"deleted_at=0000-00-00 00:00:00", "deleted_at=null", "deleted_at=0001-01-01T00:00:00Z",
+			"deleted_at=0001-01-01 00:00:00 +0000 UTC",
 			"deleted_at=1/1/0001 12:00:00 AM", "disabled=ONWAAR", "disabled=None", "disabled=-",
 		},
-		"skipped":  {"deleted_at=2024-01-05 10:00:00+01", "deleted_at=1704448800", "deleted_at=1/5/2024 3:02:11 PM", `deleted_at="Jan 5, 2024"`, "deleted_at=45296"},
+		"skipped": {
+			"deleted_at=2024-01-05 10:00:00+01", "deleted_at=1704448800", "deleted_at=1/5/2024 3:02:11 PM",
+			`deleted_at="Jan 5, 2024"`, "deleted_at=45296",
+		},
 		"inactive": {"disabled=WAAR", "disabled_at=05.01.2024", "disabled_at=5-Jan-24", "suspended=suspended"},
 		"refused":  {"status=-1", "disabled=-1", "disabled=perhaps", "deleted=2", "disabled=active", "active=null"},
 	})
@@ -104,16 +114,25 @@ func TestTable_flagsAreBooleansOrTimes(t *testing.T) {
 
 func TestTable_readsOktaStates(t *testing.T) {
 	checkOutcomes(t, acme, map[string][]string{
-		"active":   {"status=ACTIVE", "status=PASSWORD_EXPIRED", "status=RECOVERY", "status=Password reset"},
-		"inactive": {"status=DEPROVISIONED", "status=SUSPENDED", "status=LOCKED_OUT", "status=STAGED", "status=PROVISIONED", "status=Pending user action"},
+		"active": {"status=ACTIVE", "status=PASSWORD_EXPIRED", "status=RECOVERY", "status=Password reset"},
+		"inactive": {
+			"status=DEPROVISIONED", "status=SUSPENDED", "status=LOCKED_OUT", "status=STAGED", "status=PROVISIONED",
+			"status=Pending user action",
+		},
 	})
 }
 
 func TestTable_detectsUnverifiedEmails(t *testing.T) {
 	checkOutcomes(t, acme, map[string][]string{
-		"unverified": {"email_verified=false", "email_verified_at=", "verified_email_addresses=other@acme.example", "unverified_email_addresses=x@a.example|ANN@acme.example"},
-		"active":     {"email_verified=true", "confirmed_at=2024-01-05", "verified_email_addresses=ann@acme.example", "unverified_email_addresses=x@a.example"},
-		"refused":    {"email_verified=perhaps"},
+		"unverified": {
+			"email_verified=false", "email_verified_at=", "verified_email_addresses=other@acme.example",
+			"unverified_email_addresses=x@a.example|ANN@acme.example",
+		},
+		"active": {
+			"email_verified=true", "confirmed_at=2024-01-05", "verified_email_addresses=ann@acme.example",
+			"unverified_email_addresses=x@a.example",
+		},
+		"refused": {"email_verified=perhaps"},
 	})
 	checkOutcomes(t, Options{Organization: "acme", TrustEmails: true}, map[string][]string{"active": {"email_verified=false"}})
 }
@@ -125,14 +144,16 @@ func TestTable_stripsApostropheFromEscapedColumns(t *testing.T) {
 	if got := requestsJSON(mustRead(t, acme, escaped)); got != want || !strings.Contains(want, `"'t Hooft"`) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
-	if single := requestsJSON(mustRead(t, acme, "email,family_name\ngerard@acme.example,'t Hooft\n")); !strings.Contains(single, `"'t Hooft"`) {
+	if single := requestsJSON(mustRead(t, acme,
+		"email,family_name\ngerard@acme.example,'t Hooft\n")); !strings.Contains(single, `"'t Hooft"`) {
 		t.Error(single)
 	}
 }
 
 func TestParseList_acceptsArrays(t *testing.T) {
 	for cell, want := range map[string][]string{
-		`{NULL}`: nil, `{}`: nil, `[null]`: nil, `null`: nil, `{"NULL",A}`: {"NULL", "A"}, `{Sales,EMEA|North}`: {"Sales", "EMEA|North"},
+		`{NULL}`: nil, `{}`: nil, `[null]`: nil, `null`: nil, `{"NULL",A}`: {"NULL", "A"},
+		`{Sales,EMEA|North}`:              {"Sales", "EMEA|North"},
 		`{"The \"A\" team","a,b","c\\d"}`: {`The "A" team`, "a,b", `c\d`}, `{{A,B},{C,NULL}}`: {"A", "B", "C"},
 		`["A;B","C \"D\""]`: {"A;B", `C "D"`}, `['A', 'B']`: {"A", "B"}, `A,B;C`: {"A,B", "C"},
 	} {
@@ -140,7 +161,9 @@ func TestParseList_acceptsArrays(t *testing.T) {
 			t.Errorf("%s: %q, want %q", cell, got, want)
 		}
 	}
-	checkOutcomes(t, acme, map[string][]string{"refused": {"groups=System.Object[]", "roles=System.String[]", "team=[object Object]"}})
+	checkOutcomes(t, acme, map[string][]string{
+		"refused": {"groups=System.Object[]", "roles=System.String[]", "team=[object Object]"},
+	})
 }
 
 // FuzzList checks that names survive PostgreSQL's quoting, and that no cell yields an empty name.
@@ -161,13 +184,15 @@ func FuzzList(f *testing.F) {
 }
 
 func TestTable_readsClerkExport(t *testing.T) {
-	p := mustRead(t, acme, "id,first_name,username,primary_email_address,verified_email_addresses,unverified_email_addresses,unverified_phone_numbers\n"+
-		"user_1,Ann,ann,ann@acme.example,ann@acme.example,old@acme.example,+15550100\nuser_2,Bob,bob,bob@acme.example,,bob@acme.example,\n")
+	p := mustRead(t, acme,
+		"id,first_name,username,primary_email_address,verified_email_addresses,unverified_email_addresses,unverified_phone_numbers\n"+
+			"user_1,Ann,ann,ann@acme.example,ann@acme.example,old@acme.example,+15550100\nuser_2,Bob,bob,bob@acme.example,,bob@acme.example,\n")
 	people := p.Organizations[0].People
 	if len(people) != 2 || people[0].name != "ann@acme.example" || people[0].isUnverified() || !people[1].isUnverified() {
 		t.Error(requestsJSON(p))
 	}
-	if both := mustRead(t, acme, "email,primary_email_address\na@a.example,b@a.example\n"); both.Organizations[0].People[0].name != "a@a.example" {
+	if both := mustRead(t, acme,
+		"email,primary_email_address\na@a.example,b@a.example\n"); both.Organizations[0].People[0].name != "a@a.example" {
 		t.Error(requestsJSON(both))
 	}
 }
@@ -175,7 +200,8 @@ func TestTable_readsClerkExport(t *testing.T) {
 func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 	for _, content := range []string{
 		`[{"id":"1","username":"ann@acme.example","enabled":false}]`, `[{"id":"1","username":"ann@acme.example"}]`,
-		`[{"id":"1","displayName":"Ann","mail":"ann@acme.example","accountEnabled":false}]`, `{"totalResults":1,"users":[{"id":"1"}]}`,
+		`[{"id":"1","displayName":"Ann","mail":"ann@acme.example","accountEnabled":false}]`,
+		`{"totalResults":1,"users":[{"id":"1"}]}`,
 	} {
 		if _, err := tryRead(acme, content); err == nil || !strings.Contains(err.Error(), "neither") {
 			t.Errorf("%s: %v", content, err)
@@ -183,13 +209,16 @@ func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 	}
 	p := mustRead(t, acme, `{"Resources":[{"id":"1","username":"a","enabled":false},{"id":"2","username":"b","enabled":true}]}`,
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"id":"3","UserName":"c","shoe":4}`, `{"totalResults":0}`)
-	if findings, _ := json.Marshal(p.Findings); len(p.Organizations[0].People) != 2 || !strings.Contains(string(findings), "enabled") {
+	if findings, _ := json.Marshal(p.Findings); len(p.Organizations[0].People) != 2 ||
+		!strings.Contains(string(findings), "enabled") {
 		t.Errorf("%s\n%s", requestsJSON(p), findings)
 	}
 }
 
 func TestTable_suggestsMappingWithSameMeaning(t *testing.T) {
-	for column, field := range map[string]string{"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified"} {
+	for column, field := range map[string]string{
+		"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified",
+	} {
 		_, err := tryRead(acme, "email,"+column+"\na@a.example,0\nb@a.example,1\n")
 		if want := fmt.Sprintf(`map it with --column "%s=%s"`, field, column); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v, want %s", err, want)

@@ -37,7 +37,9 @@ func ParseTokenHash(input string) (string, error) {
 		return "", nil
 	}
 	encoded := strings.TrimPrefix(strings.TrimPrefix(parts[0], "sha256:"), `\x`)
-	for _, decode := range []func(string) ([]byte, error){hex.DecodeString, base64.RawStdEncoding.DecodeString, base64.RawURLEncoding.DecodeString} {
+	for _, decode := range []func(string) ([]byte, error){
+		hex.DecodeString, base64.RawStdEncoding.DecodeString, base64.RawURLEncoding.DecodeString,
+	} {
 		if hash, err := decode(strings.TrimRight(encoded, "=")); err == nil && len(hash) == sha256.Size {
 			return hex.EncodeToString(hash), nil
 		}

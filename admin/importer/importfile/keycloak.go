@@ -90,7 +90,8 @@ func (k *keycloak) read(name string, document json.RawMessage) error {
 	r.Groups, r.Organizations = append(r.Groups, next.Groups...), append(r.Organizations, next.Organizations...)
 	r.IdentityProviders, r.Clients = append(r.IdentityProviders, next.IdentityProviders...), append(r.Clients, next.Clients...)
 	r.AuthenticationFlows = append(r.AuthenticationFlows, next.AuthenticationFlows...)
-	r.Enabled, r.FirstBrokerLoginFlow = cmp.Or(r.Enabled, next.Enabled), cmp.Or(r.FirstBrokerLoginFlow, next.FirstBrokerLoginFlow)
+	r.Enabled, r.FirstBrokerLoginFlow = cmp.Or(r.Enabled, next.Enabled), cmp.Or(r.FirstBrokerLoginFlow,
+		next.FirstBrokerLoginFlow)
 	return nil
 }
 
@@ -112,8 +113,13 @@ func (k keycloak) addTo(p *Plan) error {
 		return fmt.Errorf("realm %s has no organizations; use --organization to specify where to import its users", selected[0])
 	}
 	m := realmImport{
-		Plan: p, realm: k[selected[0]], memberships: make(map[string][]orgMembership), accounts: make(map[*Organization]map[string]api.ImportAccount),
-		groups: make(map[string]realmGroup), attributed: make(map[orgGroup]bool), brokered: make(map[string]bool),
+		Plan:        p,
+		realm:       k[selected[0]],
+		memberships: make(map[string][]orgMembership),
+		accounts:    make(map[*Organization]map[string]api.ImportAccount),
+		groups:      make(map[string]realmGroup),
+		attributed:  make(map[orgGroup]bool),
+		brokered:    make(map[string]bool),
 	}
 	m.addAll()
 	return nil
@@ -126,8 +132,9 @@ type realmImport struct {
 	memberships map[string][]orgMembership                     // by user name
 	accounts    map[*Organization]map[string]api.ImportAccount // by identity provider alias; Subject is empty
 	groups      map[string]realmGroup                          // realm groups by path; Name is the team name
-	attributed  map[orgGroup]bool                              // realm groups with a member who belongs only to that organization
-	brokered    map[string]bool                                // aliases of identity providers other than social providers
+	// realm groups with a member who belongs only to that organization
+	attributed map[orgGroup]bool
+	brokered   map[string]bool // aliases of identity providers other than social providers
 }
 
 // orgGroup identifies a realm group within one organization.
@@ -156,7 +163,8 @@ func (m *realmImport) addAll() {
 			if first, shared := owners[link.Alias]; !shared {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
-				m.addNote(Source{m.file, link.Alias}, fmt.Sprintf("an identity provider can serve only one organization and was assigned to %s; create a separate connection for %s", first.target.What, o.What))
+				m.addNote(Source{m.file, link.Alias},
+					fmt.Sprintf("an identity provider can serve only one organization and was assigned to %s; create a separate connection for %s", first.target.What, o.What))
 			}
 		}
 	}
@@ -188,7 +196,8 @@ func (m *realmImport) addAll() {
 		case user.ServiceAccountClientID != "":
 			m.addNote(source, "service accounts are not imported; create API keys for programs instead")
 		case user.FederationLink != "" && !m.options.LDAPUsers:
-			m.addNote(source, "users from LDAP or another user storage are not imported, because that storage could no longer revoke their access; provision them through SCIM, or import with --ldap-users")
+			m.addNote(source,
+				"users from LDAP or another user storage are not imported, because that storage could no longer revoke their access; provision them through SCIM, or import with --ldap-users")
 		case len(memberships) == 0:
 			m.reject(source, err)
 		default:
@@ -203,7 +212,8 @@ func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") 
 
 func (m *realmImport) noteRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
-		m.addNote(Source{m.file, group.Name}, "the roles of a group are not imported; assign them by importing a table with the columns id, email and role")
+		m.addNote(Source{m.file, group.Name},
+			"the roles of a group are not imported; assign them by importing a table with the columns id, email and role")
 	}
 }
 
@@ -216,7 +226,8 @@ func (m *realmImport) noteMissingMembers() {
 	for _, org := range m.realm.Organizations {
 		for _, member := range org.Members {
 			if !users[strings.ToLower(member.Username)] {
-				m.addNote(Source{m.file, member.Username}, "this organization member is not in any users file; import all files of the export together")
+				m.addNote(Source{m.file, member.Username},
+					"this organization member is not in any users file; import all files of the export together")
 			}
 		}
 	}
@@ -226,10 +237,12 @@ func (m *realmImport) noteMissingMembers() {
 func (m *realmImport) noteOmissions() {
 	source := Source{m.file, m.Realm}
 	if !slices.ContainsFunc(m.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
-		m.addNote(source, "the export contains no users; Keycloak's admin console omits them, so export with kc.sh export instead")
+		m.addNote(source,
+			"the export contains no users; Keycloak's admin console omits them, so export with kc.sh export instead")
 	}
 	if n := len(m.FederatedUsers); n > 0 {
-		m.addNote(source, fmt.Sprintf("%d users from LDAP or another user storage are not imported, because the export has neither their names nor their email addresses", n))
+		m.addNote(source,
+			fmt.Sprintf("%d users from LDAP or another user storage are not imported, because the export has neither their names nor their email addresses", n))
 	}
 	if len(m.Clients) > 0 {
 		m.addNote(source, "clients are not imported; register your applications with domicile app create")
@@ -258,7 +271,11 @@ func (m *realmImport) addGroup(o *Organization, group realmGroup) (api.ImportPla
 
 func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 	alias := cmp.Or(org.Alias, org.Name)
-	newOrg := &api.ImportOrganizationNew{Slug: cmp.Or(slugify(alias), slugify(org.ID)), Name: cmp.Or(org.Name, alias), Suspended: org.Enabled != nil && !*org.Enabled}
+	newOrg := &api.ImportOrganizationNew{
+		Slug:      cmp.Or(slugify(alias), slugify(org.ID)),
+		Name:      cmp.Or(org.Name, alias),
+		Suspended: org.Enabled != nil && !*org.Enabled,
+	}
 	for _, domain := range org.Domains {
 		if name, err := text.ParseDomain(domain.Name); err != nil {
 			m.addNote(Source{m.file, alias}, "skipped a domain: "+err.Error())
@@ -266,7 +283,9 @@ func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 			newOrg.Domains = appendUnique(newOrg.Domains, name)
 		}
 	}
-	o := m.findOrAddOrganization(m.file, api.ImportOrganization{KnownAs: alias, IgnoreNames: true, ReferenceID: org.ID, New: newOrg})
+	o := m.findOrAddOrganization(m.file, api.ImportOrganization{
+		KnownAs: alias, IgnoreNames: true, ReferenceID: org.ID, New: newOrg,
+	})
 	teams := make(map[string]api.ImportPlace)
 	for _, group := range flattenGroups(org.Groups, "") {
 		m.noteRoles(group)
@@ -290,7 +309,9 @@ func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 // addUser adds a user to each of their organizations. The user keeps their ID in the first organization and becomes a
 // separate user in each of the others.
 func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
-	f := profile{givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled}
+	f := profile{
+		givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled,
+	}
 	var err error
 	if f.email, err = text.ParseEmail(user.Email); err != nil {
 		m.reject(source, err)
@@ -316,13 +337,16 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 	added := false
 	for _, member := range memberships {
-		ids := api.ImportPerson{ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || f.email == ""}
+		ids := api.ImportPerson{
+			ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || f.email == "",
+		}
 		if ids.EmailUnverified = unverified; !added {
 			ids.ID = user.ID
 		}
 		m.addAccounts(&ids, user, member.org)
 		if f.email == "" && len(ids.Accounts) == 0 {
-			m.reject(source, errors.New("the user has neither an email address nor an account at an imported identity provider"))
+			m.reject(source,
+				errors.New("the user has neither an email address nor an account at an imported identity provider"))
 			continue
 		}
 		ids.In = append(ids.In, m.teamMemberships(source, user, member.org)...)
@@ -331,10 +355,13 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 			continue
 		}
 		if ids.ProviderPending {
-			m.addNote(source, "the user's identity provider is not imported for "+member.org.What+"; the user can sign in once that organization has a connection to it")
+			m.addNote(source,
+				"the user's identity provider is not imported for "+member.org.What+
+					"; the user can sign in once that organization has a connection to it")
 		}
 		if added {
-			m.addNote(source, "in each additional organization, the user gets a new sub and keeps the old one as the reference ID")
+			m.addNote(source,
+				"in each additional organization, the user gets a new sub and keeps the old one as the reference ID")
 		}
 		added = true
 	}
@@ -342,10 +369,12 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		m.addNote(source, "LDAP or the other user storage no longer controls this user's access")
 	}
 	if added && len(user.Credentials) > 0 {
-		m.addNote(source, "passwords and other credentials are not imported; users sign in through their identity provider or with a code sent by email")
+		m.addNote(source,
+			"passwords and other credentials are not imported; users sign in through their identity provider or with a code sent by email")
 	}
 	if added && slices.ContainsFunc(user.RealmRoles, isCustomRole) {
-		m.addNote(source, "roles are not imported; assign them through groups, or by importing a table with the columns id, email and role")
+		m.addNote(source,
+			"roles are not imported; assign them through groups, or by importing a table with the columns id, email and role")
 	}
 }
 
@@ -369,7 +398,8 @@ func (m *realmImport) teamMemberships(source Source, user *realmUser, o *Organiz
 		case !known:
 			m.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
 		case !m.attributed[orgGroup{groupPath(path), o}]:
-			m.addNote(source, fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.What))
+			m.addNote(source,
+				fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.What))
 		default:
 			if membership, ok := m.addGroup(o, group); ok {
 				memberships = append(memberships, membership)

@@ -48,7 +48,8 @@ func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passe
 	}
 	seen[alias] = true
 	for _, step := range r.AuthenticationFlows[i].effectiveSteps() {
-		created, passed := step.Authenticator == createUserStep, step.Authenticator == createUserStep || slices.Contains(passiveSteps, step.Authenticator)
+		created, passed := step.Authenticator == createUserStep, step.Authenticator == createUserStep ||
+			slices.Contains(passiveSteps, step.Authenticator)
 		if step.FlowAlias != "" {
 			created, passed = r.simulateFlow(step.FlowAlias, seen)
 		}

@@ -70,7 +70,8 @@ func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 	for _, domain := range org.Domains {
 		switch name, err := text.ParseDomain(domain.Name); {
 		case err != nil:
-		case domain.IdentityProviderAlias == p.Alias && p.Alias != "", domain.IdentityProviderAlias == "" && slices.Contains(p.domains("kc.org.domain"), name):
+		case domain.IdentityProviderAlias == p.Alias && p.Alias != "",
+			domain.IdentityProviderAlias == "" && slices.Contains(p.domains("kc.org.domain"), name):
 			routed = appendUnique(routed, name)
 		case domain.IdentityProviderAlias == "" && slices.Contains(p.domains("hostedDomain"), name):
 			hosted = appendUnique(hosted, name)
@@ -144,7 +145,8 @@ func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, do
 	default:
 		return true
 	}
-	m.addNote(Source{m.file, p.Alias}, "a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
+	m.addNote(Source{m.file, p.Alias},
+		"a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
 	return false
 }
 
@@ -152,13 +154,15 @@ func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, do
 func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	source, o := Source{m.file, p.Alias}, owner.target
 	workspace := p.ProviderID == "google" && strings.Trim(p.setting("hostedDomain"), "*") != ""
-	m.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" || !slices.Contains(socialProviders, p.ProviderID)
+	m.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" ||
+		!slices.Contains(socialProviders, p.ProviderID)
 	switch {
 	case p.ProviderID == "saml":
 		m.addNote(source, "SAML identity providers are not imported; connect the same provider through OpenID Connect")
 		return
 	case p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
-		m.addNote(source, fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect provider is supported", p.ProviderID))
+		m.addNote(source,
+			fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect provider is supported", p.ProviderID))
 		return
 	case o == nil:
 		m.reject(source, errNoOrganization)
@@ -167,15 +171,26 @@ func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		m.reject(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
 		return
 	}
-	next := &Connection{source, api.NewConnection{ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly), Registration: api.Registration{
-		Name: cmp.Or(p.DisplayName, p.Alias), Issuer: p.issuer(), ClientID: p.setting("clientId"), AuthMethod: string(directory.AuthPost), Authoritative: p.TrustEmail,
-	}}}
+	next := &Connection{
+		source,
+		api.NewConnection{
+			ClientSecret: p.secret(), Enabled: new((p.Enabled == nil || *p.Enabled) && !p.LinkOnly),
+			Registration: api.Registration{
+				Name:          cmp.Or(p.DisplayName, p.Alias),
+				Issuer:        p.issuer(),
+				ClientID:      p.setting("clientId"),
+				AuthMethod:    string(directory.AuthPost),
+				Authoritative: p.TrustEmail,
+			},
+		},
+	}
 	switch method := p.setting("clientAuthMethod"); {
 	case strings.HasPrefix(method, string(directory.AuthBasic)):
 		next.AuthMethod = string(directory.AuthBasic)
 	case method == string(directory.AuthPrivateKey):
 		next.AuthMethod, next.ClientSecret = method, ""
-		m.addNote(source, "Keycloak's private key is not imported; register the keys shown by domicile connection get with the identity provider")
+		m.addNote(source,
+			"Keycloak's private key is not imported; register the keys shown by domicile connection get with the identity provider")
 	case method == "client_secret_jwt":
 		m.addNote(source, "client_secret_jwt is not supported; configure the identity provider to accept client_secret_post")
 	}

@@ -17,7 +17,8 @@ const standardFlows = `[
 		{"authenticator":"idp-add-organization-member","requirement":"REQUIRED"}]}]`
 
 func realmWith(provider, flows string) string {
-	return `{"realm":"a","identityProviders":[{"alias":"p","providerId":"oidc",` + provider + `}],"authenticationFlows":` + flows + `}`
+	return `{"realm":"a","identityProviders":[{"alias":"p","providerId":"oidc",` + provider +
+		`}],"authenticationFlows":` + flows + `}`
 }
 
 func checkFinding(t *testing.T, p *Plan, name, reason string) {
@@ -107,7 +108,8 @@ func TestKeycloak_reportsGroupRolesAndMissingMembers(t *testing.T) {
 }
 
 func TestKeycloak_rejectsDisabledRealm(t *testing.T) {
-	if _, err := tryRead(acme, `{"realm":"a","users":[]}`, `{"realm":"a","enabled":false}`); err == nil || !strings.Contains(err.Error(), "disabled") {
+	if _, err := tryRead(acme, `{"realm":"a","users":[]}`, `{"realm":"a","enabled":false}`); err == nil ||
+		!strings.Contains(err.Error(), "disabled") {
 		t.Error(err)
 	}
 }
@@ -117,7 +119,8 @@ func TestKeycloak_unverifiedEmailDoesNotMatchOtherRows(t *testing.T) {
 		{"id":"1","username":"mallory","email":"ann@acme.example","emailVerified":false,"enabled":true},
 		{"id":"2","username":"cy@acme.example","emailVerified":true,"enabled":true}]}`)
 	people := p.Organizations[0].People
-	if checkFinding(t, p, "mallory", "unverified"); len(people) != 2 || people[0].ReferenceID != "" || !people[1].isUnverified() {
+	if checkFinding(t, p, "mallory", "unverified"); len(people) != 2 || people[0].ReferenceID != "" ||
+		!people[1].isUnverified() {
 		t.Error(requestsJSON(p))
 	}
 }
@@ -129,7 +132,8 @@ func TestKeycloak_keepsProviderOnlyWhenMergingRows(t *testing.T) {
 			{"id":"2","username":"bob","email":"bob@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"saml","userId":"s"}]},
 			{"id":"3","username":"cy","email":"cy@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"hub","userId":"s"}]}]}`)
 	people := p.Organizations[0].People
-	if ann := people[0]; !ann.ProviderOnly || len(ann.Accounts) != 1 || !people[1].ProviderPending || people[2].ProviderPending {
+	if ann := people[0]; !ann.ProviderOnly || len(ann.Accounts) != 1 || !people[1].ProviderPending ||
+		people[2].ProviderPending {
 		t.Error(requestsJSON(p))
 	}
 }
@@ -137,7 +141,8 @@ func TestKeycloak_keepsProviderOnlyWhenMergingRows(t *testing.T) {
 func TestKeycloak_tableDoesNotActivateADisabledUser(t *testing.T) {
 	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,owner\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
-	if people := p.Organizations[0].People; len(people) != 1 || !strings.Contains(string(people[0].Resource), `"active":false`) {
+	if people := p.Organizations[0].People; len(people) != 1 ||
+		!strings.Contains(string(people[0].Resource), `"active":false`) {
 		t.Errorf("the requests are %s", requestsJSON(p))
 	}
 }
@@ -146,7 +151,8 @@ func TestKeycloak_disabledUserDeactivatesTableRowButKeepsItsData(t *testing.T) {
 	p := mustRead(t, acme, "id,email,name\n1,ann@acme.example,Annika\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	person := p.Organizations[0].People[0]
-	if resource := string(person.Resource); !strings.Contains(resource, `"active":false`) || !strings.Contains(resource, "Annika") || !person.ProviderOnly {
+	if resource := string(person.Resource); !strings.Contains(resource, `"active":false`) ||
+		!strings.Contains(resource, "Annika") || !person.ProviderOnly {
 		t.Errorf("the requests are %s", requestsJSON(p))
 	}
 }

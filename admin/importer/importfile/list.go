@@ -48,7 +48,9 @@ func splitCell(cell string) (elements []string) {
 // parsePostgresArray returns the non-NULL elements of a PostgreSQL array of any dimension.
 func parsePostgresArray(cell string) (elements []string) {
 	var element strings.Builder
-	quoted, escaped, literal := false, false, false
+	quoted := false
+	escaped := false
+	literal := false
 	for _, r := range cell {
 		switch {
 		case escaped:

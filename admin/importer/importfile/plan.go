@@ -56,7 +56,8 @@ type Source struct {
 // Finding describes something that is not imported, and why.
 type Finding struct {
 	Source
-	Refused bool   `json:"refused"` // true if the whole row was rejected; false for part of a row, or data that is never imported
+	// true if the whole row was rejected; false for part of a row, or data that is never imported
+	Refused bool   `json:"refused"`
 	Why     string `json:"why"`
 }
 
@@ -100,7 +101,9 @@ type matchKey struct{ field, value string }
 // Read parses files in any supported format, which it detects from their content. It returns an error if a file cannot
 // be imported at all. Problems with individual rows are reported in Plan.Findings.
 func Read(files []File, options Options) (*Plan, error) {
-	p := &Plan{options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool)}
+	p := &Plan{
+		options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool),
+	}
 	var realms keycloak
 	var lists scimLists
 	for _, file := range files {
@@ -182,14 +185,16 @@ func (p *Plan) defaultOrganization() (*Organization, error) {
 // isKnownAs reports whether name is consistent with the name that earlier rows gave the organization.
 func (o *Organization) isKnownAs(name string) bool {
 	name = directory.Fold(name)
-	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) || o.New != nil && name == directory.Fold(o.New.Name)
+	return name == "" || o.KnownAs == "" || name == directory.Fold(o.KnownAs) ||
+		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
 // checkOrganization rejects a row whose organization name and organization ID belong to two different organizations in
 // earlier rows.
 func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
-	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) && conflicts(byName.ReferenceID, named.ReferenceID) {
+	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
+		conflicts(byName.ReferenceID, named.ReferenceID) {
 		return fmt.Errorf("%s has the same organization with a different ID, and %s uses this ID for a different organization", byName.Where, byID.Where)
 	}
 	return nil
@@ -207,12 +212,16 @@ func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization)
 		return o
 	}
 	if o := p.known[byName]; o != nil && named.KnownAs != "" && !conflicts(o.ReferenceID, named.ReferenceID) {
-		o.ReferenceID, o.New, o.IgnoreNames = cmp.Or(o.ReferenceID, named.ReferenceID), cmp.Or(o.New, named.New), o.IgnoreNames || named.IgnoreNames
+		o.ReferenceID, o.New, o.IgnoreNames = cmp.Or(o.ReferenceID,
+			named.ReferenceID), cmp.Or(o.New, named.New), o.IgnoreNames || named.IgnoreNames
 		p.known[byID] = cmp.Or(p.known[byID], o)
 		return o
 	}
 	o := &Organization{
-		Source: Source{where, cmp.Or(named.KnownAs, named.ReferenceID)}, ImportOrganization: named, teams: make(map[matchKey]int), people: make(map[matchKey]*Person),
+		Source:             Source{where, cmp.Or(named.KnownAs, named.ReferenceID)},
+		ImportOrganization: named,
+		teams:              make(map[matchKey]int),
+		people:             make(map[matchKey]*Person),
 	}
 	if newOrg := o.New; newOrg != nil {
 		for slug, n := newOrg.Slug, 2; p.slugs[newOrg.Slug]; n++ {
@@ -265,7 +274,8 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		return nil, errTooLarge
 	}
 	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
-	if next.isUnverified() && next.name != "" { // An unverified address must not match another row, unless neither row has an ID.
+	if next.isUnverified() && next.name != "" {
+		// An unverified address must not match another row, unless neither row has an ID.
 		keys = keys[:len(keys)-1]
 		if len(keys) == 0 {
 			keys = []matchKey{{"unverified name", next.name}}
@@ -276,11 +286,14 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 		other := o.people[k]
 		switch {
 		case other == nil:
-		case conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) || match != nil && match != other:
-			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Where, strings.Replace(k.field, "name", "address", 1))
+		case conflicts(other.ReferenceID, next.ReferenceID) || conflicts(other.SCIMID, next.SCIMID) ||
+			match != nil && match != other:
+			return nil, fmt.Errorf("%s has the same %s but a different ID", other.Where,
+				strings.Replace(k.field, "name", "address", 1))
 		case conflicts(other.name, next.name) && (other.SCIMID == "") == (next.SCIMID == ""):
 			return nil, fmt.Errorf("%s has the same ID but a different email address", other.Where)
-		case other.name != "" && next.name != "" && other.inactive != next.inactive && (other.SCIMID == "") == (next.SCIMID == ""):
+		case other.name != "" && next.name != "" && other.inactive != next.inactive &&
+			(other.SCIMID == "") == (next.SCIMID == ""):
 			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
 			return nil, fmt.Errorf("%s is the same user, but only one of the two is active; a new user is imported as inactive", other.Where)
@@ -291,14 +304,19 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	switch {
 	case match == nil:
 		match, o.People = next, append(o.People, next)
-	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""): // the identity provider's data takes precedence
-		match.Source, match.Resource, match.name, match.inactive = next.Source, next.Resource, next.name, next.inactive
+	case next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != ""):
+		// the identity provider's data takes precedence
+		match.Source = next.Source
+		match.Resource = next.Resource
+		match.name = next.name
+		match.inactive = next.inactive
 		match.KeepAttributes = next.KeepAttributes
 	}
 	if match != next {
 		match.merge(next)
 	}
-	match.ID, match.ReferenceID, match.SCIMID = cmp.Or(match.ID, next.ID), cmp.Or(match.ReferenceID, next.ReferenceID), cmp.Or(match.SCIMID, next.SCIMID)
+	match.ID, match.ReferenceID, match.SCIMID = cmp.Or(match.ID, next.ID), cmp.Or(match.ReferenceID,
+		next.ReferenceID), cmp.Or(match.SCIMID, next.SCIMID)
 	for _, k := range keys {
 		o.people[k] = match
 	}
@@ -324,7 +342,8 @@ func (p *Person) mergeRestrictions(other *Person) {
 	if other.isUnverified() {
 		p.EmailUnverified = other.EmailUnverified
 	}
-	p.ProviderOnly, p.ProviderPending = p.ProviderOnly || other.ProviderOnly, p.ProviderPending || other.ProviderPending
+	p.ProviderOnly = p.ProviderOnly || other.ProviderOnly
+	p.ProviderPending = p.ProviderPending || other.ProviderPending
 }
 
 // deactivate marks the person as inactive and preserves their other attributes.
@@ -364,7 +383,8 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 	if len(next.Resource) > maxResourceBytes {
 		return 0, errTooLarge
 	}
-	keys, index := matchKeys(next.ReferenceID, next.SCIMID, next.name), len(o.Teams)
+	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
+	index := len(o.Teams)
 	for _, k := range keys {
 		i, known := o.teams[k]
 		if !known || k.field == "name" && conflicts(o.Teams[i].SCIMID, next.SCIMID) {
@@ -381,7 +401,9 @@ func (o *Organization) addTeam(next *Team) (int, error) {
 	}
 	match := o.Teams[index]
 	if next.name != "" && (match.name == "" || match.SCIMID == "" && next.SCIMID != "") {
-		match.Source, match.Resource, match.name = next.Source, next.Resource, next.name
+		match.Source = next.Source
+		match.Resource = next.Resource
+		match.name = next.name
 	}
 	match.ReferenceID, match.SCIMID = cmp.Or(match.ReferenceID, next.ReferenceID), cmp.Or(match.SCIMID, next.SCIMID)
 	for _, k := range keys {
@@ -396,13 +418,16 @@ func (o *Organization) addConnection(next *Connection) {
 		if other.Issuer == next.Issuer && other.ClientID == next.ClientID {
 			other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
 			for _, domain := range next.Domains {
-				other.Domains, other.JustInTime = appendUnique(other.Domains, domain), other.JustInTime && next.JustInTime
+				other.Domains = appendUnique(other.Domains, domain)
+				other.JustInTime = other.JustInTime && next.JustInTime
 			}
 			return
 		}
 	}
 	// The API rejects null lists and empty enum values.
-	next.Scopes, next.ACRValues, next.Domains = append([]string{}, next.Scopes...), []string{}, append([]string{}, next.Domains...)
-	next.AuthMethod, next.ResponseMode = cmp.Or(next.AuthMethod, string(directory.AuthBasic)), "query"
+	next.Scopes, next.ACRValues, next.Domains = append([]string{}, next.Scopes...), []string{}, append([]string{},
+		next.Domains...)
+	next.AuthMethod = cmp.Or(next.AuthMethod, string(directory.AuthBasic))
+	next.ResponseMode = "query"
 	o.Connections = append(o.Connections, next)
 }

@@ -52,7 +52,8 @@ func encodeUTF16(text string) string {
 func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 	const clean = "id,email,name,active,teams\n007,zoe@acme.example,Zoë Müller,true,A|B\n8,bob@acme.example,Bob,false,\n"
 	want := requestsJSON(mustRead(t, acme, clean))
-	if !strings.Contains(want, `"reference_id":"007"`) || !strings.Contains(want, `"displayName":"Zoë Müller"`) || !strings.Contains(want, `"active":false`) {
+	if !strings.Contains(want, `"reference_id":"007"`) || !strings.Contains(want, `"displayName":"Zoë Müller"`) ||
+		!strings.Contains(want, `"active":false`) {
 		t.Fatal(want)
 	}
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(clean) }
@@ -75,7 +76,8 @@ func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 		}
 	}
 	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact", "title": ""}}
-	if got := requestsJSON(mustRead(t, options, with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
+	if got := requestsJSON(mustRead(t, options,
+		with("email", "contact", "teams", "teams,title", "A|B", "A|B,Dr"))); got != want {
 		t.Errorf("with mapped columns:\n%s", got)
 	}
 }
@@ -101,7 +103,8 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 		strings.Repeat("x", 129) + ",,1,": "at most 128",
 	} {
 		p := mustRead(t, acme, "id,email,active\n1,a@a.example,1\n"+row+"\n")
-		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Where != "f:3" || !strings.Contains(p.Findings[0].Why, want) ||
+		if len(p.Findings) != 1 || !p.Findings[0].Refused || p.Findings[0].Where != "f:3" ||
+			!strings.Contains(p.Findings[0].Why, want) ||
 			len(p.Organizations[0].People) != 1 {
 			t.Errorf("%s: %+v, want %q", row, p.Findings, want)
 		}
@@ -117,7 +120,8 @@ func TestTable_spreadsheetErrorsDoNotBecomeTeams(t *testing.T) {
 
 func TestTable_reportsMissingMappedColumn(t *testing.T) {
 	options := Options{Organization: "acme", Columns: map[string]string{"email": "Contact"}}
-	if _, err := tryRead(options, "id,email,team\n1,a@a.example,A\n"); err == nil || !strings.Contains(err.Error(), "--column email=Contact: no table") {
+	if _, err := tryRead(options, "id,email,team\n1,a@a.example,A\n"); err == nil ||
+		!strings.Contains(err.Error(), "--column email=Contact: no table") {
 		t.Error(err)
 	}
 	mustRead(t, options, "id,contact\n1,a@a.example\n", "id,team\n1,A\n")
@@ -126,7 +130,8 @@ func TestTable_reportsMissingMappedColumn(t *testing.T) {
 func TestSCIMLists_acceptsPlainArrays(t *testing.T) {
 	const users = `[{"id":"1","userName":"a"},{"id":"2","userName":"b"}]`
 	p := mustRead(t, acme, users, `[{"id":"1","displayName":"G"}]`)
-	if where := p.Organizations[0].People[1].Where; where != "f:#2" || len(p.Findings) != 1 || !strings.Contains(p.Findings[0].Why, "come empty") {
+	if where := p.Organizations[0].People[1].Where; where != "f:#2" || len(p.Findings) != 1 ||
+		!strings.Contains(p.Findings[0].Why, "come empty") {
 		t.Errorf("the second user is at %s: %+v", where, p.Findings)
 	}
 	if p = mustRead(t, acme, users, `[{"id":"1","displayName":"G","members":[]}]`); len(p.Findings) != 0 {
@@ -169,20 +174,24 @@ const (
 func TestKeycloak_importsRealm(t *testing.T) {
 	p := mustRead(t, Options{}, sampleRealm)
 	o, sent := p.Organizations[0], requestsJSON(p)
-	if c := o.Connections[0]; o.New.Slug != "buro-1" || c.Issuer != "https://k.example/realms/k" || c.ClientSecret != "" || fmt.Sprint(c.Scopes) != "[groups]" {
+	if c := o.Connections[0]; o.New.Slug != "buro-1" || c.Issuer != "https://k.example/realms/k" ||
+		c.ClientSecret != "" || fmt.Sprint(c.Scopes) != "[groups]" {
 		t.Errorf("%+v with %+v", o.New, c)
 	}
-	if len(o.People) != 1 || len(o.People[0].In) != 2 || !o.People[0].ProviderOnly || !strings.Contains(sent, `"locale":"de"`) || strings.Contains(sent, "hush") {
+	if len(o.People) != 1 || len(o.People[0].In) != 2 || !o.People[0].ProviderOnly ||
+		!strings.Contains(sent, `"locale":"de"`) || strings.Contains(sent, "hush") {
 		t.Error(sent)
 	}
-	if findings := fmt.Sprint(p.Findings); !strings.Contains(findings, "github") || !strings.Contains(findings, "bob} true it belongs to no organization") {
+	if findings := fmt.Sprint(p.Findings); !strings.Contains(findings, "github") ||
+		!strings.Contains(findings, "bob} true it belongs to no organization") {
 		t.Error(findings)
 	}
 }
 
 func TestSCIMLists_importsConcatenatedPages(t *testing.T) {
 	p := mustRead(t, Options{Organization: "acme", SCIMReferences: true}, sampleSCIMList)
-	if sent := requestsJSON(p); !strings.Contains(sent, `{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
+	if sent := requestsJSON(p); !strings.Contains(sent,
+		`{"reference_id":"1","scim_id":"1","resource":{"userName":"a"},"in":[{"team":0}]}`) {
 		t.Error(sent)
 	}
 	if len(p.Findings) != 1 || p.Findings[0].Where != "f:#2" {
@@ -213,8 +222,12 @@ func TestParts_bounded(t *testing.T) {
 // FuzzRead checks that every part of a parsed plan can be marshaled and refers only to teams in that part. The seeds
 // cover all formats.
 func FuzzRead(f *testing.F) {
-	for _, seed := range []string{sampleRealm, sampleSCIMList, "sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
-		realmWith(`"config":{"issuer":"https://idp.example"}`, standardFlows), "email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n"} {
+	for _, seed := range []string{
+		sampleRealm, sampleSCIMList,
+		"sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
+		realmWith(`"config":{"issuer":"https://idp.example"}`, standardFlows),
+		"email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, content string) {

@@ -37,7 +37,8 @@ func (f *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	if userName == "" {
 		return p
 	}
-	user := nonEmptyObject("userName", userName, "externalId", f.externalID, "displayName", f.name, "title", f.title, "locale", f.locale, "timezone", f.timeZone)
+	user := nonEmptyObject("userName", userName, "externalId", f.externalID, "displayName", f.name, "title", f.title,
+		"locale", f.locale, "timezone", f.timeZone)
 	user["schemas"], user["active"] = []string{userSchema}, !f.inactive
 	if f.email != "" {
 		user["emails"] = []object{{"value": f.email, "type": "work", "primary": true}}
@@ -45,7 +46,8 @@ func (f *profile) toPerson(source Source, ids api.ImportPerson) *Person {
 	if name := nonEmptyObject("givenName", f.givenName, "familyName", f.familyName); len(name) > 0 {
 		user["name"] = name
 	}
-	enterprise := nonEmptyObject("department", f.department, "division", f.division, "costCenter", f.costCenter, "employeeNumber", f.employeeNumber)
+	enterprise := nonEmptyObject("department", f.department, "division", f.division, "costCenter", f.costCenter,
+		"employeeNumber", f.employeeNumber)
 	if len(enterprise) > 0 {
 		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise
 	}

@@ -14,7 +14,10 @@ import (
 )
 
 func (r *row) source() Source {
-	return Source{r.where, directory.Truncate(cmp.Or(r.get("email"), r.get("user_name"), r.get("id"), r.get("team"), r.get("organization")), 254)}
+	return Source{
+		r.where, directory.Truncate(cmp.Or(r.get("email"), r.get("user_name"), r.get("id"), r.get("team"),
+			r.get("organization")), 254),
+	}
 }
 
 // name returns the value of a human-readable field, normalized to a single line.
@@ -39,10 +42,15 @@ func (r *row) checkCells() error {
 	var problems []string
 	for field := range r.columns {
 		switch cell := r.get(field); {
-		case spreadsheetError.MatchString(cell) || field == "teams" && slices.ContainsFunc(parseList(cell), spreadsheetError.MatchString):
-			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" is a spreadsheet error, not a value; fix the formula or clear the cell")
+		case spreadsheetError.MatchString(cell) ||
+			field == "teams" && slices.ContainsFunc(parseList(cell), spreadsheetError.MatchString):
+			problems = append(problems,
+				field+" "+directory.Truncate(cell, 40)+
+					" is a spreadsheet error, not a value; fix the formula or clear the cell")
 		case typeName.MatchString(cell):
-			problems = append(problems, field+" "+directory.Truncate(cell, 40)+" is a type name, not a value; export again with the values joined by semicolons")
+			problems = append(problems,
+				field+" "+directory.Truncate(cell, 40)+
+					" is a type name, not a value; export again with the values joined by semicolons")
 		}
 	}
 	if len(problems) > 0 {
@@ -54,7 +62,9 @@ func (r *row) checkCells() error {
 // checkIDs rejects invalid IDs, and IDs that a spreadsheet has reformatted and that could therefore match another
 // user's row.
 func (r *row) checkIDs() error {
-	for _, field := range []string{"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization"} {
+	for _, field := range []string{
+		"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization",
+	} {
 		if id := r.get(field); reformattedNumber.MatchString(id) {
 			return fmt.Errorf("%s %s is a number that a spreadsheet has changed; export again with the column formatted as text", field, id)
 		}
@@ -92,7 +102,8 @@ func (p *Plan) addRow(r *row) error {
 	account := api.ImportAccount{Issuer: r.get("issuer"), ClientID: r.get("client_id"), Subject: r.get("subject")}
 	if account.Issuer != "" {
 		o.addConnection(&Connection{Source{r.where, account.Issuer}, api.NewConnection{
-			Registration: api.Registration{Issuer: account.Issuer, ClientID: account.ClientID}, ClientSecret: api.Secret(r.get("client_secret")),
+			Registration: api.Registration{Issuer: account.Issuer, ClientID: account.ClientID},
+			ClientSecret: api.Secret(r.get("client_secret")),
 		}})
 	}
 	if person != nil {
@@ -103,7 +114,8 @@ func (p *Plan) addRow(r *row) error {
 			person.Roles = appendUnique(person.Roles, parseRole(role))
 		}
 		if account.Issuer != "" && account.Subject != "" {
-			person.Accounts, person.ProviderOnly = appendUnique(person.Accounts, account), true
+			person.Accounts = appendUnique(person.Accounts, account)
+			person.ProviderOnly = true
 		}
 	}
 	p.addTeams(r, o, person)
@@ -112,7 +124,8 @@ func (p *Plan) addRow(r *row) error {
 
 func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	var teams []*Team
-	if ids := (api.ImportTeam{ReferenceID: r.get("team_id"), SCIMID: r.get("team_scim_id")}); r.name("team")+ids.ReferenceID+ids.SCIMID != "" {
+	if ids := (api.ImportTeam{ReferenceID: r.get("team_id"), SCIMID: r.get("team_scim_id")}); r.name("team")+
+		ids.ReferenceID+ids.SCIMID != "" {
 		teams = append(teams, newTeam(r.where, r.name("team"), ids))
 	}
 	for _, name := range parseList(r.get("teams")) {
@@ -120,7 +133,9 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 	}
 	role := parseRole(r.get("team_role"))
 	if !directory.RoleID(role).IsTeamRole() {
-		p.addNote(r.source(), fmt.Sprintf("skipped the team role %q: teams support only the roles member and administrator", directory.Truncate(role, 63)))
+		p.addNote(r.source(),
+			fmt.Sprintf("skipped the team role %q: teams support only the roles member and administrator",
+				directory.Truncate(role, 63)))
 		role = string(directory.RoleMember)
 	}
 	for _, team := range teams {
@@ -138,8 +153,15 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
 	f := profile{
-		name: r.name("name"), givenName: r.name("given_name"), familyName: r.name("family_name"), title: r.name("title"), locale: r.get("locale"),
-		timeZone: r.get("time_zone"), department: r.name("department"), division: r.name("division"), costCenter: r.get("cost_center"),
+		name:           r.name("name"),
+		givenName:      r.name("given_name"),
+		familyName:     r.name("family_name"),
+		title:          r.name("title"),
+		locale:         r.get("locale"),
+		timeZone:       r.get("time_zone"),
+		department:     r.name("department"),
+		division:       r.name("division"),
+		costCenter:     r.get("cost_center"),
 		employeeNumber: r.get("employee_number"),
 	}
 	address := r.get("email")
@@ -230,6 +252,8 @@ func (r *row) addEndpoint(o *Organization) (err error) {
 	if conflicts(o.SCIM.Path, endpoint.Path) || conflicts(o.SCIM.TokenSHA256, endpoint.TokenSHA256) {
 		return errors.New("an earlier row has a different SCIM path or token for this organization")
 	}
-	o.SCIM = api.ImportSCIM{Path: cmp.Or(o.SCIM.Path, endpoint.Path), TokenSHA256: cmp.Or(o.SCIM.TokenSHA256, endpoint.TokenSHA256)}
+	o.SCIM = api.ImportSCIM{
+		Path: cmp.Or(o.SCIM.Path, endpoint.Path), TokenSHA256: cmp.Or(o.SCIM.TokenSHA256, endpoint.TokenSHA256),
+	}
 	return nil
 }

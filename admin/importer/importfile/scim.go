@@ -69,7 +69,8 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 	case list.Resources != nil:
 	case list.TotalResults != nil && *list.TotalResults < max(list.StartIndex, 1): // A page without results may omit Resources.
 	case list.ID != nil && isResource(document):
-		list.Resources, list.StartIndex = []json.RawMessage{document}, position
+		list.Resources = []json.RawMessage{document}
+		list.StartIndex = position
 	default:
 		return errors.New("the file is neither a Keycloak realm nor a SCIM ListResponse or resource; export the realm with kc.sh, or save the data as CSV")
 	}
@@ -190,7 +191,8 @@ func (l *scimLists) addTo(p *Plan) error {
 	}
 	l.addMembers(o)
 	if len(l.groups) > 0 && !slices.ContainsFunc(slices.Concat(l.groups, l.users), (*scimResource).hasMembershipAttribute) {
-		p.addNote(Source{Where: l.groups[0].where}, "the groups are imported without members, because no group lists members and no user lists groups; save the lists without excludedAttributes (lists from domicile org export never include memberships)")
+		p.addNote(Source{Where: l.groups[0].where},
+			"the groups are imported without members, because no group lists members and no user lists groups; save the lists without excludedAttributes (lists from domicile org export never include memberships)")
 	}
 	return errors.Join(l.checkComplete("users", l.users, l.totals[false]), l.checkComplete("groups", l.groups, l.totals[true]))
 }
@@ -203,7 +205,8 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 		ids[r.ID] = true
 	}
 	if len(ids)+len(l.unreadable) < total {
-		return fmt.Errorf("the lists contain only %d %s of %d (totalResults); save the remaining pages too", len(ids), kind, total)
+		return fmt.Errorf("the lists contain only %d %s of %d (totalResults); save the remaining pages too", len(ids),
+			kind, total)
 	}
 	return nil
 }
@@ -216,7 +219,9 @@ func (l *scimLists) addMembers(o *Organization) {
 		return index
 	}
 	user := func(where string, id scimID) *Person {
-		person, _ := o.addPerson(&Person{Source: Source{where, "member " + string(id)}, ImportPerson: api.ImportPerson{SCIMID: string(id)}})
+		person, _ := o.addPerson(&Person{
+			Source: Source{where, "member " + string(id)}, ImportPerson: api.ImportPerson{SCIMID: string(id)},
+		})
 		return person
 	}
 	for _, r := range l.groups {
@@ -226,7 +231,8 @@ func (l *scimLists) addMembers(o *Organization) {
 			_, isGroup := o.teams[id]
 			switch memberType := strings.ToLower(member.Type); {
 			case member.Value == "":
-			case memberType == "group" || strings.Contains(member.Ref, "Groups/") || memberType != "user" && isGroup && o.people[id] == nil:
+			case memberType == "group" || strings.Contains(member.Ref, "Groups/") ||
+				memberType != "user" && isGroup && o.people[id] == nil:
 				team := o.Teams[group(r.where, member.Value)]
 				team.In = appendUnique(team.In, membership)
 			default:
@@ -238,7 +244,8 @@ func (l *scimLists) addMembers(o *Organization) {
 	for _, r := range l.users {
 		for _, link := range r.Groups {
 			index, listed := o.teams[matchKey{"SCIM id", string(link.Value)}]
-			if person := o.people[matchKey{"SCIM id", string(r.ID)}]; listed && person != nil && !strings.EqualFold(link.Type, "indirect") {
+			if person := o.people[matchKey{"SCIM id", string(r.ID)}]; listed && person != nil &&
+				!strings.EqualFold(link.Type, "indirect") {
 				person.In = appendUnique(person.In, api.ImportPlace{Team: index})
 			}
 		}

@@ -102,7 +102,8 @@ func (p *Plan) decode(file File) ([]byte, error) {
 		}
 		decoded = append(decoded, line...)
 	}
-	p.addNote(Source{Where: file.Name}, "the file is not UTF-8 and was read as Windows-1252; if names look wrong, save it as UTF-8")
+	p.addNote(Source{Where: file.Name},
+		"the file is not UTF-8 and was read as Windows-1252; if names look wrong, save it as UTF-8")
 	return decoded, nil
 }
 
@@ -194,7 +195,9 @@ const maxTitleRows = 20
 
 func newReader(content []byte, separator rune) *csv.Reader {
 	r := csv.NewReader(bytes.NewReader(content))
-	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
+	r.Comma = separator
+	r.FieldsPerRecord = -1
+	r.TrimLeadingSpace = separator != '\t'
 	return r
 }
 
@@ -249,10 +252,12 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, csv.ErrBareQuote):
-			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)}, errors.New("a cell that contains a quotation mark must be enclosed in quotation marks"))
+			p.reject(Source{Where: fmt.Sprint(t.file, ":", parseErr.StartLine)},
+				errors.New("a cell that contains a quotation mark must be enclosed in quotation marks"))
 			continue
 		case parseErr != nil: // the malformed cell may have consumed the following rows
-			return fmt.Errorf("line %d has a quotation mark that is not closed, or text after a closing quotation mark", parseErr.StartLine)
+			return fmt.Errorf("line %d has a quotation mark that is not closed, or text after a closing quotation mark",
+				parseErr.StartLine)
 		case err != nil:
 			return err
 		}
@@ -261,7 +266,8 @@ func (p *Plan) readRows(t *table, r *csv.Reader) error {
 		switch {
 		case t.shouldSkip(cells):
 		case len(cells) > len(t.header) && slices.ContainsFunc(cells[len(t.header):], hasText):
-			p.reject(next.source(), errors.New("the row has more cells than the header; enclose cells that contain a separator in quotation marks"))
+			p.reject(next.source(),
+				errors.New("the row has more cells than the header; enclose cells that contain a separator in quotation marks"))
 		default:
 			if err := p.addRow(next); err != nil {
 				p.reject(next.source(), err)

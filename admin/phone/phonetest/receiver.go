@@ -27,7 +27,8 @@ func Receiver(secret string, handle func(phone.Message)) http.Handler {
 		_, _ = io.WriteString(mac, r.Header.Get("webhook-id")+"."+r.Header.Get("webhook-timestamp")+"."+string(body))
 		want := "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
 		timestamp, _ := strconv.ParseInt(r.Header.Get("webhook-timestamp"), 10, 64)
-		if !hmac.Equal([]byte(want), []byte(r.Header.Get("webhook-signature"))) || time.Since(time.Unix(timestamp, 0)).Abs() > 5*time.Minute {
+		if !hmac.Equal([]byte(want), []byte(r.Header.Get("webhook-signature"))) ||
+			time.Since(time.Unix(timestamp, 0)).Abs() > 5*time.Minute {
 			http.Error(w, "invalid signature", http.StatusUnauthorized)
 			return
 		}

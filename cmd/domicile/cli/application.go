@@ -12,9 +12,11 @@ func newAppCommand() *cobra.Command {
 		target: t, columns: "NAME name, REDIRECT URIS redirect_uris, PUBLIC public, ROTATING rotating, CREATED created_at, CLIENT ID id",
 		emptyText: "No applications.", firstRows: "client id, client secret, issuer",
 	}
-	rotate := newShowCommand(n, "rotate-secret", do.RotateApplicationSecret, "Generate a new secret for an application and show it once")
+	rotate := newShowCommand(n, "rotate-secret", do.RotateApplicationSecret,
+		"Generate a new secret for an application and show it once")
 	rotate.Long = "Generates a new secret for an application. The previous secret stays valid, so that you can update the application\nwithout downtime. Afterwards, run rotate-secret --finish to revoke the previous secret."
-	finish, run := rotate.Flags().Bool("finish", false, "revoke the previous secret"), rotate.RunE
+	finish := rotate.Flags().Bool("finish", false, "revoke the previous secret")
+	run := rotate.RunE
 	rotate.RunE = func(cmd *cobra.Command, args []string) error {
 		if *finish {
 			return n.show(cmd, do.FinishApplicationRotation.Spec, args, nil)

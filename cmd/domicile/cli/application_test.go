@@ -22,7 +22,8 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 	if created.Secret == "" || created.Issuer != "https://us.example.com/oidc" {
 		t.Fatalf("created application: %+v", created)
 	}
-	if list := s.run("app", "list"); strings.Contains(list, string(created.Secret)) || !strings.Contains(list, "Billing  https://billing.example/callback") {
+	if list := s.run("app", "list"); strings.Contains(list, string(created.Secret)) ||
+		!strings.Contains(list, "Billing  https://billing.example/callback") {
 		t.Fatalf("unexpected list output:\n%s", list)
 	}
 	s.runJSON(&changed, "app", "update", created.ID, "--backchannel-logout-uri", "https://billing.example/logout")
@@ -30,7 +31,8 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 		t.Fatalf("update changed fields that were not specified: %+v", changed)
 	}
 	s.runJSON(&changed, "app", "update", created.ID, "--post-logout-uri", "https://new.example/")
-	if help := s.run("app", "update", "--help"); !slices.Equal(changed.LogoutURIs, []string{"https://new.example/"}) || !strings.Contains(help, "replaces those that are there") {
+	if help := s.run("app", "update", "--help"); !slices.Equal(changed.LogoutURIs, []string{"https://new.example/"}) ||
+		!strings.Contains(help, "replaces those that are there") {
 		t.Fatalf("logout URIs are %q, want them replaced as the help describes:\n%s", changed.LogoutURIs, help)
 	}
 	s.expectError(1, "initiate_login_uri", "app", "update", created.ID, "--default")
@@ -44,10 +46,12 @@ func TestApp_createsUpdatesRotatesAndDeletes(t *testing.T) {
 		t.Fatalf("after rotate-secret: %+v", rotated)
 	}
 	s.expectError(1, "is not finished", "app", "rotate-secret", created.ID)
-	if out := s.run("app", "rotate-secret", created.ID, "--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
+	if out := s.run("app", "rotate-secret", created.ID,
+		"--finish"); !regexp.MustCompile(`rotating +no`).MatchString(out) || strings.Contains(out, "client secret") {
 		t.Fatalf("output of rotate-secret --finish:\n%s", out)
 	}
-	if out := s.run("app", "get", created.ID); !strings.Contains(out, "https://billing.example/logout") || strings.Contains(out, "client secret") {
+	if out := s.run("app", "get", created.ID); !strings.Contains(out, "https://billing.example/logout") ||
+		strings.Contains(out, "client secret") {
 		t.Fatalf("output of app get:\n%s", out)
 	}
 	s.run("app", "delete", created.ID)

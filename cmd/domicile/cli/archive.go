@@ -51,7 +51,9 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 }
 
 // callForOrganization runs an API operation on the organization with the given ID.
-func callForOrganization[In, Out any](ctx context.Context, c *client, o api.Operation[In, Out], id string, in any) (out Out, err error) {
+func callForOrganization[In, Out any](
+	ctx context.Context, c *client, o api.Operation[In, Out], id string, in any,
+) (out Out, err error) {
 	method, path, _ := strings.Cut(o.Endpoint(url.PathEscape(id), url.PathEscape(id)), " ")
 	err = c.call(ctx, method, path, in, &out)
 	return out, err

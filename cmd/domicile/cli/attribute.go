@@ -10,7 +10,9 @@ import (
 
 func newOrgAttributesCommand(t *target) *cobra.Command {
 	n := resource[api.Attribute]{
-		target: t, columns: "ATTRIBUTE name, WITHHELD withheld, LISTED FOR", computed: map[string]func(*api.Attribute) string{"LISTED FOR": formatRecipients},
+		target:   t,
+		columns:  "ATTRIBUTE name, WITHHELD withheld, LISTED FOR",
+		computed: map[string]func(*api.Attribute) string{"LISTED FOR": formatRecipients},
 	}
 	cmd := newListCommand(n, "attributes", api.Do.ListAttributes, "")
 	cmd.Example = "domicile org attributes acme\ndomicile org update acme --withhold manager,employee_number"

@@ -23,7 +23,8 @@ const noBackups = "No backups yet."
 func newBackupCommand() *cobra.Command {
 	t := new(target)
 	return newCommandGroup("backup", "Manage encrypted backups of a region", t,
-		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t), newBackupVerifyCommand(t),
+		newBackupCreateCommand(t), newBackupNowCommand(t), newBackupListCommand(t), newBackupGetCommand(t),
+		newBackupVerifyCommand(t),
 		newShowCommand(resource[api.LastBackup]{target: t, extraRows: warningRows}, "last", api.Do.GetLastBackup,
 			"Show the time, creator and size of the region's last backup"),
 		newBackupProbeCommand(t), newBackupStartOverCommand(t))
@@ -46,7 +47,8 @@ func warningRows(last *api.LastBackup) (rows [][]string) {
 func newBackupListCommand(t *target) *cobra.Command {
 	n := resource[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", emptyText: noBackups}
 	cmd := newListCommand(n, "list", api.Do.ListBackups, "List the region's scheduled backups, newest first")
-	cmd.Long = cmd.Short + ". With --config, the command reads the backup location directly,\nwhich works even if the region is down, and also shows what each backup contains."
+	cmd.Long = cmd.Short +
+		". With --config, the command reads the backup location directly,\nwhich works even if the region is down, and also shows what each backup contains."
 	file := cmd.Flags().String("config", "", configUsage)
 	listFromRegion := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -105,7 +107,9 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 }
 
 // downloadBackup writes a backup of the region to w. If ring is not nil, it verifies the backup while downloading it.
-func (c *client) downloadBackup(ctx context.Context, w io.Writer, ring *seal.Keyring) (size int64, summary *storage.BackupSummary, err error) {
+func (c *client) downloadBackup(
+	ctx context.Context, w io.Writer, ring *seal.Keyring,
+) (size int64, summary *storage.BackupSummary, err error) {
 	body, err := c.open(ctx, api.Do.GetBackup.Path)
 	if err != nil {
 		return 0, nil, err
@@ -143,8 +147,10 @@ func (c *countingReader) Read(p []byte) (int, error) {
 func newBackupVerifyCommand(t *target) *cobra.Command {
 	var keyring, file string
 	cmd := &cobra.Command{
-		Use: "verify FILE|NAME|TIME|latest", Short: "Verify that a backup can be restored, and summarize its contents", Args: ValidateArgs(cobra.ExactArgs(1)),
-		Long: "Reads a whole backup and restores it into memory. This does not need a running region, but uses as much memory as\na node of the region. With --keyring, the argument is a file, or - for standard input. With --config, it selects a\nbackup in the backup location; a time selects the last backup before that time.",
+		Use:   "verify FILE|NAME|TIME|latest",
+		Short: "Verify that a backup can be restored, and summarize its contents",
+		Args:  ValidateArgs(cobra.ExactArgs(1)),
+		Long:  "Reads a whole backup and restores it into memory. This does not need a running region, but uses as much memory as\na node of the region. With --keyring, the argument is a file, or - for standard input. With --config, it selects a\nbackup in the backup location; a time selects the last backup before that time.",
 		Example: "domicile backup verify us.backup --keyring keyring.json\n" +
 			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -226,9 +232,11 @@ func (r backupReport) table() table {
 func (r ledgerReport) rows() [][]string {
 	return [][]string{
 		{"region", r.Region}, {"cluster", r.Cluster},
-		{"seq", strconv.FormatUint(r.Seq, 10)}, {"last change", r.Time.Format(time.RFC3339)}, {"key", r.Key}, {"digest", r.Digest},
+		{"seq", strconv.FormatUint(r.Seq, 10)}, {"last change", r.Time.Format(time.RFC3339)}, {"key", r.Key},
+		{"digest", r.Digest},
 		{"organizations", strconv.Itoa(r.Organizations)}, {"users", strconv.Itoa(r.Users)}, {"groups", strconv.Itoa(r.Groups)},
-		{"scim tokens", strconv.Itoa(r.Tokens)}, {"connections", strconv.Itoa(r.Connections)}, {"sessions", strconv.Itoa(r.Sessions)},
+		{"scim tokens", strconv.Itoa(r.Tokens)}, {"connections", strconv.Itoa(r.Connections)},
+		{"sessions", strconv.Itoa(r.Sessions)},
 	}
 }
 

@@ -55,7 +55,9 @@ func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup
 // read calls f with a reader for the named backup, and prints progress while f reads.
 func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupReader) error) error {
 	d := &backupReader{open: func() (io.ReadCloser, error) { return l.store.Location.Open(cmd.Context(), name) }}
-	defer showProgress(cmd.ErrOrStderr(), func() string { return fmt.Sprintf("reading %s: %s", name, formatBytes(d.offset.Load())) })()
+	defer showProgress(cmd.ErrOrStderr(), func() string {
+		return fmt.Sprintf("reading %s: %s", name, formatBytes(d.offset.Load()))
+	})()
 	defer d.close()
 	return f(d)
 }
@@ -135,7 +137,8 @@ func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
 	if err != nil {
 		return err
 	}
-	rows, tbl := []listedBackup{}, table{headers: []string{"TAKEN", "NAME", "CHANGES", "REGION FOUNDED", "NOTE"}, emptyText: noBackups}
+	rows := []listedBackup{}
+	tbl := table{headers: []string{"TAKEN", "NAME", "CHANGES", "REGION FOUNDED", "NOTE"}, emptyText: noBackups}
 	for _, e := range entries {
 		row := listedBackup{Backup: api.Backup(e.Backup), Seq: e.Header.Seq, Founded: e.Header.Founded, Kept: e.HasKeepFile}
 		var founded, note string
@@ -149,7 +152,9 @@ func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
 			note = "kept forever"
 		}
 		rows = append(rows, row)
-		tbl.rows = append(tbl.rows, []string{e.At.Format(time.RFC3339), e.Name, strconv.FormatUint(row.Seq, 10), orDash(founded), orDash(note)})
+		tbl.rows = append(tbl.rows, []string{
+			e.At.Format(time.RFC3339), e.Name, strconv.FormatUint(row.Seq, 10), orDash(founded), orDash(note),
+		})
 	}
 	return t.print(cmd.OutOrStdout(), rows, tbl)
 }
@@ -157,7 +162,9 @@ func listBackupsInLocation(cmd *cobra.Command, t *target, file string) error {
 func newBackupGetCommand(t *target) *cobra.Command {
 	var file, out string
 	cmd := &cobra.Command{
-		Use: "get NAME|TIME|latest", Short: "Copy a backup from the backup location to a file", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:     "get NAME|TIME|latest",
+		Short:   "Copy a backup from the backup location to a file",
+		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Long:    "Copies a backup from the directory or bucket in a node's configuration. This works even if the region is down.\nA time selects the last backup before that time. The backup is verified while it is copied, which uses as much\nmemory as a node, and the file is created only if the backup is valid. With --out -, the backup is written to\nstandard output; use it only if the exit status is 0.",
 		Example: "domicile backup get latest --config /etc/domicile/domicile.yaml --out us.backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -239,8 +246,10 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 	var file string
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "start-over", Short: "Allow an empty region to start despite existing backups, and keep those backups forever", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Nodes without data do not bootstrap while the backup location contains backups of their cluster. To recover the\ndata, use domicile restore. Use this command only to continue WITHOUT that data. It writes a .keep file next to\neach backup. Such backups are never deleted and no longer block bootstrapping, so waiting nodes start within\nseconds. New backups have no .keep file, so the protection applies again if all disks are lost later.",
+		Use:   "start-over",
+		Short: "Allow an empty region to start despite existing backups, and keep those backups forever",
+		Args:  ValidateArgs(cobra.NoArgs),
+		Long:  "Nodes without data do not bootstrap while the backup location contains backups of their cluster. To recover the\ndata, use domicile restore. Use this command only to continue WITHOUT that data. It writes a .keep file next to\neach backup. Such backups are never deleted and no longer block bootstrapping, so waiting nodes start within\nseconds. New backups have no .keep file, so the protection applies again if all disks are lost later.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -252,7 +261,9 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 				if err := confirmStartOver(cmd, l, backups, yes); err != nil {
 					return err
 				}
-				stop = showProgress(cmd.ErrOrStderr(), func() string { return fmt.Sprintf("marked %d of %d backups", done.Load(), len(backups)) })
+				stop = showProgress(cmd.ErrOrStderr(), func() string {
+					return fmt.Sprintf("marked %d of %d backups", done.Load(), len(backups))
+				})
 				return nil
 			}, func(n int) { done.Store(int64(n)) })
 			stop()
@@ -260,9 +271,11 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 			case err != nil:
 				return err
 			case len(kept) == 0:
-				return t.PrintResult(cmd.OutOrStdout(), "%s contains no backup that blocks an empty region; nothing was changed", l.store.Location)
+				return t.PrintResult(cmd.OutOrStdout(),
+					"%s contains no backup that blocks an empty region; nothing was changed", l.store.Location)
 			}
-			return t.PrintResult(cmd.OutOrStdout(), "all backups up to %s will be kept forever; an empty region can now start", kept[0].Name)
+			return t.PrintResult(cmd.OutOrStdout(),
+				"all backups up to %s will be kept forever; an empty region can now start", kept[0].Name)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", configUsage)
@@ -271,7 +284,8 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 }
 
 func confirmStartOver(cmd *cobra.Command, l backupLocation, backups []backup.Backup, yes bool) error {
-	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will have NONE of their data.\n", l.store.Location, len(backups), backups[0].Name)
+	cmd.PrintErrf("Backups in %s: %d (newest: %s). The new region will have NONE of their data.\n", l.store.Location,
+		len(backups), backups[0].Name)
 	switch {
 	case yes:
 		return nil

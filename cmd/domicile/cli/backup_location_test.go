@@ -45,7 +45,8 @@ func newStoppedNode(t *testing.T) *stoppedNode {
 	n.must(err)
 	for name, content := range map[string][]byte{
 		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()), "keyring.json": n.keyring.Encode(),
-		"domicile.yaml": fmt.Appendf(nil, `{region: us, regions: [{id: us, name: US, url: "http://127.0.0.1"}], dev: true, data_dir: %s/data,
+		"domicile.yaml": fmt.Appendf(nil,
+			`{region: us, regions: [{id: us, name: US, url: "http://127.0.0.1"}], dev: true, data_dir: %s/data,
 			keyring_file: %[1]s/keyring.json, backup: {to: %[1]s},
 			peer: {listen: %q, advertise: %[2]q, certificate_file: %[1]s/us-1.pem, key_file: %[1]s/us-1.key, ca_file: %[1]s/ca.pem}}`, n.dir, peer[0]),
 	} {
@@ -74,7 +75,9 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	}
 	view, err := ledger.View(n.t.Context(), state.Local())
 	n.must(err)
-	n.must(WriteFile(n.t.Context(), n.path(name), func(w io.Writer) error { return storage.WriteBackup(w, view, n.keyring, n.identity) }))
+	n.must(WriteFile(n.t.Context(), n.path(name), func(w io.Writer) error {
+		return storage.WriteBackup(w, view, n.keyring, n.identity)
+	}))
 }
 
 // expect runs a command with the node's configuration. It checks the exit status, and that the output and error message
@@ -135,7 +138,9 @@ func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 // Open function.
 func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
 	return func(p *services.Parts) {
-		p.Backups = &backup.Store{Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity, Open: open}
+		p.Backups = &backup.Store{
+			Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity, Open: open,
+		}
 	}
 }
 
@@ -145,7 +150,9 @@ func TestOrgRestore_doesNotWaitForAFailedLocation(t *testing.T) {
 	// The first retry would come after this deadline.
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Second)
 	defer cancel()
-	for _, args := range [][]string{{"org", "restore", "acme", "--from", "2030-01-01T00:00:00Z", "--dry-run"}, {"backup", "now"}, {"backup", "list"}} {
+	for _, args := range [][]string{
+		{"org", "restore", "acme", "--from", "2030-01-01T00:00:00Z", "--dry-run"}, {"backup", "now"}, {"backup", "list"},
+	} {
 		if err := s.runAt(ctx, s.url, args...); err == nil || !strings.Contains(err.Error(), "no such file or directory") {
 			t.Errorf("%q: %v", args, err)
 		}
@@ -186,7 +193,8 @@ func TestClient_printsReasonWhileRetrying(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err := s.runAndWatch(ctx, busy, "waiting: the backup is still being read", cancel, "org", "restore", "acme", "--from", "any", "--dry-run")
+	err := s.runAndWatch(ctx, busy, "waiting: the backup is still being read", cancel, "org", "restore", "acme",
+		"--from", "any", "--dry-run")
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("the command did not print why it is waiting: %v", err)
 	}
@@ -214,7 +222,8 @@ func FuzzFollowBackup(f *testing.F) {
 	f.Add(`{"size":1}` + "\n" + `{"size":2,"backup":{"name":"us.backup"}}`)
 	f.Add(`{"size":1}`)
 	f.Fuzz(func(t *testing.T, body string) {
-		if last, err := followBackup(strings.NewReader(body), io.Discard); err == nil && (last.Backup == nil || last.Error != "") {
+		if last, err := followBackup(strings.NewReader(body), io.Discard); err == nil &&
+			(last.Backup == nil || last.Error != "") {
 			t.Errorf("%q was accepted as a complete backup", body)
 		}
 	})
@@ -234,8 +243,11 @@ func TestManual_scriptListsRevocationsSinceBackup(t *testing.T) {
 		return created.ID
 	}
 	acme := create("org", "create", "acme")
-	early, token, client := create("token", "create", "acme"), create("token", "create", "acme"), create("scim-client", "create", "acme")
-	key, orgKey := create("key", "create", "--name", "Region", "--right", "people:read"), create("key", "create", "--name", "Own", "--right", "people:read", "--of", "acme")
+	early := create("token", "create", "acme")
+	token := create("token", "create", "acme")
+	client := create("scim-client", "create", "acme")
+	key := create("key", "create", "--name", "Region", "--right", "people:read")
+	orgKey := create("key", "create", "--name", "Own", "--right", "people:read", "--of", "acme")
 	s.run("token", "revoke", "acme", early)
 	since := time.Now().Add(time.Hour)
 	s.ledger.Stop(since)
@@ -262,7 +274,10 @@ func TestManual_scriptListsRevocationsSinceBackup(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		got = append(got, strings.Join(strings.Fields(line)[1:], " "))
 	}
-	want := []string{"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client, "key.deleted " + acme + " " + orgKey, "key.deleted region " + key}
+	want := []string{
+		"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client,
+		"key.deleted " + acme + " " + orgKey, "key.deleted region " + key,
+	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}

@@ -52,7 +52,8 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 
 	s.expectError(2, "--out FILE", "backup", "create")
 	s.expectError(1, "no such file", "backup", "create", "--out", filepath.Join(dir, "nowhere", "us.backup"))
-	if _, errMsg, code := s.runRaw("", "backup", "create", "--out", file, "--url", s.url, "--token-file", writeFile(t, "token", "wrong")); code != 1 {
+	if _, errMsg, code := s.runRaw("", "backup", "create", "--out", file, "--url", s.url, "--token-file",
+		writeFile(t, "token", "wrong")); code != 1 {
 		t.Errorf("backup with an invalid token: exit %d %s, want 1", code, errMsg)
 	}
 	checkOnlyFile("us.backup")

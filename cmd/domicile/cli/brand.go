@@ -18,7 +18,8 @@ func newBrandCommand() *cobra.Command {
 	return newCommandGroup("brand", "Manage the name, logo and color on an organization's pages and emails", t,
 		newShowCommand(n, "get", do.GetBrand, "Show an organization's brand"),
 		newBrandSetCommand(n),
-		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, including its logo", "Organization %s now uses the region's brand."))
+		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, including its logo",
+			"Organization %s now uses the region's brand."))
 }
 
 // logoRow returns a table row with the format and size of the logo. The image itself appears only in JSON output.
@@ -37,7 +38,9 @@ func logoRow(b *api.Brand) [][]string {
 func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
 	o := api.Do.UpdateBrand.Spec
 	cmd := &cobra.Command{
-		Use: usageLine("set", o), Short: `Update an organization's brand; only the specified fields change, and "" clears a field`, Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:     usageLine("set", o),
+		Short:   `Update an organization's brand; only the specified fields change, and "" clears a field`,
+		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: `domicile brand set acme --name "Harbour Cloud" --logo harbour.png --color 7a1fa2`,
 	}
 	fields := addFieldFlags(cmd, o.In)

@@ -14,13 +14,16 @@ func TestBrand_setsExportsAndDeletes(t *testing.T) {
 	const svg = `<svg xmlns="http://www.w3.org/2000/svg"/>`
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	set := s.run("brand", "set", "acme", "--name", "Harbour", "--color", "RGB(122, 31, 162)", "--logo", writeFile(t, "logo.png", svg))
-	if !strings.Contains(set, "#7a1fa2") || !strings.Contains(set, "image/svg+xml, 41 bytes") || strings.Contains(set, "base64") {
+	set := s.run("brand", "set", "acme", "--name", "Harbour", "--color", "RGB(122, 31, 162)", "--logo",
+		writeFile(t, "logo.png", svg))
+	if !strings.Contains(set, "#7a1fa2") || !strings.Contains(set, "image/svg+xml, 41 bytes") ||
+		strings.Contains(set, "base64") {
 		t.Errorf("output of brand set:\n%s", set)
 	}
 	out := filepath.Join(t.TempDir(), "export")
 	s.run("org", "export", "acme", "--out", out)
-	if file, err := os.ReadFile(filepath.Join(out, "brand.json")); err != nil || !strings.Contains(string(file), base64.StdEncoding.EncodeToString([]byte(svg))) {
+	if file, err := os.ReadFile(filepath.Join(out, "brand.json")); err != nil ||
+		!strings.Contains(string(file), base64.StdEncoding.EncodeToString([]byte(svg))) {
 		t.Errorf("exported brand.json lacks the logo: %s (%v)", file, err)
 	}
 	s.expectError(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
@@ -28,7 +31,8 @@ func TestBrand_setsExportsAndDeletes(t *testing.T) {
 	s.expectError(2, "download it", "brand", "set", "acme", "--logo", "https://acme.example/logo.png")
 	s.expectError(2, "say what to change", "brand", "set", "acme")
 	var brand, afterDelete api.Brand
-	if s.runJSON(&brand, "brand", "set", "acme", "--logo", ""); brand.BrandFields != (api.BrandFields{Name: "Harbour", Color: "#7a1fa2"}) {
+	if s.runJSON(&brand, "brand", "set", "acme", "--logo",
+		""); brand.BrandFields != (api.BrandFields{Name: "Harbour", Color: "#7a1fa2"}) {
 		t.Errorf("after removing the logo: %+v", brand)
 	}
 	s.run("brand", "delete", "acme", "--yes")

@@ -71,12 +71,14 @@ func (t *target) resolve() (*client, error) {
 	if t.region != "" {
 		return nil, Usagef("--region requires --dev")
 	}
-	address, file := cmp.Or(t.url, os.Getenv("DOMICILE_URL")), cmp.Or(t.tokenFile, os.Getenv("DOMICILE_TOKEN_FILE"))
+	address := cmp.Or(t.url, os.Getenv("DOMICILE_URL"))
+	file := cmp.Or(t.tokenFile, os.Getenv("DOMICILE_TOKEN_FILE"))
 	if address == "" || file == "" {
 		return nil, Usagef("specify a region with --url and --token-file (or DOMICILE_URL and DOMICILE_TOKEN_FILE), or with --dev DIR")
 	}
 	address, err := text.ParseURL(address)
-	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" || base.Scheme != "https" && base.Scheme != "http" {
+	if base, parseErr := url.Parse(address); err != nil || parseErr != nil || base.Host == "" ||
+		base.Scheme != "https" && base.Scheme != "http" {
 		return nil, Usagef("--url must be a URL such as https://us.example.com")
 	}
 	token, err := seal.ReadTokenFile(file)
@@ -112,7 +114,8 @@ func (t *target) devClient() (*client, error) {
 		}
 		known = append(known, region.ID)
 	}
-	return nil, Usagef("the development environment has no region %q; available regions: %s", t.region, strings.Join(known, ", "))
+	return nil, Usagef("the development environment has no region %q; available regions: %s", t.region,
+		strings.Join(known, ", "))
 }
 
 // client calls the administration API of one region.
@@ -135,8 +138,9 @@ func newClient(base string, token seal.Secret) *client {
 		base:  strings.TrimRight(base, "/"),
 		token: token,
 		http: &http.Client{
-			Timeout:       clientTimeout,
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // never send the token to a redirect target
+			Timeout: clientTimeout,
+			// never send the token to a redirect target
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
 }
@@ -218,7 +222,8 @@ func (c *client) withRetry(ctx context.Context, send func() error) error {
 	for deadline := start.Add(c.retryTimeout); ; {
 		err := send()
 		busy, ok := errors.AsType[*apiError](err)
-		if !ok || busy.retryAfter == 0 || time.Now().Add(busy.retryAfter).After(deadline) || c.maxRetryAfter > 0 && busy.retryAfter >= c.maxRetryAfter {
+		if !ok || busy.retryAfter == 0 || time.Now().Add(busy.retryAfter).After(deadline) ||
+			c.maxRetryAfter > 0 && busy.retryAfter >= c.maxRetryAfter {
 			return err
 		}
 		if c.progress != nil && time.Since(start)+busy.retryAfter > progressInterval {
@@ -303,7 +308,8 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.ResponseHeaderTimeout, transport.DisableKeepAlives = clientTimeout, true
+	transport.ResponseHeaderTimeout = clientTimeout
+	transport.DisableKeepAlives = true
 	streaming := *c.http
 	streaming.Timeout, streaming.Transport = 0, transport
 	resp, err := streaming.Do(req)
@@ -370,7 +376,8 @@ func listAll[T any](ctx context.Context, c *client, path, field string, query ur
 func parseErrorResponse(resp *http.Response, body []byte) error {
 	var e apiError
 	if json.Unmarshal(body, &e) != nil || e.Status == 0 {
-		return fmt.Errorf("unexpected response from %s: %s; check that this is the URL of a region", resp.Request.URL.Host, resp.Status)
+		return fmt.Errorf("unexpected response from %s: %s; check that this is the URL of a region",
+			resp.Request.URL.Host, resp.Status)
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
 		e.retryAfter = time.Duration(seconds) * time.Second
@@ -381,7 +388,8 @@ func parseErrorResponse(resp *http.Response, body []byte) error {
 // organizationIDPattern matches the ID of an organization.
 var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-var errSlugLookupForbidden = errors.New("this API key lacks the organizations:read permission, which is required to look up an organization by slug")
+var errSlugLookupForbidden = errors.New(
+	"this API key lacks the organizations:read permission, which is required to look up an organization by slug")
 
 // organizationNotFoundError is returned for a slug or ID that matches no organization.
 type organizationNotFoundError string

@@ -114,7 +114,8 @@ func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	if out := s.run("org", "list"); out != "No organizations.\n" {
 		t.Fatalf("output for an empty list: %q", out)
 	}
-	created := collapseSpaces(s.run("org", "create", "acme", "--name", "Acme <Inc.>", "--domain", "acme.example,acme.test", "--root-email", "root@acme.example"))
+	created := collapseSpaces(s.run("org", "create", "acme", "--name", "Acme <Inc.>", "--domain",
+		"acme.example,acme.test", "--root-email", "root@acme.example"))
 	for _, row := range []string{"slug acme ", "domains acme.example, acme.test ", "root root@acme.example ", "scim active "} {
 		if !strings.Contains(created, row) {
 			t.Fatalf("no %q in\n%s", row, created)
@@ -162,7 +163,8 @@ func TestToken_createsListsAndRevokes(t *testing.T) {
 		time.Until(*created.Expires) > 24*time.Hour || time.Until(*created.Expires) < 23*time.Hour {
 		t.Fatalf("created token: %+v", created)
 	}
-	if out := s.run("token", "create", "acme"); !strings.HasPrefix(out, "token      dom_us_") || !strings.Contains(out, "\nexpires    never\n") {
+	if out := s.run("token", "create", "acme"); !strings.HasPrefix(out, "token      dom_us_") ||
+		!strings.Contains(out, "\nexpires    never\n") {
 		t.Fatalf("output of token create:\n%s", out)
 	}
 	list := s.run("token", "list", "acme")
@@ -194,15 +196,18 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 	if replaced.ID != created.ID || replaced.Enabled {
 		t.Fatalf("replaced connection: %+v", replaced)
 	}
-	out, errMsg, code := s.runRaw("other secret\n", append(base, "--id", created.ID, "--client-secret-file", "-", "--url", s.url, "--token-file", s.tokenFile)...)
+	out, errMsg, code := s.runRaw("other secret\n",
+		append(base, "--id", created.ID, "--client-secret-file", "-", "--url", s.url, "--token-file", s.tokenFile)...)
 	if code != 0 || !strings.Contains(out, "token endpoint") {
 		t.Fatalf("exit %d: %s\n%s", code, errMsg, out)
 	}
 	list := s.run("connection", "list", "acme")
-	if !strings.HasPrefix(list, "ISSUER ") || !strings.Contains(list, issuer.URL+"  domicile   enabled") || strings.Contains(list, "hush") {
+	if !strings.HasPrefix(list, "ISSUER ") || !strings.Contains(list, issuer.URL+"  domicile   enabled") ||
+		strings.Contains(list, "hush") {
 		t.Fatalf("unexpected list output:\n%s", list)
 	}
-	s.expectError(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x", "--client-secret-file", secret)
+	s.expectError(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x",
+		"--client-secret-file", secret)
 	s.expectError(2, "--issuer and --client-id", "connection", "set", "acme")
 	s.run("connection", "delete", "acme", created.ID)
 	s.expectError(1, "there is no connection", "connection", "delete", "acme", created.ID)
@@ -221,29 +226,49 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 		code int
 		part string
 	}{
-		"no flags":                     {[]string{"org", "list"}, 2, "say which region"},
-		"no token":                     {[]string{"org", "list", "--url", s.url}, 2, "say which region"},
-		"unsupported URL scheme":       {[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must look like"},
-		"URL with spaces and API path": {[]string{"org", "list", "--url", " " + s.url + "/api/v1/ ", "--token-file", s.tokenFile}, 0, ""},
-		"quoted token":                 {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "quoted", `"`+testToken+`"`+"\r\n")}, 0, ""},
-		"token with Bearer prefix":     {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "header", "Bearer "+testToken)}, 1, "several words"},
-		"missing file":                 {[]string{"org", "list", "--url", s.url, "--token-file", "/nonexistent"}, 1, "no such file"},
-		"world-readable token file":    {[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "open to every user"},
-		"wrong token":                  {[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not the operator's token"},
-		"connection refused":           {[]string{"org", "list", "--url", "http://127.0.0.1:1", "--token-file", s.tokenFile}, 1, "refused"},
-		"dev":                          {[]string{"org", "list", "--dev", dir, "--region", "us"}, 0, ""},
-		"dev, unknown region":          {[]string{"org", "list", "--dev", dir, "--region", "ap"}, 2, `no region "ap", only eu, us`},
-		"dev, default region":          {[]string{"org", "list", "--dev", dir}, 1, "127.0.0.1:1"},
-		"dev and URL":                  {[]string{"org", "list", "--dev", dir, "--url", s.url}, 2, "in place of"},
-		"dev directory is empty":       {[]string{"org", "list", "--dev", t.TempDir()}, 1, "no such file"},
-		"region without dev":           {[]string{"org", "list", "--region", "us"}, 2, "goes with --dev"},
-		"invalid output format":        {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "output format: table or json"},
-		"unknown flag":                 {[]string{"org", "list", "--colour"}, 2, "unknown flag"},
-		"unknown command":              {[]string{"org", "destroy"}, 2, "no command"},
-		"unknown group":                {[]string{"frobnicate"}, 2, "no command"},
-		"unknown root flag":            {[]string{"--frobnicate"}, 2, "unknown flag"},
-		"no argument":                  {[]string{"org", "get"}, 2, "usage: domicile org get SLUG|ID"},
-		"help":                         {[]string{"org"}, 0, ""},
+		"no flags": {[]string{"org", "list"}, 2, "say which region"},
+		"no token": {[]string{"org", "list", "--url", s.url}, 2, "say which region"},
+		"unsupported URL scheme": {
+			[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must look like",
+		},
+		"URL with spaces and API path": {
+			[]string{"org", "list", "--url", " " + s.url + "/api/v1/ ", "--token-file", s.tokenFile}, 0, "",
+		},
+		"quoted token": {
+			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "quoted", `"`+testToken+`"`+"\r\n")}, 0, "",
+		},
+		"token with Bearer prefix": {
+			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "header", "Bearer "+testToken)},
+			1,
+			"several words",
+		},
+		"missing file": {
+			[]string{"org", "list", "--url", s.url, "--token-file", "/nonexistent"}, 1, "no such file",
+		},
+		"world-readable token file": {
+			[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "open to every user",
+		},
+		"wrong token": {
+			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not the operator's token",
+		},
+		"connection refused": {
+			[]string{"org", "list", "--url", "http://127.0.0.1:1", "--token-file", s.tokenFile}, 1, "refused",
+		},
+		"dev": {[]string{"org", "list", "--dev", dir, "--region", "us"}, 0, ""},
+		"dev, unknown region": {
+			[]string{"org", "list", "--dev", dir, "--region", "ap"}, 2, `no region "ap", only eu, us`,
+		},
+		"dev, default region":    {[]string{"org", "list", "--dev", dir}, 1, "127.0.0.1:1"},
+		"dev and URL":            {[]string{"org", "list", "--dev", dir, "--url", s.url}, 2, "in place of"},
+		"dev directory is empty": {[]string{"org", "list", "--dev", t.TempDir()}, 1, "no such file"},
+		"region without dev":     {[]string{"org", "list", "--region", "us"}, 2, "goes with --dev"},
+		"invalid output format":  {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "output format: table or json"},
+		"unknown flag":           {[]string{"org", "list", "--colour"}, 2, "unknown flag"},
+		"unknown command":        {[]string{"org", "destroy"}, 2, "no command"},
+		"unknown group":          {[]string{"frobnicate"}, 2, "no command"},
+		"unknown root flag":      {[]string{"--frobnicate"}, 2, "unknown flag"},
+		"no argument":            {[]string{"org", "get"}, 2, "usage: domicile org get SLUG|ID"},
+		"help":                   {[]string{"org"}, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, errMsg, code := s.runRaw("", test.args...)

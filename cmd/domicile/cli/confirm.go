@@ -16,13 +16,16 @@ import (
 
 // destructiveVerbs lists the names of subcommands that remove something. These commands ask for confirmation on a
 // terminal, and otherwise require --yes.
-var destructiveVerbs = []string{"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze"}
+var destructiveVerbs = []string{
+	"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze",
+}
 
 // confirmationOptional lists the destructive commands that were first released without a confirmation. Scripts can
 // still run them without --yes.
 var confirmationOptional = []string{
 	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
-	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke", "user delete", "user erase",
+	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke",
+	"user delete", "user erase",
 }
 
 // addConfirmation adds a confirmation prompt and the --yes flag to cmd and its subcommands, if they are destructive.

@@ -74,7 +74,8 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	for _, reply := range []string{"", "no", "n", "yess", "acme"} {
-		if _, err := s.runInteractive(reply, "org", "delete", "acme"); err == nil || !strings.Contains(err.Error(), "nothing was changed") {
+		if _, err := s.runInteractive(reply, "org", "delete", "acme"); err == nil ||
+			!strings.Contains(err.Error(), "nothing was changed") {
 			t.Errorf("%q: %v", reply, err)
 		}
 	}
@@ -82,7 +83,8 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 	s.run("token", "create", "acme")
 	var tokens []struct{ ID string }
 	s.runJSON(&tokens, "token", "list", "acme")
-	if out, err := s.runInteractive("y", "token", "revoke", "acme", tokens[0].ID); err != nil || !strings.Contains(out, "revoked") {
+	if out, err := s.runInteractive("y", "token", "revoke", "acme", tokens[0].ID); err != nil ||
+		!strings.Contains(out, "revoked") {
 		t.Errorf("%q, %v", out, err)
 	}
 	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil || !strings.Contains(out, "acme is deleted") {
@@ -134,7 +136,9 @@ func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 			walk(child)
 		}
 		_, name, _ := strings.Cut(cmd.CommandPath(), " ")
-		isDestructive := slices.ContainsFunc([]string{"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Delete a domain"}, func(verb string) bool {
+		isDestructive := slices.ContainsFunc([]string{
+			"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Delete a domain",
+		}, func(verb string) bool {
 			return strings.HasPrefix(cmd.Short, verb)
 		})
 		hasYesFlag := cmd.Flags().Lookup("yes") != nil

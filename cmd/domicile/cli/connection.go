@@ -16,21 +16,27 @@ import (
 func newConnectionCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.Connection]{
-		target: t, columns: "ISSUER issuer, CLIENT ID client_id, STATE enabled, CREATED created_at, NAME name, ID id", emptyText: "No connections.",
+		target:    t,
+		columns:   "ISSUER issuer, CLIENT ID client_id, STATE enabled, CREATED created_at, NAME name, ID id",
+		emptyText: "No connections.",
 		firstRows: "id, name, state, rotating, domains, algorithm, algorithm offered, issuer, client id, auth method, secret expires, scopes",
 		extraRows: func(c *api.Connection) [][]string {
 			return append(discoveryRows(c.Discovery), scopesRow(&c.Registration))
 		},
 	}
-	rotate := newShowCommand(n, "rotate-secret", do.RotateSecret, "Add a new client secret to a connection and keep the previous one")
+	rotate := newShowCommand(n, "rotate-secret", do.RotateSecret,
+		"Add a new client secret to a connection and keep the previous one")
 	rotate.Use += " --client-secret-file FILE"
 	return newCommandGroup("connection", "Manage an organization's OpenID Connect connections", t,
 		newConnectionSetCommand(n), newListCommand(n, "list", do.ListConnections, ""),
-		newShowCommand(n, "get", do.GetConnection, "Show a connection and the URLs to register with the identity provider"), rotate,
-		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret, "Delete a connection's previous client secret to finish a rotation", "Deleted the previous client secret."),
+		newShowCommand(n, "get", do.GetConnection,
+			"Show a connection and the URLs to register with the identity provider"), rotate,
+		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret,
+			"Delete a connection's previous client secret to finish a rotation", "Deleted the previous client secret."),
 		newConnectionAlgorithmCommand(n),
 		newShowCommand(n, "enable", do.EnableConnection, ""),
-		newShowCommand(n, "disable", do.DisableConnection, "Disable a connection and end the sessions that were created through it"),
+		newShowCommand(n, "disable", do.DisableConnection,
+			"Disable a connection and end the sessions that were created through it"),
 		newActionCommand(t, "delete", do.DeleteConnection, "", "Deleted connection %s."))
 }
 
@@ -56,11 +62,14 @@ func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 
 func newConnectionSetCommand(n resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set ORGANIZATION", Short: "Create or replace a connection; unspecified options are set to their defaults", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:     "set ORGANIZATION",
+		Short:   "Create or replace a connection; unspecified options are set to their defaults",
+		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile connection set acme --issuer https://login.acme.example --client-id domicile --client-secret-file secret",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
-	id := cmd.Flags().String("id", "", "ID of the connection to replace (default: the connection with the same issuer and client ID, or else a new one)")
+	id := cmd.Flags().String("id", "",
+		"ID of the connection to replace (default: the connection with the same issuer and client ID, or else a new one)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {
@@ -100,7 +109,8 @@ func (t *target) findConnectionID(cmd *cobra.Command, organization []string, bod
 func newConnectionAlgorithmCommand(n resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("algorithm", api.Do.PinAlgorithm.Spec) + " (--accept ALGORITHM | --any)",
-		Short: "Accept the signing algorithm that the identity provider offers, or keep the current one", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Short: "Accept the signing algorithm that the identity provider offers, or keep the current one",
+		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	accept := cmd.Flags().String("accept", "", "algorithm to accept: the offered one (such as ES256) or the current one")
 	anyAlgorithm := cmd.Flags().Bool("any", false, "unpin the algorithm, so that the next sign-in determines it")

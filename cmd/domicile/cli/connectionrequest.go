@@ -23,22 +23,28 @@ func newConnectionRequestCommand() *cobra.Command {
 	}
 	check := resource[api.Discovery]{target: t}
 	return newCommandGroup("request", "Manage and review requests to connect an identity provider", t,
-		newConnectionRequestCreateCommand(n), newConnectionRequestEditCommand(n), newConnectionRequestListCommand(n), newReviewCommand(t),
+		newConnectionRequestCreateCommand(n), newConnectionRequestEditCommand(n), newConnectionRequestListCommand(n),
+		newReviewCommand(t),
 		newShowCommand(n, "get", do.GetConnectionRequest, "Show a request and what it would change"),
 		newShowCommand(check, "check", do.CheckConnectionRequest, "Fetch the identity provider's discovery document again"),
 		newConnectionRequestStepCommand(n, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
-		newConnectionRequestStepCommand(n, "withdraw", do.WithdrawConnectionRequest, "Withdraw a request, turning it back into a draft"),
+		newConnectionRequestStepCommand(n, "withdraw", do.WithdrawConnectionRequest,
+			"Withdraw a request, turning it back into a draft"),
 		newConnectionRequestReviewCommand(n, "return", do.ReturnConnectionRequest, "Return a request for changes (operator)"),
 		newConnectionRequestReviewCommand(n, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
 		newConnectionRequestStepCommand(n, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
-		newConnectionRequestStepCommand(n, "disable", do.DisableConnectionRequest, "Disable the request's connection (operator)"),
-		newConnectionRequestStepCommand(n, "enable", do.EnableConnectionRequest, "Re-enable the request's connection (operator)"),
+		newConnectionRequestStepCommand(n, "disable", do.DisableConnectionRequest,
+			"Disable the request's connection (operator)"),
+		newConnectionRequestStepCommand(n, "enable", do.EnableConnectionRequest,
+			"Re-enable the request's connection (operator)"),
 		newActionCommand(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not active", "Deleted request %s."))
 }
 
 func newConnectionRequestCreateCommand(n resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "create ORGANIZATION", Short: "Create a draft request and fetch the identity provider's discovery document", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:   "create ORGANIZATION",
+		Short: "Create a draft request and fetch the identity provider's discovery document",
+		Args:  ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile request create acme --issuer https://login.acme.example --client-id domicile --client-secret-file secret \\\n" +
 			"  --domain acme.example --break-glass it@acme.example\n" +
 			"domicile request create acme --connection CONNECTION-ID --just-in-time",
@@ -84,7 +90,9 @@ func toJSONMap(body any) (map[string]any, error) {
 
 func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: usageLine("edit", api.Do.EditConnectionRequest.Spec), Short: "Update the specified fields of a request, turning it back into a draft", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use:   usageLine("edit", api.Do.EditConnectionRequest.Spec),
+		Short: "Update the specified fields of a request, turning it back into a draft",
+		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -111,7 +119,10 @@ func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.C
 // toRequestEdit converts a connection request to the body of an update that changes nothing.
 func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	edit := api.ConnectionRequestEdit{Version: r.Version, RequestFields: api.RequestFields{
-		Registration: withoutSecretExpiry(r.Registration), BreakGlass: r.BreakGlass, Phone: r.Phone, DirectorySync: r.DirectorySync,
+		Registration:  withoutSecretExpiry(r.Registration),
+		BreakGlass:    r.BreakGlass,
+		Phone:         r.Phone,
+		DirectorySync: r.DirectorySync,
 	}}
 	for _, domain := range r.Domains {
 		edit.Domains = append(edit.Domains, domain.Name)
@@ -120,7 +131,8 @@ func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 }
 
 func newConnectionRequestListCommand(n resource[api.ConnectionRequest]) *cobra.Command {
-	cmd := newListCommand(n, "list", api.Do.ReviewConnectionRequests, "List the requests of one organization, or of all organizations (operator)")
+	cmd := newListCommand(n, "list", api.Do.ReviewConnectionRequests,
+		"List the requests of one organization, or of all organizations (operator)")
 	cmd.Use, cmd.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	listAllRequests := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -133,16 +145,22 @@ func newConnectionRequestListCommand(n resource[api.ConnectionRequest]) *cobra.C
 }
 
 func newConnectionRequestStepCommand(
-	n resource[api.ConnectionRequest], verb string, o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest], short string,
+	n resource[api.ConnectionRequest], verb string, o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest],
+	short string,
 ) *cobra.Command {
-	return &cobra.Command{Use: usageLine(verb, o.Spec), Short: short, Args: ValidateArgs(cobra.ExactArgs(2)), RunE: func(cmd *cobra.Command, args []string) error {
-		return n.show(cmd, o.Spec, args, api.None{})
-	}}
+	return &cobra.Command{
+		Use: usageLine(verb, o.Spec), Short: short, Args: ValidateArgs(cobra.ExactArgs(2)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return n.show(cmd, o.Spec, args, api.None{})
+		},
+	}
 }
 
 // newConnectionRequestReviewCommand returns the command for a review step. The operator must specify which version of
 // the request was reviewed.
-func newConnectionRequestReviewCommand[In any](n resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string) *cobra.Command {
+func newConnectionRequestReviewCommand[In any](
+	n resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string,
+) *cobra.Command {
 	cmd := newShowCommand(n, verb, o, short)
 	cmd.Use += " --version N"
 	run := cmd.RunE

@@ -17,13 +17,16 @@ func newCredentialsCommand() *cobra.Command {
 		emptyText: "No credentials.", computed: map[string]func(*api.Credentials) string{"LAST USED": formatLastUsed},
 	}
 	return newCommandGroup("credentials", "Manage the credentials of root users, break-glass accounts and invited users", t,
-		newListCommand(n, "list", api.Do.ListCredentials, "List email addresses that have passkeys, recovery codes or an enrollment link"), newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
+		newListCommand(n, "list", api.Do.ListCredentials,
+			"List email addresses that have passkeys, recovery codes or an enrollment link"),
+		newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
 }
 
 func newCredentialsDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete ORGANIZATION CREDENTIALS-ID|EMAIL", Short: "Delete the passkeys and recovery codes of an email address and end its sessions",
-		Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use:   "delete ORGANIZATION CREDENTIALS-ID|EMAIL",
+		Short: "Delete the passkeys and recovery codes of an email address and end its sessions",
+		Args:  ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, path, err := t.resolvePath(cmd, api.Do.ListCredentials.Spec, args[:1])
 			if err != nil {
@@ -34,10 +37,12 @@ func newCredentialsDeleteCommand(t *target) *cobra.Command {
 				return err
 			}
 			id := args[1]
-			if i := slices.IndexFunc(all, func(cred api.Credentials) bool { return strings.EqualFold(cred.Email, id) }); i >= 0 {
+			if i := slices.IndexFunc(all,
+				func(cred api.Credentials) bool { return strings.EqualFold(cred.Email, id) }); i >= 0 {
 				id = all[i].ID
 			}
-			return t.sendAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil, "Deleted the passkeys and recovery codes.")
+			return t.sendAndReport(cmd, api.Do.DeleteCredentials.Spec, []string{args[0], id}, nil,
+				"Deleted the passkeys and recovery codes.")
 		},
 	}
 }
@@ -47,7 +52,8 @@ func newCredentialsMailCommand(t *target) *cobra.Command {
 		Use: "mail ORGANIZATION EMAIL", Short: "Email an enrollment link for setting up passkeys and recovery codes",
 		Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]}, "Sending an enrollment link to %s. It can be used once and expires in 24 hours.", args[1])
+			return t.sendAndReport(cmd, api.Do.MailSetup.Spec, args[:1], api.SetupMail{Email: args[1]},
+				"Sending an enrollment link to %s. It can be used once and expires in 24 hours.", args[1])
 		},
 	}
 }

@@ -10,8 +10,10 @@ func newDirectorySyncCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := organizationResource(t)
 	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
-		newShowCommand(n, "request", do.RequestDirectorySync, ""), newShowCommand(n, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
-		newShowCommand(n, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"), newShowCommand(n, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
+		newShowCommand(n, "request", do.RequestDirectorySync, ""),
+		newShowCommand(n, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
+		newShowCommand(n, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"),
+		newShowCommand(n, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
 		newShowCommand(n, "activate", do.ActivateDirectorySync, ""))
 }
 
@@ -29,5 +31,6 @@ func newReviewCommand(t *target) *cobra.Command {
 			return "connection"
 		}},
 	}
-	return newListCommand(n, "review", api.Do.ReviewRequests, "List all connection and directory sync requests that are waiting for the operator's review")
+	return newListCommand(n, "review", api.Do.ReviewRequests,
+		"List all connection and directory sync requests that are waiting for the operator's review")
 }

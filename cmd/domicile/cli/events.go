@@ -51,7 +51,8 @@ func newEventsTailCommand(t *target) *cobra.Command {
 				}
 				var page api.Events
 				err := c.call(cmd.Context(), http.MethodGet, path+"?"+query.Encode(), nil, &page)
-				if apiErr, isAPIError := errors.AsType[*apiError](err); err != nil && (once || isAPIError && apiErr.Status < http.StatusInternalServerError) {
+				if apiErr, isAPIError := errors.AsType[*apiError](err); err != nil &&
+					(once || isAPIError && apiErr.Status < http.StatusInternalServerError) {
 					return err
 				} else if err != nil { // retry until the region is available again
 					if cmd.Context().Err() == nil {
@@ -152,7 +153,8 @@ func (n nameCache) formatEvent(ctx context.Context, e *api.Event, withOrganizati
 	if withOrganization && e.Name == "" {
 		add("at " + n.lookup(ctx, eventOrganizationPath(e), "slug", e.Organization))
 	}
-	return fmt.Sprintf("%s  %-20s  %s  (%s)", formatTimeWithSeconds(e.Time), e.Type, sanitize(strings.Join(details, ", ")), e.ID)
+	return fmt.Sprintf("%s  %-20s  %s  (%s)", formatTimeWithSeconds(e.Time), e.Type,
+		sanitize(strings.Join(details, ", ")), e.ID)
 }
 
 func newWebhookCommand() *cobra.Command {
@@ -162,18 +164,27 @@ func newWebhookCommand() *cobra.Command {
 		emptyText: "No webhooks.", firstRows: "secret, id, name, url",
 		extraRows: func(w *api.CreatedWebhook) (rows [][]string) {
 			for _, delivery := range w.Tries {
-				rows = append(rows, []string{"try", fmt.Sprintf("%s  %s %s: %s", formatTimeWithSeconds(delivery.Time), delivery.Type, delivery.Event, formatDeliveryResult(&delivery))})
+				rows = append(rows, []string{
+					"try", fmt.Sprintf("%s  %s %s: %s", formatTimeWithSeconds(delivery.Time), delivery.Type,
+						delivery.Event, formatDeliveryResult(&delivery)),
+				})
 			}
 			return rows
 		},
 	}
 	cmd := newCommandGroup("webhook", "Manage webhooks, which deliver events to your URLs", t,
-		newShowCommand(n, "create", do.CreateWebhook, "Create a webhook and show its signing secret once", "domicile webhook create --name Product --to https://product.example/events --type user."),
-		newListCommand(n, "list", do.ListWebhooks, "List webhooks"), newShowCommand(n, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
-		newShowCommand(n, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change", "domicile webhook update WEBHOOK-ID --paused"),
-		newShowCommand(n, "rotate-secret", do.RotateWebhookSecret, "Generate a new signing secret; deliveries are signed with both the new and the previous secret"),
-		newShowCommand(n, "finish-rotation", do.FinishWebhookRotation, "Finish a rotation, so that deliveries are signed with the newest secret only"),
-		newShowCommand(n, "replay", do.ReplayWebhook, "Resume delivery after a given event, or skip an event that the receiver rejects"),
+		newShowCommand(n, "create", do.CreateWebhook, "Create a webhook and show its signing secret once",
+			"domicile webhook create --name Product --to https://product.example/events --type user."),
+		newListCommand(n, "list", do.ListWebhooks, "List webhooks"),
+		newShowCommand(n, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
+		newShowCommand(n, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change",
+			"domicile webhook update WEBHOOK-ID --paused"),
+		newShowCommand(n, "rotate-secret", do.RotateWebhookSecret,
+			"Generate a new signing secret; deliveries are signed with both the new and the previous secret"),
+		newShowCommand(n, "finish-rotation", do.FinishWebhookRotation,
+			"Finish a rotation, so that deliveries are signed with the newest secret only"),
+		newShowCommand(n, "replay", do.ReplayWebhook,
+			"Resume delivery after a given event, or skip an event that the receiver rejects"),
 		newWebhookTestCommand(resource[api.Delivery]{target: t}),
 		newActionCommand(t, "delete", do.DeleteWebhook, "Delete a webhook", "Deleted webhook %s."))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "", "organization whose events to include (default: the whole region)")

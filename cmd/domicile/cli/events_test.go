@@ -18,13 +18,15 @@ func TestEvents_tail(t *testing.T) {
 	s.run("user", "delete", "acme", "gone@acme.example")
 	out := s.run("events", "tail", "--once", "--after", "oldest")
 	for _, want := range []string{
-		"role.changed          rosa@acme.example, member, at acme  (", "role.changed          gone@acme.example, no role, at acme  (", "organization.created  acme  (",
+		"role.changed          rosa@acme.example, member, at acme  (",
+		"role.changed          gone@acme.example, no role, at acme  (", "organization.created  acme  (",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}
 	}
-	if out := s.run("events", "tail", "--once", "--after", "oldest", "--of", "acme"); !strings.Contains(out, "rosa@acme.example, member  (") {
+	if out := s.run("events", "tail", "--once", "--after", "oldest", "--of", "acme"); !strings.Contains(out,
+		"rosa@acme.example, member  (") {
 		t.Errorf("events of one organization:\n%s", out)
 	}
 	for last, lines := range map[string]int{"0": 0, "2": 2} {
@@ -38,7 +40,8 @@ func TestEvents_tail(t *testing.T) {
 func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
 	for result, wantErr := range map[string]string{
 		`"status": 200`: "", `"status": 204`: "",
-		`"status": 404`: "the event was not taken: 404", `"status": 410`: "the event was not taken: 410", `"status": 500`: "the event was not taken: 500",
+		`"status": 404`: "the event was not taken: 404", `"status": 410`: "the event was not taken: 410",
+		`"status": 500`: "the event was not taken: 500",
 		`"status": 301, "problem": "the answer leads to https://new.example/"`: "the event was not taken: 301 the answer leads to https://new.example/",
 		`"status": 0, "problem": "host cannot be reached"`:                     "the event was not taken: host cannot be reached",
 	} {

@@ -13,7 +13,8 @@ func newExplainCommand() *cobra.Command {
 	t := new(target)
 	n := accessResource(t)
 	cmd := &cobra.Command{
-		Use: "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]", Short: "Explain why a user has their roles and teams, or why they lack a specific one",
+		Use:     "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]",
+		Short:   "Explain why a user has their roles and teams, or why they lack a specific one",
 		Args:    ValidateArgs(cobra.RangeArgs(2, 3)),
 		Example: "domicile explain acme ada@acme.example\ndomicile explain acme ada@acme.example Payments",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -59,7 +60,8 @@ func describeFilteredGroup(group *api.GroupWithoutTeam) string {
 	if group.Formerly != "" {
 		formerName = fmt.Sprintf(", formerly %q,", group.Formerly)
 	}
-	return fmt.Sprintf("group %q%s does not create a team because the filter %s excludes it", group.DisplayName, formerName, group.Filter)
+	return fmt.Sprintf("group %q%s does not create a team because the filter %s excludes it", group.DisplayName,
+		formerName, group.Filter)
 }
 
 // formatReasons returns a description of each reason why a user has a role.

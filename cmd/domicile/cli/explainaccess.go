@@ -27,7 +27,8 @@ func (t *target) explainTeamOrRole(cmd *cobra.Command, args []string) error {
 	case "unknown":
 		return fmt.Errorf("team or role %q not found", args[2])
 	case "filtered":
-		return t.PrintResult(cmd.OutOrStdout(), "Team %s does not exist: %s.", args[2], describeFilteredGroup(&found.Access.WithoutTeam[0]))
+		return t.PrintResult(cmd.OutOrStdout(), "Team %s does not exist: %s.", args[2],
+			describeFilteredGroup(&found.Access.WithoutTeam[0]))
 	}
 	access := "membership in team " + found.TeamName
 	if found.Role != "" {
@@ -42,9 +43,11 @@ func describeMissingAccess(explanation *api.AccessExplanation) string {
 	for _, name := range explanation.Groups {
 		groups = append(groups, strconv.Quote(name))
 	}
-	mapped, pronoun := "group "+strings.Join(groups, "")+" is mapped to it", "it"
+	mapped := "group " + strings.Join(groups, "") + " is mapped to it"
+	pronoun := "it"
 	if len(groups) > 1 {
-		mapped, pronoun = "groups "+strings.Join(groups, ", ")+" are mapped to it", "any of them"
+		mapped = "groups " + strings.Join(groups, ", ") + " are mapped to it"
+		pronoun = "any of them"
 	}
 	switch explanation.Outcome {
 	case "deactivated":

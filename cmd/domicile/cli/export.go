@@ -166,7 +166,8 @@ func (e *exporter) run(ctx context.Context) (err error) {
 		if file.Name == "" {
 			continue
 		}
-		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ") // drop the leading verb
+		// drop the leading verb
+		_, file.Contents, _ = strings.Cut(strings.Replace(o.Summary, "an organization", "the organization", 1), " ")
 		if path := operationPath(e.path, o, ""); strings.HasPrefix(o.ID, "list") {
 			err = e.writeList(ctx, file, o, listPages[orderedObject](ctx, e.client, path, listFieldName(o.Out), nil))
 		} else {
@@ -178,7 +179,10 @@ func (e *exporter) run(ctx context.Context) (err error) {
 	}
 	for _, kind := range []string{"Users", "Groups"} {
 		name := strings.ToLower(kind)
-		file := exportedFile{Name: "scim-" + name + ".json", Contents: name + " as sent by the identity provider, with all attributes except memberships (RFC 7643)"}
+		file := exportedFile{
+			Name:     "scim-" + name + ".json",
+			Contents: name + " as sent by the identity provider, with all attributes except memberships (RFC 7643)",
+		}
 		if err := e.writeList(ctx, file, api.Spec{}, scimPages(ctx, e.client, e.path, kind)); err != nil {
 			return fmt.Errorf("%s: %w", file.Name, err)
 		}
@@ -217,7 +221,10 @@ func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec,
 	if err != nil {
 		return err
 	}
-	w, rows, separator, end := bufio.NewWriter(out), 0, "[", "[]\n"
+	w := bufio.NewWriter(out)
+	rows := 0
+	separator := "["
+	end := "[]\n"
 	for page, err := range all {
 		if err == nil {
 			err = runConcurrently(ctx, len(page), func(ctx context.Context, i int) (err error) {
@@ -336,7 +343,8 @@ func (c *client) getSCIM(ctx context.Context, organization, path string, out any
 // scimPages returns an iterator over the pages of an organization's users or groups in SCIM format.
 func scimPages(ctx context.Context, c *client, organization, kind string) iter.Seq2[[]orderedObject, error] {
 	return func(yield func([]orderedObject, error) bool) {
-		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}} // memberships are in other files
+		// memberships are in other files
+		query := url.Values{"count": {"200"}, "cursor": {""}, "excludedAttributes": {"groups,members"}}
 		for more := true; more; more = query.Get("cursor") != "" {
 			var page struct {
 				Resources  []orderedObject

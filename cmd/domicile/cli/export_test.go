@@ -26,20 +26,25 @@ import (
 // one page. It also returns the organization's secrets.
 func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
-	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email", "root@acme.example")
+	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email",
+		"root@acme.example")
 	scim := s.scimRequester("acme")
 	var bulk, members []string
 	for i := range 205 {
-		bulk = append(bulk, fmt.Sprintf(`{"method":"POST","path":"/Users","bulkId":"%d","data":{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],`+
-			`"userName":"p%d@acme.example","displayName":"Zoë \"%d\" <O'Neil/Lee>","title":"Köchin","emails":[{"value":"p%d@acme.example"}]}}`, i, i, i, i))
+		bulk = append(bulk,
+			fmt.Sprintf(`{"method":"POST","path":"/Users","bulkId":"%d","data":{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],`+
+				`"userName":"p%d@acme.example","displayName":"Zoë \"%d\" <O'Neil/Lee>","title":"Köchin","emails":[{"value":"p%d@acme.example"}]}}`, i, i, i, i))
 	}
-	resp := scim(http.MethodPost, "/Bulk", `{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`+strings.Join(bulk, ",")+`]}`)
+	resp := scim(http.MethodPost, "/Bulk",
+		`{"schemas":["urn:ietf:params:scim:api:messages:2.0:BulkRequest"],"Operations":[`+strings.Join(bulk, ",")+`]}`)
 	for _, op := range resp["Operations"].([]any) {
 		location := op.(map[string]any)["location"].(string)
 		members = append(members, `{"value":"`+location[strings.LastIndex(location, "/")+1:]+`"}`)
 	}
 	group := func(name string, members ...string) string {
-		return scim(http.MethodPost, "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"`+name+`","members":[`+strings.Join(members, ",")+`]}`)["id"].(string)
+		return scim(http.MethodPost, "/Groups",
+			`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"`+name+`","members":[`+
+				strings.Join(members, ",")+`]}`)["id"].(string)
 	}
 	staff := group("Küche/Bar", members...)
 	group("Outer", `{"value":"`+staff+`"}`, members[0])
@@ -56,7 +61,8 @@ func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *sh
 	s.runJSON(&key, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:read")
 	var hook api.CreatedWebhook
 	s.runJSON(&hook, "webhook", "create", "--of", "acme", "--name", "Product", "--to", "https://127.0.0.1:1/events")
-	s.run("connection", "set", "acme", "--issuer", admintest.NewIssuer(t).URL, "--client-id", "domicile", "--client-secret-file", writeFile(t, "secret", "hush hush"))
+	s.run("connection", "set", "acme", "--issuer", admintest.NewIssuer(t).URL, "--client-id", "domicile",
+		"--client-secret-file", writeFile(t, "secret", "hush hush"))
 	return s, []string{string(token.Token), string(key.Secret), string(hook.Secret), "hush hush"}
 }
 
@@ -102,7 +108,8 @@ func TestOrgExport(t *testing.T) {
 	s, secrets := newShellWithCustomer(t)
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
-	if !strings.HasPrefix(out, "acme is in "+dir+": ") || !strings.Contains(out, ", users 206, ") || strings.Count(out, "\n") != 1 {
+	if !strings.HasPrefix(out, "acme is in "+dir+": ") || !strings.Contains(out, ", users 206, ") ||
+		strings.Count(out, "\n") != 1 {
 		t.Errorf("unexpected output: %s", out)
 	}
 
@@ -125,7 +132,8 @@ func TestOrgExport(t *testing.T) {
 			t.Errorf("%+v was exported as %+v", single, user)
 		}
 		hasRoles := len(access.Roles) > 0
-		if hasRoles && !reflect.DeepEqual(access, user.UserAccess) || len(access.Teams) != len(user.Teams) || hasRoles != (user.UserName == "p1@acme.example") {
+		if hasRoles && !reflect.DeepEqual(access, user.UserAccess) || len(access.Teams) != len(user.Teams) ||
+			hasRoles != (user.UserName == "p1@acme.example") {
 			t.Errorf("%s has access %+v, but the export has %+v", user.UserName, access, user.UserAccess)
 		}
 	}
@@ -133,7 +141,8 @@ func TestOrgExport(t *testing.T) {
 		Name    string `json:"display_name"`
 		Members []memberRef
 	}](t, filepath.Join(dir, "groups.json"))
-	if len(groups) != 2 || len(groups[0].Members) != 205 || len(groups[1].Members) != 2 || groups[1].Members[1].DisplayName != "Küche/Bar" && groups[1].Members[0].DisplayName != "Küche/Bar" {
+	if len(groups) != 2 || len(groups[0].Members) != 205 || len(groups[1].Members) != 2 ||
+		groups[1].Members[1].DisplayName != "Küche/Bar" && groups[1].Members[0].DisplayName != "Küche/Bar" {
 		t.Errorf("groups %+v", groups)
 	}
 	teams := readJSON[[]struct{ Members []api.TeamMember }](t, filepath.Join(dir, "teams.json"))
@@ -144,10 +153,12 @@ func TestOrgExport(t *testing.T) {
 	if len(losses) != 1 || len(losses[0].Users) != 205 || len(losses[0].Steps) == 0 {
 		t.Errorf("losses %+v", losses)
 	}
-	if sync := readJSON[[]api.SyncRow](t, filepath.Join(dir, "sync-log.json")); len(sync) < 205 || !strings.Contains(string(sync[len(sync)-1].Document), "Köchin") {
+	if sync := readJSON[[]api.SyncRow](t, filepath.Join(dir, "sync-log.json")); len(sync) < 205 ||
+		!strings.Contains(string(sync[len(sync)-1].Document), "Köchin") {
 		t.Errorf("%d rows of the sync log, the last is %+v", len(sync), sync[len(sync)-1])
 	}
-	if sent := readJSON[[]struct{ Title string }](t, filepath.Join(dir, "scim-users.json")); len(sent) != 205 || sent[204].Title != "Köchin" {
+	if sent := readJSON[[]struct{ Title string }](t, filepath.Join(dir, "scim-users.json")); len(sent) != 205 ||
+		sent[204].Title != "Köchin" {
 		t.Errorf("%d users of the identity provider, the last is %+v", len(sent), sent[len(sent)-1])
 	}
 
@@ -179,7 +190,8 @@ func TestOrgExport(t *testing.T) {
 			t.Errorf("%s has the mode %s", file.Name, info.Mode())
 		}
 	}
-	if text, _ := os.ReadFile(filepath.Join(dir, "organization.json")); !strings.Contains(string(text), `"name": "Müller/\"Söhne\" <GmbH> & Co"`) {
+	if text, _ := os.ReadFile(filepath.Join(dir, "organization.json")); !strings.Contains(string(text),
+		`"name": "Müller/\"Söhne\" <GmbH> & Co"`) {
 		t.Errorf("the name is escaped unnecessarily:\n%s", text)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
@@ -194,7 +206,8 @@ func TestOrgExport_byOwner(t *testing.T) {
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")
 	var key api.CreatedKey
-	s.runJSON(&key, "key", "create", "--of", "acme", "--name", "Export", "--right", "organizations:read, sign-in:read, domains:read, directory-sync:read, people:read, teams:read, events:read, logs:read, keys:read")
+	s.runJSON(&key, "key", "create", "--of", "acme", "--name", "Export", "--right",
+		"organizations:read, sign-in:read, domains:read, directory-sync:read, people:read, teams:read, events:read, logs:read, keys:read")
 	s.tokenFile = writeFile(t, "key", string(key.Secret))
 	s.run("org", "export", org.ID, "--out", filepath.Join(t.TempDir(), "acme"))
 }
@@ -243,7 +256,9 @@ func containsSecretType(t reflect.Type) bool {
 	case reflect.Pointer, reflect.Slice:
 		return containsSecretType(t.Elem())
 	case reflect.Struct:
-		return slices.ContainsFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Type != t && containsSecretType(f.Type) })
+		return slices.ContainsFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool {
+			return f.Type != t && containsSecretType(f.Type)
+		})
 	}
 	return t == reflect.TypeFor[api.Secret]()
 }
@@ -294,7 +309,8 @@ func TestOrgExport_interrupted(t *testing.T) {
 				}
 				return matches
 			})
-			if err := s.runAt(ctx, address, "org", "export", "acme", "--out", dir); err == nil || !strings.Contains(err.Error(), "connections.json: ") {
+			if err := s.runAt(ctx, address, "org", "export", "acme", "--out", dir); err == nil ||
+				!strings.Contains(err.Error(), "connections.json: ") {
 				t.Errorf("%s: %v", name, err)
 			}
 			stop()

@@ -62,9 +62,13 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 		switch event.Type {
 		case "user.created":
 			u := event.User
-			m.users[u.ID] = &userMemberships{u.Phone, u.Confirmed, []*memberRef{}, []*api.UserInTeam{}, memberRef{ID: u.ID, UserName: u.UserName}}
+			m.users[u.ID] = &userMemberships{
+				u.Phone, u.Confirmed, []*memberRef{}, []*api.UserInTeam{}, memberRef{ID: u.ID, UserName: u.UserName},
+			}
 		case "group.created":
-			m.groups[event.Group.ID] = &groupWithMembers{memberRef{ID: event.Group.ID, DisplayName: event.Group.DisplayName}, []*memberRef{}}
+			m.groups[event.Group.ID] = &groupWithMembers{
+				memberRef{ID: event.Group.ID, DisplayName: event.Group.DisplayName}, []*memberRef{},
+			}
 		case "group.member.added":
 			m.addMember(m.groups[event.Group.ID], event.User.ID)
 		case "team.member.added":

@@ -20,7 +20,9 @@ import (
 func newUserExportCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "export ORGANIZATION " + userPlaceholder, Short: "Export all data about a person to a file", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use:     "export ORGANIZATION " + userPlaceholder,
+		Short:   "Export all data about a person to a file",
+		Args:    ValidateArgs(cobra.ExactArgs(2)),
 		Long:    "Exports all data that the region stores about a person as JSON, even if the user has been deleted. Use it to respond\nto data access and data portability requests. The log entries in the export may mention other people.",
 		Example: "domicile user export acme ann@acme.example --out ann.json",
 	}
@@ -29,7 +31,8 @@ func newUserExportCommand(t *target) *cobra.Command {
 		if file == "" {
 			return Usagef("--out FILE is required")
 		}
-		if info, err := os.Stat(file); err == nil && (info.Mode().IsRegular() || info.IsDir()) && !isSameFile(file, cmd.OutOrStdout()) {
+		if info, err := os.Stat(file); err == nil && (info.Mode().IsRegular() || info.IsDir()) &&
+			!isSameFile(file, cmd.OutOrStdout()) {
 			return fmt.Errorf("%s already exists; choose another name", file)
 		}
 		c, path, err := t.organization(cmd, args[0])
@@ -49,7 +52,9 @@ func newUserExportCommand(t *target) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return t.PrintResult(messages, "Exported the data about %s to %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d", args[1], file,
+		return t.PrintResult(messages,
+			"Exported the data about %s to %s: groups %d, sessions %d, sign-ins %d, losses %d, audit %d, sync-log %d",
+			args[1], file,
 			len(data.User.Groups), len(data.Sessions), len(data.SignIns), len(data.Losses), len(data.Audit), len(data.SyncLog))
 	}
 	return cmd
@@ -58,8 +63,9 @@ func newUserExportCommand(t *target) *cobra.Command {
 // personalData is all data that a region stores about a person. Some fields are empty if the user has been deleted.
 type personalData struct {
 	exportOrigin
-	User        api.UserWithGroups  `json:"user"`
-	SCIM        json.RawMessage     `json:"scim,omitempty"`      // the user with all attributes; empty if no identity provider provisioned the user
+	User api.UserWithGroups `json:"user"`
+	// the user with all attributes; empty if no identity provider provisioned the user
+	SCIM        json.RawMessage     `json:"scim,omitempty"`
 	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
 	Access      *api.UserAccess     `json:"access,omitempty"`
 	Links       []api.Link          `json:"links,omitzero"`
@@ -87,7 +93,10 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 		return slices.ContainsFunc(user.Emails, func(own string) bool { return strings.EqualFold(own, address) })
 	}
 	for _, fetch := range []func() error{
-		func() (err error) { data.exportOrigin, err = c.fetchOrigin(ctx); return err },
+		func() (err error) {
+			data.exportOrigin, err = c.fetchOrigin(ctx)
+			return err
+		},
 		func() error { return c.getSCIM(ctx, organization, "/Users/"+url.PathEscape(id), &data.SCIM) },
 		func() error { return c.call(ctx, http.MethodGet, pathFor(do.GetUserAccess.Spec), nil, &data.Access) },
 		func() (err error) {
@@ -104,39 +113,50 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 			return err
 		},
 		func() (err error) {
-			data.Sessions, err = listAll[api.PersonSession](ctx, c, pathFor(do.ListSessions.Spec), "sessions", url.Values{"user": {id}}, 0)
-			data.Sessions = slices.DeleteFunc(data.Sessions, func(s api.PersonSession) bool { return s.Email != "" && !hasEmail(s.Email) })
-			return err
-		},
-		func() (err error) {
-			data.SignIns, err = fetchUserLogRows(ctx, c, pathFor(do.ListSignIns.Spec), "sign_ins", user, func(r *api.SignInRow) (string, time.Time, bool) {
-				if r.User == "" || r.Way == "break_glass" { // break-glass accounts act on behalf of the root user
-					return r.ID, r.At, hasEmail(r.Email)
-				}
-				return r.ID, r.At, r.User == id
+			data.Sessions, err = listAll[api.PersonSession](ctx, c, pathFor(do.ListSessions.Spec), "sessions",
+				url.Values{"user": {id}}, 0)
+			data.Sessions = slices.DeleteFunc(data.Sessions, func(s api.PersonSession) bool {
+				return s.Email != "" && !hasEmail(s.Email)
 			})
 			return err
 		},
 		func() (err error) {
-			data.Audit, err = fetchUserLogRows(ctx, c, pathFor(do.ListAudit.Spec), "audit", user, func(r *api.AuditRow) (string, time.Time, bool) {
-				_, actor, _ := strings.Cut(r.Actor, ":")
-				return r.ID, r.At, actor == id || r.Subject == id || hasEmail(actor) || hasEmail(r.Subject)
-			})
+			data.SignIns, err = fetchUserLogRows(ctx, c, pathFor(do.ListSignIns.Spec), "sign_ins", user,
+				func(r *api.SignInRow) (string, time.Time, bool) {
+					if r.User == "" || r.Way == "break_glass" { // break-glass accounts act on behalf of the root user
+						return r.ID, r.At, hasEmail(r.Email)
+					}
+					return r.ID, r.At, r.User == id
+				})
 			return err
 		},
 		func() (err error) {
-			data.SyncLog, err = fetchUserLogRows(ctx, c, pathFor(do.ListSyncLog.Spec), "sync_log", user, func(r *api.SyncRow) (string, time.Time, bool) {
-				return r.ID, r.At, r.ResourceID == id || r.ResourceID == "" && strings.EqualFold(r.Name, user.UserName)
-			})
+			data.Audit, err = fetchUserLogRows(ctx, c, pathFor(do.ListAudit.Spec), "audit", user,
+				func(r *api.AuditRow) (string, time.Time, bool) {
+					_, actor, _ := strings.Cut(r.Actor, ":")
+					return r.ID, r.At, actor == id || r.Subject == id || hasEmail(actor) || hasEmail(r.Subject)
+				})
+			return err
+		},
+		func() (err error) {
+			data.SyncLog, err = fetchUserLogRows(ctx, c, pathFor(do.ListSyncLog.Spec), "sync_log", user,
+				func(r *api.SyncRow) (string, time.Time, bool) {
+					return r.ID, r.At, r.ResourceID == id || r.ResourceID == "" && strings.EqualFold(r.Name, user.UserName)
+				})
 			if err != nil {
 				return err
 			}
-			return runConcurrently(ctx, len(data.SyncLog), func(ctx context.Context, i int) error { // fetch each entry again to include its document
+			return runConcurrently(ctx, len(data.SyncLog), func(ctx context.Context, i int) error {
+				// fetch each entry again to include its document
 				row := &data.SyncLog[i]
-				return ignoreNotFound(c.call(ctx, http.MethodGet, operationPath(organization, do.GetSyncRow.Spec, row.ID), nil, row))
+				return ignoreNotFound(c.call(ctx, http.MethodGet,
+					operationPath(organization, do.GetSyncRow.Spec, row.ID), nil, row))
 			})
 		},
-		func() (err error) { data.Losses, err = c.fetchUserLosses(ctx, organization, id); return err },
+		func() (err error) {
+			data.Losses, err = c.fetchUserLosses(ctx, organization, id)
+			return err
+		},
 	} {
 		if err := ignoreNotFound(fetch()); err != nil {
 			return nil, err
@@ -149,7 +169,8 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 // email address to find rows that have no user ID. The search also matches similar names, so rows that inspect does not
 // attribute to the user are dropped.
 func fetchUserLogRows[T any](
-	ctx context.Context, c *client, path, field string, user *api.UserWithGroups, inspect func(*T) (id string, at time.Time, matches bool),
+	ctx context.Context, c *client, path, field string, user *api.UserWithGroups,
+	inspect func(*T) (id string, at time.Time, matches bool),
 ) ([]T, error) {
 	all, seen := []T{}, map[string]bool{}
 	for _, name := range append([]string{user.ID, user.UserName}, user.Emails...) {
@@ -184,7 +205,8 @@ func (c *client) fetchUserLosses(ctx context.Context, organization, id string) (
 	}
 	found := make([]personalLoss, len(all))
 	err = runConcurrently(ctx, len(all), func(ctx context.Context, i int) error {
-		for page, err := range listPages[api.LossOfUser](ctx, c, operationPath(organization, api.Do.GetLoss.Spec, all[i].ID), "users", nil) {
+		for page, err := range listPages[api.LossOfUser](ctx, c,
+			operationPath(organization, api.Do.GetLoss.Spec, all[i].ID), "users", nil) {
 			if err != nil {
 				return ignoreNotFound(err)
 			}

@@ -22,9 +22,14 @@ func TestUserExport(t *testing.T) {
 	scim := s.scimRequester("acme")
 	ids := make(map[string]string)
 	for _, name := range []string{"ann", "joann"} { // one email address contains the other
-		ids[name] = scim(http.MethodPost, "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`@acme.example","displayName":"Ann \"Zoë\" O'Neil/Lee",`+
-			`"title":"Köchin","phoneNumbers":[{"value":"+15550100199"}],"emails":[{"value":"`+name+`@acme.example"}]}`)["id"].(string)
-		scim(http.MethodPost, "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Friends of `+name+`","members":[{"value":"`+ids[name]+`"}]}`)
+		ids[name] = scim(http.MethodPost, "/Users",
+			`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+
+				`@acme.example","displayName":"Ann \"Zoë\" O'Neil/Lee",`+
+				`"title":"Köchin","phoneNumbers":[{"value":"+15550100199"}],"emails":[{"value":"`+name+
+				`@acme.example"}]}`)["id"].(string)
+		scim(http.MethodPost, "/Groups",
+			`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Friends of `+name+
+				`","members":[{"value":"`+ids[name]+`"}]}`)
 		s.run("user", "give-role", "acme", name+"@acme.example", "administrator")
 		s.run("user", "take-role", "acme", name+"@acme.example", "administrator", "--yes")
 	}
@@ -32,7 +37,8 @@ func TestUserExport(t *testing.T) {
 	s.runJSON(&org, "org", "get", "acme")
 	now := directory.Time(time.Now().UnixMicro())
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.RecordRefusals{Rows: []directory.SignIn{
-		{At: now, Method: directory.SignInLocal, Reason: "code_wrong", Email: "ann@acme.example"}, {At: now, Method: directory.SignInLocal, Reason: "code_wrong", Email: "joann@acme.example"},
+		{At: now, Method: directory.SignInLocal, Reason: "code_wrong", Email: "ann@acme.example"},
+		{At: now, Method: directory.SignInLocal, Reason: "code_wrong", Email: "joann@acme.example"},
 		{At: now, Method: directory.SignInProvider, Reason: "link_conflict", User: directory.ResourceID(ids["ann"])},
 	}})
 
@@ -52,10 +58,12 @@ func TestUserExport(t *testing.T) {
 	}
 	export := readJSON[personalData](t, file)
 	text, err := os.ReadFile(file)
-	if err != nil || !strings.Contains(string(text), `"title": "Köchin"`) || strings.Contains(string(text), "joann") || strings.Contains(string(text), ids["joann"]) {
+	if err != nil || !strings.Contains(string(text), `"title": "Köchin"`) || strings.Contains(string(text), "joann") ||
+		strings.Contains(string(text), ids["joann"]) {
 		t.Errorf("%v; the export is incomplete or contains another user's data:\n%s", err, text)
 	}
-	if export.User.Phone != "+15550100199" || len(export.User.Groups) != 1 || len(export.Access.Teams) != 1 || len(export.SignIns) != 2 || len(export.Losses) != 1 ||
+	if export.User.Phone != "+15550100199" || len(export.User.Groups) != 1 || len(export.Access.Teams) != 1 ||
+		len(export.SignIns) != 2 || len(export.Losses) != 1 ||
 		len(export.Audit) != 2 || len(export.SyncLog) != 1 || !strings.Contains(string(export.SyncLog[0].Document), "Köchin") {
 		t.Errorf("unexpected export:\n%s", text)
 	}
@@ -67,13 +75,15 @@ func TestUserExport(t *testing.T) {
 		for _, field := range api.FieldsOf(o.In, nil) {
 			query = query || field.Path == "user"
 		}
-		if o.Method != http.MethodGet || !strings.HasPrefix(o.Path, api.OrganizationsPath+"/") || !query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
+		if o.Method != http.MethodGet || !strings.HasPrefix(o.Path, api.OrganizationsPath+"/") ||
+			!query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
 			continue
 		}
 		if o.ID == api.Do.ExplainUserAccess.ID { // covered by the user's access in the export
 			continue
 		}
-		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok || query && params.Get("user") != ids["ann"] {
+		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok ||
+			query && params.Get("user") != ids["ann"] {
 			t.Errorf("%s was not called for the user", o.ID)
 		}
 	}
@@ -81,7 +91,8 @@ func TestUserExport(t *testing.T) {
 	scim(http.MethodDelete, "/Users/"+ids["ann"], "")
 	out, stderr := s.runSplitOutput("user", "export", "acme", "ann@acme.example", "--out", "-")
 	var deleted personalData
-	if err := json.Unmarshal([]byte(out), &deleted); err != nil || deleted.User.Deleted == nil || len(deleted.SignIns) != 2 || len(deleted.SyncLog) != 2 {
+	if err := json.Unmarshal([]byte(out), &deleted); err != nil || deleted.User.Deleted == nil ||
+		len(deleted.SignIns) != 2 || len(deleted.SyncLog) != 2 {
 		t.Errorf("export of a deleted user: %v\n%s", err, out)
 	}
 	if !strings.HasPrefix(stderr, "All about ann@acme.example is in -: ") {

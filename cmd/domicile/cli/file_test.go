@@ -58,8 +58,11 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 // WriteFile writes to a pipe and through a symbolic link without replacing either.
 func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	dir := t.TempDir()
-	pipe, link, file := filepath.Join(dir, "pipe"), filepath.Join(dir, "latest"), filepath.Join(dir, "file")
-	if err := errors.Join(unix.Mkfifo(pipe, 0o600), os.WriteFile(file, []byte("old"), 0o600), os.Symlink("file", link), os.Symlink("none", filepath.Join(dir, "nowhere"))); err != nil {
+	pipe := filepath.Join(dir, "pipe")
+	link := filepath.Join(dir, "latest")
+	file := filepath.Join(dir, "file")
+	if err := errors.Join(unix.Mkfifo(pipe, 0o600), os.WriteFile(file, []byte("old"), 0o600), os.Symlink("file", link),
+		os.Symlink("none", filepath.Join(dir, "nowhere"))); err != nil {
 		t.Fatal(err)
 	}
 	write := func(w io.Writer) error {
@@ -82,7 +85,8 @@ func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	}
 
 	broken := errors.New("broken")
-	if err := WriteFile(t.Context(), link, func(w io.Writer) error { return errors.Join(write(w), broken) }); !errors.Is(err, broken) {
+	if err := WriteFile(t.Context(), link,
+		func(w io.Writer) error { return errors.Join(write(w), broken) }); !errors.Is(err, broken) {
 		t.Errorf("partial write: %v", err)
 	}
 	if text, _ := os.ReadFile(file); string(text) != "old" {
@@ -100,7 +104,8 @@ func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	if err := WriteFile(t.Context(), dir, write); err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("a directory: %v", err)
 	}
-	if err := WriteFile(t.Context(), filepath.Join(dir, "nowhere"), write); err == nil || !strings.Contains(err.Error(), "does not exist") {
+	if err := WriteFile(t.Context(), filepath.Join(dir, "nowhere"), write); err == nil ||
+		!strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("dangling link: %v", err)
 	}
 
@@ -115,8 +120,10 @@ func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 // Untrusted text must not be able to control the terminal.
 func TestOutput_escapesControlCharacters(t *testing.T) {
 	for text, want := range map[string]string{
-		"\x1b[8mhidden": `\x1b[8mhidden`, "Ann\rRoot": `Ann\rRoot`, "a\tb\nc": `a\tb\nc`, "abc\u202etxt.exe": `abc\u202etxt.exe`,
-		"\u009b31m": `\u009b31m`, "\x9b": `\x9b`, "a\u2028b\u200b": `a\u2028b\u200b`, "Zoë \U0001F468\u200D\U0001F469 می\u200cخواهم ACME\\ann": "Zoë \U0001F468\u200D\U0001F469 می\u200cخواهم ACME\\ann",
+		"\x1b[8mhidden": `\x1b[8mhidden`, "Ann\rRoot": `Ann\rRoot`, "a\tb\nc": `a\tb\nc`,
+		"abc\u202etxt.exe": `abc\u202etxt.exe`,
+		"\u009b31m":        `\u009b31m`, "\x9b": `\x9b`, "a\u2028b\u200b": `a\u2028b\u200b`,
+		"Zoë \U0001F468\u200D\U0001F469 می\u200cخواهم ACME\\ann": "Zoë \U0001F468\u200D\U0001F469 می\u200cخواهم ACME\\ann",
 	} {
 		if got := sanitize(text); got != want {
 			t.Errorf("%q is shown as %q, want %q", text, got, want)
@@ -127,7 +134,10 @@ func TestOutput_escapesControlCharacters(t *testing.T) {
 		print func(w io.Writer) error
 		want  string
 	}{
-		{func(w io.Writer) error { return new(Output).print(w, nil, table{rows: [][]string{{"name", name}}}) }, `name  \x1b[8mhid\u202eden\u009b\n`},
+		{
+			func(w io.Writer) error { return new(Output).print(w, nil, table{rows: [][]string{{"name", name}}}) },
+			`name  \x1b[8mhid\u202eden\u009b\n`,
+		},
 		{func(w io.Writer) error { return new(Output).PrintResult(w, "%s left.", name) }, `\x1b[8mhid\u202eden\u009b\n left.`},
 		{func(w io.Writer) error { return printJSON(w, name+"\U000E0001") }, `"\u001b[8mhid\u202eden\u009b\n\udb40\udc01"`},
 	} {

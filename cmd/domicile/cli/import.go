@@ -27,8 +27,10 @@ type importFlags struct {
 func newImportCommand() *cobra.Command {
 	t, flags := new(target), new(importFlags)
 	cmd := &cobra.Command{
-		Use: "import [FILE...]", Short: "Import users, teams, connections and SCIM endpoints from another service", Args: ValidateArgs(cobra.ArbitraryArgs),
-		Long: "Imports Keycloak realm exports (a file or a directory), CSV files and saved SCIM lists. Use - for standard input.\nThe import adds what is missing and sends no email. If it is interrupted, run it again.\nThe exit status is 1 if any row could not be imported.",
+		Use:   "import [FILE...]",
+		Short: "Import users, teams, connections and SCIM endpoints from another service",
+		Args:  ValidateArgs(cobra.ArbitraryArgs),
+		Long:  "Imports Keycloak realm exports (a file or a directory), CSV files and saved SCIM lists. Use - for standard input.\nThe import adds what is missing and sends no email. If it is interrupted, run it again.\nThe exit status is 1 if any row could not be imported.",
 		Example: "domicile import users.csv --organization acme --dry-run\ndomicile import keycloak-export/\n" +
 			"domicile import users.json groups.json --organization acme --scim-path /scim/v2 --scim-token-file acme.token",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -53,16 +55,25 @@ func newImportCommand() *cobra.Command {
 	t.addFlags(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&flags.dryRun, "dry-run", false, "show what would and would not be imported, without changing anything")
-	f.StringVar(&flags.Organization, "organization", "", "slug, ID or reference ID of the organization for rows that do not specify one")
-	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false, "create the organizations named in a CSV file if they do not exist")
-	f.StringArrayVar(&flags.columns, "column", nil, "map a field to a CSV column, as `FIELD=HEADER`; NAME= skips the field or column with that name")
-	f.BoolVar(&flags.TrustEmails, "trust-emails", false, "treat email addresses as verified even if the files mark them as unverified")
-	f.BoolVar(&flags.LDAPUsers, "ldap-users", false, "also import users that Keycloak copied from LDAP or another user storage provider")
+	f.StringVar(&flags.Organization, "organization", "",
+		"slug, ID or reference ID of the organization for rows that do not specify one")
+	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
+		"create the organizations named in a CSV file if they do not exist")
+	f.StringArrayVar(&flags.columns, "column", nil,
+		"map a field to a CSV column, as `FIELD=HEADER`; NAME= skips the field or column with that name")
+	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
+		"treat email addresses as verified even if the files mark them as unverified")
+	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
+		"also import users that Keycloak copied from LDAP or another user storage provider")
 	f.StringVar(&flags.Realm, "realm", "", "realm to import if the export contains several")
-	f.StringVar(&flags.SCIM.Path, "scim-path", "", "base path at which identity providers call your SCIM endpoint, such as /scim/v2")
-	f.StringVar(&flags.tokenFile, "scim-token-file", "", "file that contains the organization's SCIM token; only its hash is sent")
-	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "", "SHA-256 hash of the organization's SCIM token, in hex or base64")
-	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false, "also use the IDs in SCIM lists as reference IDs, if they come from your own database")
+	f.StringVar(&flags.SCIM.Path, "scim-path", "",
+		"base path at which identity providers call your SCIM endpoint, such as /scim/v2")
+	f.StringVar(&flags.tokenFile, "scim-token-file", "",
+		"file that contains the organization's SCIM token; only its hash is sent")
+	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "",
+		"SHA-256 hash of the organization's SCIM token, in hex or base64")
+	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false,
+		"also use the IDs in SCIM lists as reference IDs, if they come from your own database")
 	return cmd
 }
 
@@ -107,7 +118,8 @@ func readImportFiles(paths []string, stdin io.Reader) (files []importfile.File, 
 		if entries, err := os.ReadDir(path); err == nil {
 			names = nil
 			for _, entry := range entries {
-				if slices.Contains([]string{".json", ".csv"}, strings.ToLower(filepath.Ext(entry.Name()))) && entry.Name()[0] != '.' {
+				if slices.Contains([]string{".json", ".csv"}, strings.ToLower(filepath.Ext(entry.Name()))) &&
+					entry.Name()[0] != '.' {
 					names = append(names, filepath.Join(path, entry.Name()))
 				}
 			}

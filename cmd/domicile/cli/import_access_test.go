@@ -54,8 +54,10 @@ const (
 // realmArgs writes a Keycloak realm export with the identity provider and the given users, and returns the arguments to
 // import it.
 func (r realmTest) realmArgs(secret, users string) []string {
-	return []string{writeFile(r.t, "realm.json", `{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",
-		"config":{"issuer":"`+r.provider.Issuer()+`","clientId":"saas","clientSecret":"`+secret+`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
+	return []string{writeFile(r.t, "realm.json",
+		`{"realm":"saas","users":[`+users+`],"identityProviders":[{"alias":"idp","providerId":"oidc",
+		"config":{"issuer":"`+r.provider.Issuer()+`","clientId":"saas","clientSecret":"`+secret+
+			`","clientAuthMethod":"client_secret_basic"}}]}`), "--organization", "acme"}
 }
 
 func (r realmTest) acme() *state.Organization {
@@ -70,8 +72,11 @@ func (r realmTest) canSignIn(login string) bool {
 		ann, _ := r.acme().UserByName("ann@acme.example")
 		return len(slices.Collect(r.acme().SessionsOf(ann.Number)))
 	}
-	before, connection := sessions(), slices.Collect(r.acme().Connections())[0]
-	r.provider.SetClient(oidctest.Client{ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)}})
+	before := sessions()
+	connection := slices.Collect(r.acme().Connections())[0]
+	r.provider.SetClient(oidctest.Client{
+		ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)},
+	})
 	start := "https://us.example.com/login/initiate/" + string(connection.ID) + "?iss=" + url.QueryEscape(connection.Issuer)
 	page, trail, err := oidctest.NewBrowser(r.shell).SignIn(r.t.Context(), start, login, "pw")
 	if err != nil {
@@ -98,7 +103,8 @@ func TestImport_unverifiedEmailMatchesNoUser(t *testing.T) {
 	if !r.canSignIn("mallory@acme.example") {
 		t.Error("--trust-emails has no effect")
 	}
-	r.runImport(0, append(r.realmArgs("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1", "an account with an unverified address is linked to ann@acme.example")
+	r.runImport(0, append(r.realmArgs("s3cret", stranger), "--dry-run")...).wantFinding(t, "realm.json:#1",
+		"an account with an unverified address is linked to ann@acme.example")
 }
 
 func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
@@ -107,23 +113,28 @@ func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
 	if !r.canSignIn("mallory@acme.example") || !r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Fatal("the account cannot sign in, or its address counts as verified")
 	}
-	if events := r.run("events", "tail", "--once", "--after", "oldest", "-o", "json"); !strings.Contains(strings.ReplaceAll(events, " ", ""), `"email_verified":false`) {
+	if events := r.run("events", "tail", "--once", "--after", "oldest", "-o",
+		"json"); !strings.Contains(strings.ReplaceAll(events, " ", ""), `"email_verified":false`) {
 		t.Errorf("the events are %s", events)
 	}
-	r.runImport(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization", "acme").wantFinding(t, "t.csv:2", "as unverified")
+	r.runImport(1, writeFile(t, "t.csv", "email,role\nann@acme.example,owner\n"), "--organization",
+		"acme").wantFinding(t, "t.csv:2", "as unverified")
 
 	var token api.CreatedScimToken
 	r.runJSON(&token, "token", "create", "acme")
-	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users", `{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
+	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
+		`{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
 	r.runImport(0, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "without a linked account")
-	if r.canSignIn("mallory@acme.example") || !r.canSignIn("ann@acme.example") || r.getUser("acme", "ann@acme.example").EmailUnverified {
+	if r.canSignIn("mallory@acme.example") || !r.canSignIn("ann@acme.example") ||
+		r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Error("the stranger can still sign in, or Ann cannot")
 	}
 }
 
 func TestImport_unverifiedAddressDoesNotMatchAtSignIn(t *testing.T) {
 	r := newRealmTest(t)
-	args := r.realmArgs("s3cret", `{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
+	args := r.realmArgs("s3cret",
+		`{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
 	if r.runImport(0, args...); r.canSignIn("ann@acme.example") {
 		t.Error("the address matched")
 	}
@@ -142,10 +153,14 @@ func TestImport_unverifiedRowWithoutIDCanBeRepeated(t *testing.T) {
 
 func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
-		p.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, command.NinthLevel)
+		p.Ledger = fsmtest.New(t, state.Identity{
+			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
+		}, command.NinthLevel)
 	})
 	s.run("org", "create", "acme")
-	report := s.runImport(1, writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"), "--organization", "acme")
+	report := s.runImport(1,
+		writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"),
+		"--organization", "acme")
 	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 1})
 	report.wantFinding(t, "t.csv:2", "all of its nodes")
 }
@@ -153,7 +168,9 @@ func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
 func TestImport_doesNotMatchByUserName(t *testing.T) {
 	r := newRealmTest(t)
 	r.provision("acme", "ann", "ann@acme.example")
-	r.runImport(1, r.realmArgs("s3cret", `{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
+	r.runImport(1,
+		r.realmArgs("s3cret",
+			`{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
 		wantFinding(t, "realm.json:#1", "a name does not identify a person")
 }
 
@@ -161,8 +178,11 @@ func TestImport_aliasNeverMatchesAName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
-	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).wantFinding(t, "t.csv:2", "organization mallory by its name")
-	report := s.runImport(0, writeFile(t, "realm.json", `{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
+	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).wantFinding(t, "t.csv:2",
+		"organization mallory by its name")
+	report := s.runImport(0,
+		writeFile(t, "realm.json",
+			`{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
 		"organizations":[{"id":"o1","alias":"globex","members":[{"username":"hank"}],"domains":[{"name":"globex.example"},{"name":"gmail.com"}]},{"id":"o2","alias":"acme"}]}`))
 	report.wantFinding(t, "realm.json", "organization acme by its slug")
 	report.wantFinding(t, "realm.json", "without the domain gmail.com")
@@ -189,8 +209,12 @@ func TestImport_slugAndIDOfDifferentOrganizations(t *testing.T) {
 func TestImport_scimIDKeepsNameAddressAndState(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"), "--organization", "acme")
-	s.runImport(0, writeFile(t, "t.csv", "id,scim_id,external_id,email,name,active,title\n1,s1,e1,new@acme.example,New,true,Boss\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"),
+		"--organization", "acme")
+	s.runImport(0,
+		writeFile(t, "t.csv",
+			"id,scim_id,external_id,email,name,active,title\n1,s1,e1,new@acme.example,New,true,Boss\n"),
+		"--organization", "acme")
 	o, ann := s.importedUser("acme", "1")
 	document := ann.Attributes.Text()
 	if ann.UserName != "ann@acme.example" || ann.Email() != ann.UserName || ann.DisplayName != "Ann" || ann.Active ||
@@ -208,7 +232,8 @@ func TestImport_missingConnectionDoesNotEnableEmailSignIn(t *testing.T) {
 	r.runImport(1, r.realmArgs("**********", ann)...)
 	r.runImport(0, r.realmArgs("s3cret", "")...)
 	r.runImport(0, r.realmArgs("**********", ann)...)
-	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone || !r.canSignIn("mallory@acme.example") {
+	if kind, _ := r.acme().AccountKind("ann@acme.example"); kind != directory.AccountNone ||
+		!r.canSignIn("mallory@acme.example") {
 		t.Error("Ann can sign in by email, or not with her linked account")
 	}
 }
@@ -216,7 +241,8 @@ func TestImport_missingConnectionDoesNotEnableEmailSignIn(t *testing.T) {
 func TestImport_inactivePersonCanBeActivated(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.runImport(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "email,active\nann@acme.example,false\nbob@guest.example,false\n"),
+		"--organization", "acme")
 	s.run("user", "update", "acme", "ann@acme.example", "--active", "true")
 	if !s.getUser("acme", "ann@acme.example").Active {
 		t.Error("Ann is not active")
@@ -224,7 +250,8 @@ func TestImport_inactivePersonCanBeActivated(t *testing.T) {
 	bob := s.getUser("acme", "bob@guest.example").ID
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")
-	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
+	identityProvider{s, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
+		`{"userName":"bob","active":false,"emails":[{"value":"bob@guest.example"}]}`)
 	s.expectError(1, "at the identity provider", "user", "update", "acme", "bob", "--active", "true")
 	s.expectError(1, "the identity provider deactivated bob", "user", "update", "acme", bob, "--active", "true")
 }
@@ -238,7 +265,8 @@ func TestImport_largeFileIsRejectedByItsSize(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	_, err := readImportFiles([]string{file}, nil)
 	runtime.ReadMemStats(&after)
-	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "larger than") || allocated > maxImportFileSize/4 {
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "larger than") ||
+		allocated > maxImportFileSize/4 {
 		t.Errorf("%v, after allocating %d bytes", err, allocated)
 	}
 }

@@ -31,7 +31,9 @@ type importResult struct{ importReport }
 // runImport runs an import, which must exit with the given code, and then checks that the ledger is consistent.
 func (s *shell) runImport(code int, args ...string) (report importResult) {
 	s.t.Helper()
-	out, stderr, got := s.runRaw("", slices.Concat([]string{"import"}, args, []string{"-o", "json", "--url", s.url, "--token-file", s.tokenFile})...)
+	out, stderr, got := s.runRaw("", slices.Concat([]string{"import"}, args, []string{
+		"-o", "json", "--url", s.url, "--token-file", s.tokenFile,
+	})...)
 	if _, document, _ := strings.Cut(out, "{"); got != code || json.Unmarshal([]byte("{"+document), &report) != nil {
 		s.t.Fatalf("import: exit %d %q, want %d\n%s", got, stderr, code, out)
 	}
@@ -67,7 +69,8 @@ func (s *shell) wantTeam(slug, team string, want ...string) {
 	s.t.Helper()
 	cmd := new(cobra.Command)
 	cmd.SetContext(s.t.Context())
-	c, path, err := (&target{url: s.url, tokenFile: s.tokenFile}).resolvePath(cmd, api.Do.ListTeamMembers.Spec, []string{slug, team})
+	c, path, err := (&target{url: s.url, tokenFile: s.tokenFile}).resolvePath(cmd, api.Do.ListTeamMembers.Spec,
+		[]string{slug, team})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -90,7 +93,9 @@ func (r importResult) wantCounts(t *testing.T, kind string, want map[string]int)
 
 func (r importResult) wantFinding(t *testing.T, where, reason string) {
 	t.Helper()
-	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool { return f.Where == where && strings.Contains(f.Why, reason) }) {
+	if !slices.ContainsFunc(r.Findings, func(f importfile.Finding) bool {
+		return f.Where == where && strings.Contains(f.Why, reason)
+	}) {
 		t.Errorf("no finding contains %q for %s: %+v", reason, where, r.Findings)
 	}
 }
@@ -127,7 +132,8 @@ func TestImport_table(t *testing.T) {
 	if kind, _ := o.AccountKind("ann@acme.example"); ann.DisplayName != "Ann Lee" || kind != directory.AccountInvited {
 		t.Errorf("Ann is %+v, and cannot sign in with an emailed code", ann)
 	}
-	if grant, ok := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator}); !ok || grant.Role != directory.RoleAdministrator {
+	if grant, ok := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator}); !ok ||
+		grant.Role != directory.RoleAdministrator {
 		t.Error("Ann is not an administrator")
 	}
 	if _, cy := s.importedUser("acme", "3"); cy.Active {
@@ -188,7 +194,8 @@ func TestImport_handlesConcurrentInvite(t *testing.T) {
 		s.run("user", "invite", "acme", "bob@acme.example")
 		return nil
 	})
-	s.runImport(0, writeFile(t, "users.csv", "id,email\n1,ann@acme.example\n2,bob@acme.example\n3,cy@acme.example\n"), "--organization", "acme")
+	s.runImport(0, writeFile(t, "users.csv", "id,email\n1,ann@acme.example\n2,bob@acme.example\n3,cy@acme.example\n"),
+		"--organization", "acme")
 	s.importedUser("acme", "2")
 	if o, _ := s.importedUser("acme", "3"); o.UserCount(directory.SourceInvited) != 3 {
 		t.Errorf("%d people", o.UserCount(directory.SourceInvited))
@@ -220,9 +227,11 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 		"saas-realm.json": `{"realm":"saas",
 			"groups":[{"id":"g1","name":"Eng","path":"/Eng","subGroups":[{"id":"g2","name":"Backend","path":"/Eng/Backend"}]}],
 			"identityProviders":[
-				{"alias":"acme-oidc","providerId":"oidc","enabled":true,"config":{"issuer":"` + issuer + `","clientId":"saas","clientSecret":"s3cret",
+				{"alias":"acme-oidc","providerId":"oidc","enabled":true,"config":{"issuer":"` + issuer +
+			`","clientId":"saas","clientSecret":"s3cret",
 					"clientAuthMethod":"client_secret_basic","kc.org.domain":"acme.example"}},
-				{"alias":"beta-oidc","providerId":"oidc","config":{"issuer":"` + issuer + `","clientId":"beta","clientSecret":"**********"}},
+				{"alias":"beta-oidc","providerId":"oidc","config":{"issuer":"` + issuer +
+			`","clientId":"beta","clientSecret":"**********"}},
 				{"alias":"beta-saml","providerId":"saml","config":{}}],
 			"organizations":[
 				{"id":"o1","name":"Acme Inc.","alias":"acme","domains":[{"name":"acme.example"}],"identityProviders":[{"alias":"acme-oidc"}],
@@ -231,7 +240,8 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 		"saas-users-0.json": `{"realm":"saas","users":[
 			{"id":"` + annID + `","username":"ann","email":"ann@acme.example","enabled":true,"groups":["/Eng/Backend"],
 				"federatedIdentities":[{"identityProvider":"acme-oidc","userId":"sub-ann"}]},
-			{"id":"` + bobID + `","username":"bob","email":"bob@guest.example","enabled":true,"credentials":[{"type":"password"}]},
+			{"id":"` + bobID +
+			`","username":"bob","email":"bob@guest.example","enabled":true,"credentials":[{"type":"password"}]},
 			{"id":"x","username":"service-account-cron","enabled":true,"serviceAccountClientId":"cron"}]}`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
@@ -244,7 +254,8 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 func TestImport_keycloak(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the provider has no TLS
 	provider, err := oidctest.New(oidctest.Config{
-		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}}, // the email differs, so only the account link can match her
+		// the email differs, so only the account link can match her
+		Users:   []oidctest.User{{Subject: "sub-ann", Email: "ann.lee@acme.example", Password: "pw"}},
 		Clients: []oidctest.Client{{ID: "saas", Secret: "s3cret"}},
 	})
 	if err != nil {
@@ -265,7 +276,8 @@ func TestImport_keycloak(t *testing.T) {
 	s.wantTeam("acme", "Eng/Backend", "ann@acme.example member")
 	acme, ann := s.importedUser("acme", annID)
 	_, bob := s.importedUser("acme", bobID)
-	if _, twin := s.importedUser("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID || acme.Record().ReferenceID != "o1" {
+	if _, twin := s.importedUser("beta", bobID); ann.ID != annID || bob.ID != bobID || twin.ID == bobID ||
+		acme.Record().ReferenceID != "o1" {
 		t.Errorf("the IDs are %s, %s and %s", ann.ID, bob.ID, twin.ID)
 	}
 	if kind, _ := acme.AccountKind("ann@acme.example"); kind != directory.AccountNone || s.ledgerView().MessageCount() != 0 {
@@ -277,8 +289,12 @@ func TestImport_keycloak(t *testing.T) {
 	}
 
 	connection := slices.Collect(acme.Connections())[0]
-	provider.SetClient(oidctest.Client{ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)}})
-	page, trail, err := oidctest.NewBrowser(s).SignIn(t.Context(), "https://us.example.com/login/initiate/"+string(connection.ID)+"?iss="+url.QueryEscape(connection.Issuer), "ann.lee@acme.example", "pw")
+	provider.SetClient(oidctest.Client{
+		ID: "saas", Secret: "s3cret", RedirectURIs: []string{"https://us.example.com/signin-oidc/" + string(connection.ID)},
+	})
+	page, trail, err := oidctest.NewBrowser(s).SignIn(t.Context(),
+		"https://us.example.com/login/initiate/"+string(connection.ID)+"?iss="+url.QueryEscape(connection.Issuer),
+		"ann.lee@acme.example", "pw")
 	if err != nil {
 		t.Fatal(err, trail)
 	}
@@ -291,11 +307,13 @@ func TestImport_keycloak(t *testing.T) {
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}
-	if created := idp.call(201, "POST", "/Users", `{"userName":"alee","emails":[{"value":"Ann@acme.example"}]}`); created["id"] != annID {
+	if created := idp.call(201, "POST", "/Users",
+		`{"userName":"alee","emails":[{"value":"Ann@acme.example"}]}`); created["id"] != annID {
 		t.Errorf("the provider got %v", created)
 	}
 	idp.call(409, "POST", "/Users", `{"userName":"bob@guest.example"}`)
-	if acme, ann = s.importedUser("acme", annID); ann.Source != directory.SourceSCIM || acme.UserCount(directory.SourceJIT) != 0 {
+	if acme, ann = s.importedUser("acme", annID); ann.Source != directory.SourceSCIM ||
+		acme.UserCount(directory.SourceJIT) != 0 {
 		t.Errorf("Ann is %+v", ann)
 	}
 	s.wantTeam("acme", "Eng/Backend", "alee member")
@@ -358,7 +376,8 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 			_, before := s.importedUser("acme", "u-1")
 			args := []string{
 				writeFile(t, "groups.json", savedGroups), writeFile(t, "users.json", savedUsers), "--organization", "acme",
-				"--scim-path", "https://app.example" + path + "/", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"),
+				"--scim-path", "https://app.example" + path + "/", "--scim-token-file",
+				writeFile(t, "token", "old-token-of-acme\n"),
 			}
 			report := s.runImport(0, args...)
 			report.wantCounts(t, "people", map[string]int{"created": 2, "completed": 1})
@@ -368,7 +387,8 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 			acme := identityProvider{s, "https://us.example.com" + path, "old-token-of-acme"}
 			continueProvisioning(t, acme)
 
-			if zoe := (identityProvider{s, acme.base, "old-token-of-beta"}).call(200, "GET", "/Users/1", ""); zoe["userName"] != "zoe@beta.example" {
+			if zoe := (identityProvider{s, acme.base, "old-token-of-beta"}).call(200, "GET", "/Users/1",
+				""); zoe["userName"] != "zoe@beta.example" {
 				t.Errorf("the other organization's user 1 is %v", zoe)
 			}
 			identityProvider{s, acme.base, "a-wrong-token"}.call(401, "GET", "/Users/1", "")
@@ -385,7 +405,9 @@ func TestImport_takesOverSCIMEndpoint(t *testing.T) {
 				t.Errorf("Ann is %+v", ann)
 			}
 			token := slices.Collect(o.TokensOf(directory.TokenBearer, ""))[0]
-			s.ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{{Organization: o.Record().ID, ID: token.ID, At: token.Created}}})
+			s.ledger.MustApply("", &command.TouchTokens{
+				Uses: []command.TokenUse{{Organization: o.Record().ID, ID: token.ID, At: token.Created}},
+			})
 			seq := s.ledgerView().Seq()
 			if s.runImport(1, args...); s.ledgerView().Seq() != seq {
 				t.Error("a late import reverted the identity provider's changes")
@@ -405,8 +427,10 @@ func continueProvisioning(t *testing.T, idp identityProvider) {
 	}
 	idp.call(200, "GET", "/ServiceProviderConfig", "")
 	want(valuesOf(idp.call(200, "GET", "/Users", "")["Resources"], "id"), "1", "4711", "auth0|7")
-	want(valuesOf(idp.call(200, "GET", "/users/?attributes=userName&filter="+url.QueryEscape(`id eq "4711"`), "")["Resources"], "id"), "4711")
-	want(valuesOf(idp.call(200, "GET", "/Groups?filter="+url.QueryEscape(`members[value eq "auth0|7"]`), "")["Resources"], "id"), "1")
+	want(valuesOf(idp.call(200, "GET", "/users/?attributes=userName&filter="+url.QueryEscape(`id eq "4711"`),
+		"")["Resources"], "id"), "4711")
+	want(valuesOf(idp.call(200, "GET", "/Groups?filter="+url.QueryEscape(`members[value eq "auth0|7"]`),
+		"")["Resources"], "id"), "1")
 	want(valuesOf(idp.call(200, "GET", "/Groups/2", "")["members"], "type"), "Group")
 	cy := idp.call(200, "GET", "/Users/auth0%7C7", "")
 	want(valuesOf(cy["groups"], "value"), "1", "2")
@@ -428,7 +452,9 @@ func TestImport_revokedTokenStaysRevoked(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
-	args := []string{"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"), "--organization"}
+	args := []string{
+		"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"), "--organization",
+	}
 	idp := identityProvider{s, "https://us.example.com/scim/v2", "old-token-of-acme"}
 	s.runImport(0, append(args, "acme")...)
 	s.runImport(0, append(args, "acme")...).wantCounts(t, "SCIM endpoints", map[string]int{"unchanged": 1})
@@ -461,7 +487,8 @@ func TestImport_rowsForExistingUsers(t *testing.T) {
 	wantRole("2", directory.RoleAdministrator)
 	s.wantTeam("acme", "Ops", "ann@acme.example member")
 
-	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").wantCounts(t, "people", map[string]int{"completed": 2})
+	table(0, "id,role,team,team_role\n1,owner,Ops,admin\n2,,Ops,member\n2,,Ops,admin\n").wantCounts(t, "people",
+		map[string]int{"completed": 2})
 	table(0, "id,role,team,team_role\n1,admin,Ops,member\n").wantCounts(t, "people", map[string]int{"unchanged": 1})
 	wantRole("1", directory.RoleOwner)
 	s.wantTeam("acme", "Ops", "ann@acme.example administrator", "bob@acme.example administrator")
@@ -470,7 +497,11 @@ func TestImport_rowsForExistingUsers(t *testing.T) {
 func TestImport_teamAndGroupWithSameName(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
-	table := []string{writeFile(t, "t.csv", "id,email,team,team_id\n1,ann@acme.example,Sales,70\n3,cy@acme.example,Sales,70\n"), "--organization", "acme"}
+	table := []string{
+		writeFile(t, "t.csv", "id,email,team,team_id\n1,ann@acme.example,Sales,70\n3,cy@acme.example,Sales,70\n"),
+		"--organization",
+		"acme",
+	}
 	lists := []string{
 		writeFile(t, "groups.json", savedGroups), writeFile(t, "users.json", savedUsers), "--organization", "acme",
 		"--scim-path", "/scim/v2", "--scim-token-file", writeFile(t, "token", "old-token-of-acme\n"),
@@ -500,8 +531,10 @@ func TestImport_usage(t *testing.T) {
 	s.expectError(1, "give --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
 	hash := strings.Repeat("ab", 32)
 	s.runImport(0, "--organization", "acme", "--scim-token-sha256", hash)
-	s.runImport(1, "--organization", "beta", "--scim-token-sha256", hash).wantFinding(t, "--organization", "another organization has this token")
-	out := collapseSpaces(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"), "--organization", "acme"))
+	s.runImport(1, "--organization", "beta", "--scim-token-sha256", hash).wantFinding(t, "--organization",
+		"another organization has this token")
+	out := collapseSpaces(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"),
+		"--organization", "acme"))
 	if !strings.Contains(out, "users.csv note columns that are not read: shoe") || !strings.Contains(out, "people 1 0 0") {
 		t.Errorf("the report is\n%s", out)
 	}

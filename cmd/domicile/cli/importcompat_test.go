@@ -19,7 +19,8 @@ func (s *shell) withOldNode() *shell {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		for field, parent := range map[string]string{
-			"ignore_names": "organization", "email_unverified": "people[0]", "provider_pending": "people[0]", "keep_attributes": "people[0]",
+			"ignore_names": "organization", "email_unverified": "people[0]", "provider_pending": "people[0]",
+			"keep_attributes": "people[0]",
 		} {
 			if bytes.Contains(body, []byte(field)) {
 				w.WriteHeader(http.StatusBadRequest)
@@ -40,7 +41,9 @@ func TestImport_previousReleaseGetsOnlyHarmlessRows(t *testing.T) {
 	s := newShell(t).withOldNode()
 	s.run("org", "create", "acme")
 	s.run("org", "create", "mallory", "--name", "Globex")
-	s.runImport(0, writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).wantCounts(t, "people", map[string]int{"created": 1})
+	s.runImport(0,
+		writeFile(t, "t.csv", "organization_slug,scim_id,user_name,email_verified\nacme,s1,dee,true\n")).wantCounts(t,
+		"people", map[string]int{"created": 1})
 
 	realm := writeFile(t, "realm.json", `{"realm":"saas","identityProviders":[{"alias":"saml","providerId":"saml"}],"users":[
 		{"id":"1","username":"ann","email":"ann@acme.example","emailVerified":false,"enabled":true},

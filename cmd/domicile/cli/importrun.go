@@ -37,8 +37,16 @@ type importRun struct {
 
 func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, dryRun bool) error {
 	c.enableBulkMode()
-	r := &importRun{cmd: cmd, client: c, counted: make(map[*importfile.Source]bool), reported: make(map[importfile.Finding]bool), lastProgress: time.Now()}
-	r.importReport = importReport{DryRun: dryRun, Counts: make(map[string]map[string]int), Findings: append([]importfile.Finding{}, plan.Findings...)}
+	r := &importRun{
+		cmd:          cmd,
+		client:       c,
+		counted:      make(map[*importfile.Source]bool),
+		reported:     make(map[importfile.Finding]bool),
+		lastProgress: time.Now(),
+	}
+	r.importReport = importReport{
+		DryRun: dryRun, Counts: make(map[string]map[string]int), Findings: append([]importfile.Finding{}, plan.Findings...),
+	}
 	for _, o := range plan.Organizations {
 		r.people += len(o.People)
 	}
@@ -91,7 +99,8 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 		return nil
 	}
 	if match := out.Organization.Match; match != nil && (o.Where != "--organization" || match.By == "name" || o.IgnoreNames) {
-		note := fmt.Sprintf("matches the existing organization %s by its %s", match.Slug, strings.ReplaceAll(match.By, "_", " "))
+		note := fmt.Sprintf("matches the existing organization %s by its %s", match.Slug,
+			strings.ReplaceAll(match.By, "_", " "))
 		r.addFinding(importfile.Finding{Source: o.Source, Why: note})
 	}
 	for _, connection := range o.Connections {
@@ -109,7 +118,8 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 	}
 	orgPart.SCIM = &o.SCIM
 	if out, err = r.send(orgPart); err == nil {
-		r.recordOutcome("SCIM endpoints", &importfile.Source{Where: o.Where, What: "SCIM endpoint of " + o.What}, *cmp.Or(out.SCIM, &out.Organization))
+		r.recordOutcome("SCIM endpoints", &importfile.Source{Where: o.Where, What: "SCIM endpoint of " + o.What},
+			*cmp.Or(out.SCIM, &out.Organization))
 	}
 	return err
 }
@@ -126,12 +136,17 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 		return nil
 	}
 	for _, person := range o.People {
-		remaining := slices.DeleteFunc(person.Accounts, func(a api.ImportAccount) bool { return a.Issuer == c.Issuer && a.ClientID == c.ClientID })
+		remaining := slices.DeleteFunc(person.Accounts, func(a api.ImportAccount) bool {
+			return a.Issuer == c.Issuer && a.ClientID == c.ClientID
+		})
 		if len(remaining) == len(person.Accounts) {
 			continue
 		}
-		person.Accounts, person.ProviderPending = remaining, person.ProviderOnly
-		r.addFinding(importfile.Finding{Source: person.Source, Why: "skipped the linked account at " + c.What + ", whose connection was not imported"})
+		person.Accounts = remaining
+		person.ProviderPending = person.ProviderOnly
+		r.addFinding(importfile.Finding{
+			Source: person.Source, Why: "skipped the linked account at " + c.What + ", whose connection was not imported",
+		})
 	}
 	return nil
 }
@@ -211,7 +226,10 @@ func (r *importRun) print(t *target) error {
 	counts := table{headers: []string{"", "CREATED", "COMPLETED", "UNCHANGED"}, emptyText: "Nothing was imported."}
 	for _, kind := range []string{"organizations", "connections", "teams", "people", "SCIM endpoints"} {
 		if n := r.Counts[kind]; n != nil {
-			counts.rows = append(counts.rows, []string{kind, strconv.Itoa(n[api.ImportCreated]), strconv.Itoa(n[api.ImportCompleted]), strconv.Itoa(n[api.ImportUnchanged])})
+			counts.rows = append(counts.rows, []string{
+				kind, strconv.Itoa(n[api.ImportCreated]), strconv.Itoa(n[api.ImportCompleted]),
+				strconv.Itoa(n[api.ImportUnchanged]),
+			})
 		}
 	}
 	err := t.print(w, nil, counts)
@@ -243,7 +261,9 @@ func (r *importReport) findingsTable() table {
 			}
 		}
 		for _, cause := range causes {
-			tbl.rows = append(tbl.rows, []string{fmt.Sprintf("%d more", rows[cause]-kind.limit), "see -o json", kind.label, cause})
+			tbl.rows = append(tbl.rows, []string{
+				fmt.Sprintf("%d more", rows[cause]-kind.limit), "see -o json", kind.label, cause,
+			})
 		}
 	}
 	return tbl

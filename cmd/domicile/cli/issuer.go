@@ -21,7 +21,8 @@ type IssuerCheck struct {
 func NewIssuerCheck(cmd *cobra.Command) *IssuerCheck {
 	c := new(IssuerCheck)
 	c.addFlags(cmd)
-	cmd.Flags().BoolVar(&c.enabled, "check-nodes", false, "with --finish, fail unless every running node has a certificate from the newest CA (implied by --url and --dev)")
+	cmd.Flags().BoolVar(&c.enabled, "check-nodes", false,
+		"with --finish, fail unless every running node has a certificate from the newest CA (implied by --url and --dev)")
 	return c
 }
 
@@ -54,15 +55,18 @@ func checkIssuers(members []api.Member, issuer string) error {
 		switch {
 		case m.Issuer == issuer:
 		case m.Issuer != "":
-			problems = append(problems, fmt.Sprintf("%s has a certificate from CA %s: copy the new certificate and key to that node", m.Node, m.Issuer))
+			problems = append(problems,
+				fmt.Sprintf("%s has a certificate from CA %s: copy the new certificate and key to that node", m.Node, m.Issuer))
 		case m.State == "down":
 			problems = append(problems, m.Node+" does not respond: start it, or remove it from the region")
 		default:
-			problems = append(problems, "the certificate of "+m.Node+" is unknown: try again, or upgrade the node that responded")
+			problems = append(problems,
+				"the certificate of "+m.Node+" is unknown: try again, or upgrade the node that responded")
 		}
 	}
 	if len(problems) > 0 {
-		return fmt.Errorf("no CA was removed, because not every node has a certificate from the newest CA %s: %s", issuer, sanitize(strings.Join(problems, "; ")))
+		return fmt.Errorf("no CA was removed, because not every node has a certificate from the newest CA %s: %s",
+			issuer, sanitize(strings.Join(problems, "; ")))
 	}
 	return nil
 }

@@ -12,16 +12,19 @@ func TestKey(t *testing.T) {
 	s.run("org", "create", "acme")
 	s.run("org", "create", "other")
 	var key, owned api.CreatedKey
-	s.runJSON(&key, "key", "create", "--name", "Payroll", "--right", "people:read", "--right", "organizations:read", "--organization", "acme", "--expires-in", "90d")
+	s.runJSON(&key, "key", "create", "--name", "Payroll", "--right", "people:read", "--right", "organizations:read",
+		"--organization", "acme", "--expires-in", "90d")
 	file := writeFile(t, "key", string(key.Secret)+"\n") // used instead of the operator token
 	if out, stderr, code := s.runRaw("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 0 {
 		t.Errorf("with the key: exit %d: %s%s", code, out, stderr)
 	}
-	if _, stderr, code := s.runRaw("", "key", "list", "--url", s.url, "--token-file", file); code != 1 || !strings.Contains(stderr, "limited to some organizations") {
+	if _, stderr, code := s.runRaw("", "key", "list", "--url", s.url, "--token-file", file); code != 1 ||
+		!strings.Contains(stderr, "limited to some organizations") {
 		t.Errorf("request without permission: exit %d: %s", code, stderr)
 	}
 	s.runJSON(&owned, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:write")
-	if list := s.run("key", "list"); !strings.Contains(list, "Payroll") || strings.Contains(list, "HR") || strings.Contains(list, string(key.Secret)) {
+	if list := s.run("key", "list"); !strings.Contains(list, "Payroll") || strings.Contains(list, "HR") ||
+		strings.Contains(list, string(key.Secret)) {
 		t.Errorf("keys of the region:\n%s", list)
 	}
 	if list := s.run("key", "list", "--of", "acme"); strings.Contains(list, "Payroll") || !strings.Contains(list, "HR") {
@@ -43,14 +46,16 @@ func TestKey_revokeListsDescendants(t *testing.T) {
 	if out := s.run("key", "descendants", first.ID); !strings.Contains(out, "Second") {
 		t.Errorf("descendants:\n%s", out)
 	}
-	if out := s.run("key", "revoke", first.ID, "--yes"); !strings.Contains(out, "Second") || !strings.Contains(out, "--cascade") {
+	if out := s.run("key", "revoke", first.ID, "--yes"); !strings.Contains(out, "Second") ||
+		!strings.Contains(out, "--cascade") {
 		t.Errorf("revoke:\n%s", out)
 	}
 	var revoked struct {
 		Message string
 		api.KeyDescendants
 	}
-	if s.runJSON(&revoked, "key", "revoke", first.ID, "--cascade", "--yes"); revoked.Message == "" || len(revoked.Descendants) != 1 {
+	if s.runJSON(&revoked, "key", "revoke", first.ID, "--cascade", "--yes"); revoked.Message == "" ||
+		len(revoked.Descendants) != 1 {
 		t.Errorf("revoke --cascade: %+v", revoked)
 	}
 	if out := s.run("key", "list"); !strings.Contains(out, "No keys.") {
@@ -61,7 +66,8 @@ func TestKey_revokeListsDescendants(t *testing.T) {
 func TestSetupLink(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	created := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url", "https://product.example/")
+	created := s.run("setup-link", "create", "acme", "--step", "sign-in", "--name", "it@acme.example", "--return-url",
+		"https://product.example/")
 	if !strings.Contains(created, "https://us.example.com/enter/dom_us_link_") {
 		t.Errorf("unexpected output:\n%s", created)
 	}

@@ -75,14 +75,16 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 			state = "no longer needed"
 		}
 		tbl.rows = append(tbl.rows, []string{
-			key.ID, orDash(strings.Join(key.Active, ", ")), fmt.Sprint(key.Secrets), fmt.Sprint(key.Backups), state, orDash(strings.Join(key.Loaded, ", ")),
+			key.ID, orDash(strings.Join(key.Active, ", ")), fmt.Sprint(key.Secrets), fmt.Sprint(key.Backups), state,
+			orDash(strings.Join(key.Loaded, ", ")),
 		})
 	}
 	for _, nodeErr := range ring.Errors {
 		cmd.PrintErrf("%s is still using its previous keyring: %s\n", sanitize(nodeErr.Node), sanitize(nodeErr.Error))
 	}
 	if len(ring.Unknown) > 0 {
-		cmd.PrintErrf("The following could not be checked and may still need any of the keys: %s\n", sanitize(strings.Join(ring.Unknown, ", ")))
+		cmd.PrintErrf("The following could not be checked and may still need any of the keys: %s\n",
+			sanitize(strings.Join(ring.Unknown, ", ")))
 	}
 	return t.print(cmd.OutOrStdout(), ring, tbl)
 }

@@ -25,13 +25,15 @@ type kubernetesClient struct {
 }
 
 func addServiceAccountFlag(cmd *cobra.Command, account *string) {
-	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount", "`directory` that contains the pod's token, ca.crt and namespace files")
+	cmd.Flags().StringVar(account, "service-account", "/var/run/secrets/kubernetes.io/serviceaccount",
+		"`directory` that contains the pod's token, ca.crt and namespace files")
 }
 
 // newKubernetesClient returns a client that uses the service account in accountDir. Outside a pod, it returns a usage
 // error with the message notInPod.
 func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error) {
-	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
+	host := os.Getenv("KUBERNETES_SERVICE_HOST")
+	port := os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return nil, Usagef("%s", notInPod)
 	}

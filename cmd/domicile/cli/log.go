@@ -53,7 +53,9 @@ func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query u
 func newAuditCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.AuditRow]{
-		target: t, emptyText: "No entries.", columns: "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
+		target:    t,
+		emptyText: "No entries.",
+		columns:   "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
 		computed: map[string]func(*api.AuditRow) string{"CHANGES": func(r *api.AuditRow) string {
 			changes := make([]string, len(r.Changes))
 			for i, change := range r.Changes {
@@ -66,5 +68,6 @@ func newAuditCommand() *cobra.Command {
 	list.Use, list.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	list.Long = "Lists the audit log of an organization, newest first. Without ORGANIZATION, lists the region's audit log."
 	list.Example = "domicile audit list acme --user ann --since 2030-01-30 --until 2030-01-31\ndomicile audit list acme --csv > audit.csv"
-	return newCommandGroup("audit", "Read, export and verify the audit log of an organization or the region", t, list, newAuditExportCommand(t), newAuditVerifyCommand(t))
+	return newCommandGroup("audit", "Read, export and verify the audit log of an organization or the region", t, list,
+		newAuditExportCommand(t), newAuditVerifyCommand(t))
 }

@@ -18,34 +18,41 @@ func newLossCommand() *cobra.Command {
 		columns: "ID id, BEGUN begun_at, PEOPLE people, PLACES memberships, MUCH much, RESTORED restored, BY actor, LAST last_at, MOSTLY why",
 	}
 	return newCommandGroup("loss", "Review and restore access that users lost", t,
-		newListCommand(n, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t), newLossRestoreCommand(t), newLossEndCommand(t))
+		newListCommand(n, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t),
+		newLossRestoreCommand(t), newLossEndCommand(t))
 }
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show which users lost which access, and when, why and by whom it was removed", func(cmd *cobra.Command, args []string, _ any) error {
-		c, path, err := t.resolvePath(cmd, o, args)
-		if err != nil {
-			return err
-		}
-		all, err := listAll[api.LossOfUser](cmd.Context(), c, path, "users", nil, 0)
-		if err != nil {
-			return err
-		}
-		return t.print(cmd.OutOrStdout(), all, lostAccessTable(all))
-	})
+	return newOperationCommand("get", o, "Show which users lost which access, and when, why and by whom it was removed",
+		func(cmd *cobra.Command, args []string, _ any) error {
+			c, path, err := t.resolvePath(cmd, o, args)
+			if err != nil {
+				return err
+			}
+			all, err := listAll[api.LossOfUser](cmd.Context(), c, path, "users", nil, 0)
+			if err != nil {
+				return err
+			}
+			return t.print(cmd.OutOrStdout(), all, lostAccessTable(all))
+		})
 }
 
 // lostAccessTable returns a table with one row for each account, group, team or role that a user lost.
 func lostAccessTable(users []api.LossOfUser) table {
-	tbl := table{headers: []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"}, emptyText: "None of the affected users exist anymore."}
+	tbl := table{
+		headers:   []string{"USER", "NOW", "LOST", "AT", "WHY", "BY", "REQUEST", "ID"},
+		emptyText: "None of the affected users exist anymore.",
+	}
 	for _, user := range users {
 		for _, item := range user.Lost {
 			at := ""
 			if item.At != nil {
 				at = formatTimeWithSeconds(*item.At)
 			}
-			tbl.rows = append(tbl.rows, []string{user.UserName, user.State, describeLostAccess(&item), at, item.Why, item.Actor, item.Request, user.ID})
+			tbl.rows = append(tbl.rows, []string{
+				user.UserName, user.State, describeLostAccess(&item), at, item.Why, item.Actor, item.Request, user.ID,
+			})
 		}
 	}
 	return tbl
@@ -74,14 +81,17 @@ func describeLostAccess(item *api.LostThing) string {
 func newLossRestoreCommand(t *target) *cobra.Command {
 	n := resource[api.LossRestored]{target: t}
 	cmd := &cobra.Command{
-		Use: "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Restore lost access for all affected users, or only for the specified ones",
+		Use:     "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
+		Short:   "Restore lost access for all affected users, or only for the specified ones",
 		Long:    "Restored group memberships apply in addition to those from the identity provider, until it adds the user to the\ngroup again or you run loss end. Teams and roles that were lost for other reasons are restored as manual\nassignments. Deactivated users are not reactivated. To restore deleted users, run domicile user restore.",
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
 		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}
 	people := cmd.Flags().StringArray("person", nil, "restore only this user, by ID, name or email address (repeatable)")
-	groups := cmd.Flags().StringArray("group", nil, "restore only access that was lost through this group, by ID or name (repeatable)")
-	since := cmd.Flags().String("since", "", "restore only access that was lost at or after this date or time, as shown by loss get")
+	groups := cmd.Flags().StringArray("group", nil,
+		"restore only access that was lost through this group, by ID or name (repeatable)")
+	since := cmd.Flags().String("since", "",
+		"restore only access that was lost at or after this date or time, as shown by loss get")
 	until := cmd.Flags().String("until", "", "restore only access that was lost up to this time, or up to the end of this date")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ids, err := t.resolveUsers(cmd, args[0], append(args[2:], *people...)...)
@@ -121,8 +131,9 @@ func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (
 
 func newLossEndCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]", Short: "Revoke the access that was restored from a loss, for all users or only the specified ones",
-		Args: ValidateArgs(cobra.MinimumNArgs(2)),
+		Use:   "end ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
+		Short: "Revoke the access that was restored from a loss, for all users or only the specified ones",
+		Args:  ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ids, err := t.resolveUsers(cmd, args[0], args[2:]...)
 			if err != nil {

@@ -18,7 +18,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")
-	id, update := directory.OrganizationID(org.ID), &command.UpdateGroup{ID: "id of site-a", Mode: command.MembersDelta}
+	id := directory.OrganizationID(org.ID)
+	update := &command.UpdateGroup{ID: "id of site-a", Mode: command.MembersDelta}
 	for i := range 3 {
 		name := fmt.Sprintf("p%d@acme.example", i)
 		user := directory.ResourceID(fmt.Sprint("person-", i))
@@ -33,7 +34,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 		DisplayName: "Standort A", DisplayNameKey: "standort a", ExternalID: "site-a",
 	}})
 	for _, name := range []string{"Standort A", "site-a"} {
-		if out := s.run("explain", "acme", "p1@acme.example", name); !strings.Contains(out, `which was "site-a", makes none: the filter site-* leaves it out`) {
+		if out := s.run("explain", "acme", "p1@acme.example", name); !strings.Contains(out,
+			`which was "site-a", makes none: the filter site-* leaves it out`) {
 			t.Errorf("explain %s printed\n%s", name, out)
 		}
 	}
@@ -42,10 +44,12 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 		t.Fatalf("losses: %+v", losses)
 	}
 	loss := losses[0].ID
-	if head, _, _ := strings.Cut(s.run("loss", "list", "acme"), "\n"); !strings.HasPrefix(strings.Join(strings.Fields(head), " "), "ID BEGUN PEOPLE PLACES MUCH RESTORED BY") {
+	if head, _, _ := strings.Cut(s.run("loss", "list", "acme"),
+		"\n"); !strings.HasPrefix(strings.Join(strings.Fields(head), " "), "ID BEGUN PEOPLE PLACES MUCH RESTORED BY") {
 		t.Errorf("the column order changed, which breaks scripts: %s", head)
 	}
-	if out := s.run("loss", "get", "acme", loss); strings.Count(out, "the group site-a was renamed to Standort A, which the filter site-* excludes") != 3 {
+	if out := s.run("loss", "get", "acme", loss); strings.Count(out,
+		"the group site-a was renamed to Standort A, which the filter site-* excludes") != 3 {
 		t.Errorf("loss get printed\n%s", out)
 	}
 	s.expectError(2, `--since: "yesterday" is no time`, "loss", "restore", "acme", loss, "--since", "yesterday")
@@ -60,7 +64,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 			t.Errorf("the team of %s is %s, want %s", people[i].UserName, got, want)
 		}
 	}
-	if out := s.run("explain", "acme", "p1@acme.example", "site-a"); !strings.Contains(out, "by hand, restored from loss "+loss) {
+	if out := s.run("explain", "acme", "p1@acme.example", "site-a"); !strings.Contains(out,
+		"by hand, restored from loss "+loss) {
 		t.Errorf("explain printed\n%s", out)
 	}
 }
@@ -69,16 +74,20 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 // same name.
 func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	s := newShellWithGroups(t, "IT")
-	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
+	s.run("mapping", "apply", "acme",
+		writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.DeleteGroup{ID: "id of IT"})
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "IT (was deleted) → administrator") {
 		t.Errorf("unexpected mappings:\n%s", out)
 	}
-	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{ID: "another", Source: directory.SourceSCIM, GroupFields: command.GroupFields{
-		DisplayName: "IT", DisplayNameKey: "it",
-	}})
+	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{
+		ID:     "another",
+		Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+			DisplayName: "IT", DisplayNameKey: "it",
+		},
+	})
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "another group has the name now") {
 		t.Errorf("unexpected mappings:\n%s", out)
 	}
@@ -90,11 +99,14 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 // Users edit the group name in an exported file, so the old ID next to the name must not silently take precedence.
 func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	s := newShellWithGroups(t, "Interns", "Admins")
-	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
+	s.run("mapping", "apply", "acme",
+		writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
 	exported := s.run("mapping", "export", "acme")
 	edited := strings.Replace(exported, `"Interns"`, `"Admins"`, 1)
-	s.expectError(1, `is called "Interns", and "Admins" stands beside it`, "mapping", "apply", "acme", writeFile(t, "rules.json", edited), "--yes")
-	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", strings.Replace(edited, `"id of Interns"`, `"Admins"`, 1)), "--yes")
+	s.expectError(1, `is called "Interns", and "Admins" stands beside it`, "mapping", "apply", "acme",
+		writeFile(t, "rules.json", edited), "--yes")
+	s.run("mapping", "apply", "acme",
+		writeFile(t, "rules.json", strings.Replace(edited, `"id of Interns"`, `"Admins"`, 1)), "--yes")
 	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "Admins → administrator") {
 		t.Errorf("unexpected mappings:\n%s", out)
 	}

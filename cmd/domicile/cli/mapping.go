@@ -36,7 +36,10 @@ func mappingsTable(a *api.Access) table {
 	if a.Mode == "manual" {
 		roles, defaultRole = a.Manual.Roles, a.Manual.DefaultRole
 		for _, m := range a.Manual.Teams {
-			rows = append(rows, []string{"team", fmt.Sprintf("%s → %s, as %s", formatMappedGroup(m.Name, m.GroupState), cmp.Or(m.TeamName, m.Team), m.Role)})
+			rows = append(rows, []string{
+				"team", fmt.Sprintf("%s → %s, as %s", formatMappedGroup(m.Name, m.GroupState),
+					cmp.Or(m.TeamName, m.Team), m.Role),
+			})
 		}
 	} else {
 		filter := "every group"
@@ -48,7 +51,9 @@ func mappingsTable(a *api.Access) table {
 	for _, m := range roles {
 		rows = append(rows, []string{"role", formatMappedGroup(m.Name, m.GroupState) + " → " + m.Role})
 	}
-	return table{rows: append(rows, []string{"everybody is", defaultRole}, []string{"owner by group", formatBool(a.OwnerByGroup)})}
+	return table{
+		rows: append(rows, []string{"everybody is", defaultRole}, []string{"owner by group", formatBool(a.OwnerByGroup)}),
+	}
 }
 
 // formatMappedGroup returns the name of the group in a mapping, with a note if the group has been deleted.
@@ -64,9 +69,11 @@ func formatMappedGroup(name string, state api.GroupState) string {
 
 func newMappingTakeOverCommand(n resource[api.Access]) *cobra.Command {
 	return &cobra.Command{
-		Use: "take-over ORGANIZATION [GROUP...]", Short: "Replace deleted groups in the group mappings with new groups of the same name",
-		Long: "Use this command if the identity provider deleted a group and created it again without its externalId.\nWithout GROUP, all such groups are replaced.",
-		Args: ValidateArgs(cobra.MinimumNArgs(1)), Example: "domicile mapping take-over acme IT",
+		Use:     "take-over ORGANIZATION [GROUP...]",
+		Short:   "Replace deleted groups in the group mappings with new groups of the same name",
+		Long:    "Use this command if the identity provider deleted a group and created it again without its externalId.\nWithout GROUP, all such groups are replaced.",
+		Args:    ValidateArgs(cobra.MinimumNArgs(1)),
+		Example: "domicile mapping take-over acme IT",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return n.show(cmd, api.Do.TakeOverGroups.Spec, args[:1], api.TakeOver{Groups: args[1:]})
 		},
@@ -75,7 +82,9 @@ func newMappingTakeOverCommand(n resource[api.Access]) *cobra.Command {
 
 func newMappingExportCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "export ORGANIZATION", Short: "Export the group mappings of both modes in the format that apply reads", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:     "export ORGANIZATION",
+		Short:   "Export the group mappings of both modes in the format that apply reads",
+		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile mapping export acme > acme.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			access, err := callOperation(t, cmd, api.Do.GetAccess, args[:1], nil)
@@ -89,7 +98,9 @@ func newMappingExportCommand(t *target) *cobra.Command {
 
 func newMappingPreviewCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "preview ORGANIZATION FILE", Short: "Show who would gain or lose access with the group mappings in a file", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use:   "preview ORGANIZATION FILE",
+		Short: "Show who would gain or lose access with the group mappings in a file",
+		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	convert := addConvertFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -112,7 +123,9 @@ func addConvertFlag(cmd *cobra.Command) *bool {
 
 func newMappingApplyCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "apply ORGANIZATION FILE", Short: "Preview the group mappings in a file, then apply them", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use:     "apply ORGANIZATION FILE",
+		Short:   "Preview the group mappings in a file, then apply them",
+		Args:    ValidateArgs(cobra.ExactArgs(2)),
 		Long:    "Reads group mappings in the format that export writes. Groups and teams can be specified by name. If both a name and\nan ID are given, they must match. Settings that the file omits are reset to their defaults.",
 		Example: "domicile mapping apply acme acme.json",
 	}
@@ -137,7 +150,8 @@ type applyFlags struct {
 func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	flags := &applyFlags{convert: addConvertFlag(cmd)}
 	cmd.Flags().BoolVar(&flags.yes, "yes", false, "do not ask for confirmation")
-	cmd.Flags().StringVar(&flags.confirm, "confirm", "", "confirm the new default role; required if it gives all users a higher role than member")
+	cmd.Flags().StringVar(&flags.confirm, "confirm", "",
+		"confirm the new default role; required if it gives all users a higher role than member")
 	return flags
 }
 
@@ -159,13 +173,17 @@ func newMappingWaitCommand(t *target, verb, short string, waiting bool) *cobra.C
 
 func newMappingHistoryCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "history ORGANIZATION", Short: "List earlier group mappings that can be restored, newest first", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:   "history ORGANIZATION",
+		Short: "List earlier group mappings that can be restored, newest first",
+		Args:  ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			versions, err := t.listMappingVersions(cmd, args[0])
 			if err != nil {
 				return err
 			}
-			return t.print(cmd.OutOrStdout(), versions, listTable(versions, "VERSION version, CHANGED updated_at, BY actor, MODE mode", nil, "The group mappings have not been changed yet."))
+			return t.print(cmd.OutOrStdout(), versions,
+				listTable(versions, "VERSION version, CHANGED updated_at, BY actor, MODE mode", nil,
+					"The group mappings have not been changed yet."))
 		},
 	}
 }
@@ -177,7 +195,9 @@ func (t *target) listMappingVersions(cmd *cobra.Command, organization string) ([
 
 func newMappingUndoCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "undo ORGANIZATION", Short: "Preview an earlier version of the group mappings, then restore it", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:   "undo ORGANIZATION",
+		Short: "Preview an earlier version of the group mappings, then restore it",
+		Args:  ValidateArgs(cobra.ExactArgs(1)),
 	}
 	flags := addApplyFlags(cmd)
 	version := cmd.Flags().Uint64("version", 0, "version to restore, as listed by history (default: the previous version)")
@@ -199,7 +219,9 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 // previewMappings returns the effect that the given mappings would have: all counts, and the first page of affected
 // users. If convert is set, it uses a first preview to find the users to convert, adds them to mappings, and previews
 // again.
-func (t *target) previewMappings(cmd *cobra.Command, organization string, mappings map[string]any, convert bool) (api.AccessPreview, error) {
+func (t *target) previewMappings(
+	cmd *cobra.Command, organization string, mappings map[string]any, convert bool,
+) (api.AccessPreview, error) {
 	preview, err := callOperation(t, cmd, api.Do.PreviewAccess, []string{organization}, mappings)
 	if err != nil || !convert || len(preview.Collisions) == 0 {
 		return preview, err

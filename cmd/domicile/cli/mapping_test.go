@@ -30,9 +30,12 @@ func (s *shell) createGroup(organization, name string) {
 	s.t.Helper()
 	var org api.Organization
 	s.runJSON(&org, "org", "get", organization)
-	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{ID: directory.ResourceID("id of " + name), Source: directory.SourceSCIM, GroupFields: command.GroupFields{
-		DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
-	}})
+	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{
+		ID:     directory.ResourceID("id of " + name),
+		Source: directory.SourceSCIM, GroupFields: command.GroupFields{
+			DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
+		},
+	})
 }
 
 // Mapping files are accepted in the encodings that editors use. Errors identify the file or the invalid name in it, and
@@ -45,12 +48,14 @@ func TestMapping_files(t *testing.T) {
 		utf16LE = append(utf16LE, byte(unit), byte(unit>>8))
 	}
 	for _, text := range []string{good, "\ufeff" + good, string(utf16LE), good + "\r\n"} {
-		if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", text), "--yes"); !strings.Contains(out, `Küche & "Bar" → administrator`) {
+		if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", text), "--yes"); !strings.Contains(out,
+			`Küche & "Bar" → administrator`) {
 			t.Errorf("applying %q printed\n%s", text, out)
 		}
 	}
 	twice := strings.Replace(good, "[", `[{"group":"id of Küche & \"Bar\"","role":"administrator"},`, 1)
-	if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", twice), "--yes"); strings.Count(out, "administrator") != 1 {
+	if out := s.run("mapping", "apply", "acme", writeFile(t, "rules.json", twice), "--yes"); strings.Count(out,
+		"administrator") != 1 {
 		t.Errorf("a duplicate mapping was kept:\n%s", out)
 	}
 	var before []api.Access
@@ -67,7 +72,8 @@ func TestMapping_files(t *testing.T) {
 		good + good:                           "it needs nothing more, as the JSON is complete",
 		strings.Replace(good, "ü", "\xfc", 1): "save it as UTF-8",
 		`{"mode":"a"}`:                        "mode must be one of auto, manual",
-		strings.Replace(good, "küche", "Küchen", 1):                                             `there is no group "Küchen & \"Bar\""`,
+		strings.Replace(good, "küche", "Küchen",
+			1): `there is no group "Küchen & \"Bar\""`,
 		strings.Replace(good, "administrator", "boss", 1):                                       `there is no role "boss"`,
 		`{"mode":"manual","manual":{"teams":[{"group":"id of Küche & \"Bar\"","team":"Süd"}]}}`: `there is no team that was made by hand "Süd"`,
 	} {
@@ -82,7 +88,10 @@ func TestMapping_promptsAgainAfterStalePreview(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	person, shell := newTerminal(t)
 	root := New("test")
-	root.SetArgs([]string{"mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--url", s.url, "--token-file", s.tokenFile})
+	root.SetArgs([]string{
+		"mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--url", s.url, "--token-file",
+		s.tokenFile,
+	})
 	root.SetIn(shell)
 	root.SetOut(io.Discard)
 	root.SetErr(shell)
@@ -124,8 +133,10 @@ func TestMapping_failsOnStalePreviewWithoutPrompt(t *testing.T) {
 		proxy.ServeHTTP(w, r)
 	}))
 	defer server.Close()
-	out, stderr, code := s.runRaw("", "mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`), "--yes", "--url", server.URL, "--token-file", s.tokenFile)
-	if code != 1 || !strings.Contains(stderr, "groups or mappings have changed since the preview") || !strings.Contains(collapseSpaces(out), "team Design +0 −0, gone") {
+	out, stderr, code := s.runRaw("", "mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"manual"}`),
+		"--yes", "--url", server.URL, "--token-file", s.tokenFile)
+	if code != 1 || !strings.Contains(stderr, "groups or mappings have changed since the preview") ||
+		!strings.Contains(collapseSpaces(out), "team Design +0 −0, gone") {
 		t.Errorf("exit %d: %s\n%s", code, stderr, out)
 	}
 }
@@ -141,17 +152,25 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 	s.ledger.MustApply(acme, &command.CreateUser{ID: "dan", Source: directory.SourceJIT, UserFields: command.UserFields{
 		Active: true, UserName: "Dan", UserNameKey: "dan", Attributes: "{}",
 	}})
-	s.ledger.MustApply(acme, &command.CreateGroup{ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"dan"}, GroupFields: command.GroupFields{
-		DisplayName: "Sales", DisplayNameKey: "sales",
-	}})
-	s.ledger.MustApply(acme, &command.AppendSyncLog{Rows: []directory.SyncRow{{Resource: "User", ScimType: "uniqueness", Name: "Dan"}}})
+	s.ledger.MustApply(acme, &command.CreateGroup{
+		ID: "sales", Source: directory.SourceSCIM,
+		Members: []directory.ResourceID{"dan"}, GroupFields: command.GroupFields{
+			DisplayName: "Sales", DisplayNameKey: "sales",
+		},
+	})
+	s.ledger.MustApply(acme, &command.AppendSyncLog{
+		Rows: []directory.SyncRow{{Resource: "User", ScimType: "uniqueness", Name: "Dan"}},
+	})
 	rules := writeFile(t, "rules.json", `{"mode":"auto"}`)
 	for _, tc := range []struct {
 		args []string
 		want []string
 	}{
 		{nil, []string{"0 of 1 gain", "Dan is here already"}},
-		{[]string{"--convert"}, []string{"1 of 1 gain", "Dan is handed over", "team Sales +1 −0", "Dan member → member, Sales"}},
+		{
+			[]string{"--convert"},
+			[]string{"1 of 1 gain", "Dan is handed over", "team Sales +1 −0", "Dan member → member, Sales"},
+		},
 	} {
 		out := collapseSpaces(s.run(append([]string{"mapping", "preview", "acme", rules}, tc.args...)...))
 		for _, part := range tc.want {
@@ -188,7 +207,8 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 	s.run("user", "invite", "acme", "ivy@acme.example")
 	s.run("team", "create", "acme", "--name", "By hand")
 	s.run("role", "create", "--id", "billing", "--name", "Billing")
-	s.run("mapping", "apply", "acme", writeFile(t, "rules.json", `{"mode":"auto","auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
+	s.run("mapping", "apply", "acme",
+		writeFile(t, "rules.json", `{"mode":"auto","auto":{"roles":[{"group":"IT","role":"administrator"}]}}`), "--yes")
 	s.run("team", "add", "acme", "Sales", "ivy@acme.example")
 	s.run("user", "give-role", "acme", "ivy@acme.example", "owner")
 	for _, tc := range []struct{ person, teamOrRole, want string }{
@@ -201,7 +221,8 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 		{"ivy@acme.example", "Sales", "member by hand"},
 		{"ivy@acme.example", "administrator", "owner by hand"},
 	} {
-		if out := s.run("explain", "acme", tc.person, tc.teamOrRole); !strings.Contains(out, tc.want) || strings.Contains(out, "team IT  ") {
+		if out := s.run("explain", "acme", tc.person, tc.teamOrRole); !strings.Contains(out, tc.want) ||
+			strings.Contains(out, "team IT  ") {
 			t.Errorf("%s and %s: %s", tc.person, tc.teamOrRole, out)
 		}
 	}
@@ -209,8 +230,11 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 	s.expectError(2, "ROLE must not be empty", "explain", "acme", "ada", " ")
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
 	s.run("team", "create", "acme", "--name", "IT")
-	s.run("mapping", "apply", "acme", writeFile(t, "mapped.json", `{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
-	if out := s.run("explain", "acme", "ada", "IT"); !strings.Contains(out, `group "Sales" leads there, but groups give nothing until`) {
+	s.run("mapping", "apply", "acme",
+		writeFile(t, "mapped.json",
+			`{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
+	if out := s.run("explain", "acme", "ada", "IT"); !strings.Contains(out,
+		`group "Sales" leads there, but groups give nothing until`) {
 		t.Errorf("while mappings are on hold: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")

@@ -15,16 +15,20 @@ func newMemberCommand() *cobra.Command {
 	n := resource[api.Member]{
 		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer, DATA",
 		emptyText: "The node that responded has not joined the region yet.",
-		computed:  map[string]func(*api.Member) string{"ROLE": formatMemberRole, "DISK": formatMemberDisk, "DATA": formatMemberData},
+		computed: map[string]func(*api.Member) string{
+			"ROLE": formatMemberRole, "DISK": formatMemberDisk, "DATA": formatMemberData,
+		},
 	}
 	remove := newActionCommand(t, "remove", do.RemoveMember, "", "Removed node %s from the region.")
 	remove.Long = "Permanently removes a node, by name or ID, from the region. The request is rejected if the remaining voters could not\nform a quorum without the node. The node keeps responding for up to 30 seconds, so that load balancers can notice\nthe removal; stop it after that. No node can join under the same name, even with an empty data directory, until you\nrun domicile member allow."
 	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s can now rejoin with an empty data directory.")
 	allow.Long = "Allows a removed node, specified by name, to rejoin the region. Start the node with an empty data directory."
-	keep := newActionCommand(t, "keep", do.KeepMember, "", "The region continues with the data of %s. Replace the nodes that domicile member list shows as excluded.")
+	keep := newActionCommand(t, "keep", do.KeepMember, "",
+		"The region continues with the data of %s. Replace the nodes that domicile member list shows as excluded.")
 	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. That node becomes the leader, and\nwrites resume. Nodes with different data are excluded: they serve no requests, and keep their data directories until\nyou replace them."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
-		newListCommand(n, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove, newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
+		newListCommand(n, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove,
+		newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
 		keep, newMemberScaleCommand(t))
 }
 
@@ -60,14 +64,16 @@ func formatMemberDisk(m *api.Member) string {
 
 func newMemberRemovedCommand(t *target) *cobra.Command {
 	o := api.Do.ListMembers
-	return newOperationCommand("removed", o.Spec, "List removed nodes, which are not allowed to rejoin", func(cmd *cobra.Command, args []string, _ any) error {
-		resp, err := callOperation(t, cmd, o, args, nil)
-		if err != nil {
-			return err
-		}
-		removed := append([]api.RemovedMember{}, resp.Removed...)
-		return t.print(cmd.OutOrStdout(), removed, listTable(removed, "NODE node, REMOVED removed, BY by", nil, "No removed nodes."))
-	})
+	return newOperationCommand("removed", o.Spec, "List removed nodes, which are not allowed to rejoin",
+		func(cmd *cobra.Command, args []string, _ any) error {
+			resp, err := callOperation(t, cmd, o, args, nil)
+			if err != nil {
+				return err
+			}
+			removed := append([]api.RemovedMember{}, resp.Removed...)
+			return t.print(cmd.OutOrStdout(), removed,
+				listTable(removed, "NODE node, REMOVED removed, BY by", nil, "No removed nodes."))
+		})
 }
 
 func newMemberTransferCommand(t *target) *cobra.Command {

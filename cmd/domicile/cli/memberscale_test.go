@@ -48,11 +48,14 @@ func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 	const claims = "/api/v1/namespaces/n/persistentvolumeclaims/"
 	mux := http.NewServeMux()
 	for route, verb := range map[string]string{
-		"DELETE /api/v1/members/{name}": "remove ", "POST /api/v1/members/{name}/allow": "allow ", "DELETE " + claims + "{name}": "delete ",
+		"DELETE /api/v1/members/{name}": "remove ", "POST /api/v1/members/{name}/allow": "allow ",
+		"DELETE " + claims + "{name}": "delete ",
 	} {
 		mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) { change(w, verb+r.PathValue("name")) })
 	}
-	mux.HandleFunc("POST /api/v1/leader/transfer", func(w http.ResponseWriter, r *http.Request) { change(w, "lead "+r.FormValue("to")) })
+	mux.HandleFunc("POST /api/v1/leader/transfer", func(w http.ResponseWriter, r *http.Request) {
+		change(w, "lead "+r.FormValue("to"))
+	})
 	mux.HandleFunc("PATCH "+claims+"data-us-0", func(w http.ResponseWriter, r *http.Request) {
 		var note struct {
 			Metadata struct{ Annotations map[string]string }
@@ -69,15 +72,19 @@ func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 	mux.HandleFunc("GET /apis/apps/v1/namespaces/n/statefulsets/us", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"spec": {"replicas": %d}}`, c.replicas)
 	})
-	mux.HandleFunc("GET /api/v1/members", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(c.list()) })
-	region, kubernetes := httptest.NewServer(mux), httptest.NewTLSServer(mux)
+	mux.HandleFunc("GET /api/v1/members", func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(c.list())
+	})
+	region := httptest.NewServer(mux)
+	kubernetes := httptest.NewTLSServer(mux)
 	t.Cleanup(region.Close)
 	t.Cleanup(kubernetes.Close)
-	return &shell{t: t, url: region.URL, tokenFile: writeFile(t, "token", testToken)}, writeFakeServiceAccount(t, kubernetes), func() string {
-		mu.Lock()
-		defer mu.Unlock()
-		return strings.Join(changes, ", ")
-	}
+	return &shell{t: t, url: region.URL, tokenFile: writeFile(t, "token", testToken)}, writeFakeServiceAccount(t,
+			kubernetes), func() string {
+			mu.Lock()
+			defer mu.Unlock()
+			return strings.Join(changes, ", ")
+		}
 }
 
 func (c scaleFixture) list() (list api.Members) {
@@ -98,7 +105,8 @@ func writeFakeServiceAccount(t *testing.T, kubernetes *httptest.Server) string {
 	host, port, _ := net.SplitHostPort(kubernetes.Listener.Addr().String())
 	t.Setenv("KUBERNETES_SERVICE_HOST", host)
 	t.Setenv("KUBERNETES_SERVICE_PORT", port)
-	dir, ca := t.TempDir(), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: kubernetes.Certificate().Raw})
+	dir := t.TempDir()
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: kubernetes.Certificate().Raw})
 	for name, content := range map[string]string{"token": "t", "namespace": "n", "ca.crt": string(ca)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -113,15 +121,32 @@ func TestMemberScale(t *testing.T) {
 		scaleFixture
 		to, changes, wantErr string
 	}{
-		"down":                        {scaleFixture{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", ""},
-		"down after an interruption":  {scaleFixture{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", ""},
-		"the leader is removed":       {scaleFixture{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3", "lead us-2, remove us-4, remove us-3, note 3", ""},
-		"no node can take over":       {scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays"},
-		"removal is rejected":         {scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now"},
-		"up for the first time":       {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
-		"up again":                    {scaleFixture{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5", "delete data-us-3, allow us-3, note 5", ""},
-		"members keep their volumes":  {scaleFixture{replicas: 3, members: five}, "5", "note 5", ""},
-		"volume deletion fails":       {scaleFixture{replicas: 3, members: three, removed: "us-3", failingChange: "delete data-us-3"}, "5", "", "409 Conflict: not now"},
+		"down": {
+			scaleFixture{replicas: 5, members: five + " vm-6"}, "3", "remove us-4, remove us-3, note 3", "",
+		},
+		"down after an interruption": {
+			scaleFixture{replicas: 5, members: three + " us-3", removed: "us-4"}, "3", "remove us-3, note 3", "",
+		},
+		"the leader is removed": {
+			scaleFixture{replicas: 5, members: "us-3 us-1 us-2 us-0 us-4", leader: "us-4"}, "3",
+			"lead us-2, remove us-4, remove us-3, note 3", "",
+		},
+		"no node can take over": {
+			scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays",
+		},
+		"removal is rejected": {
+			scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now",
+		},
+		"up for the first time": {scaleFixture{replicas: 3, members: three}, "5", "note 5", ""},
+		"up again": {
+			scaleFixture{replicas: 3, members: "us-0 us-1", removed: "us-2 us-3 us-5"}, "5",
+			"delete data-us-3, allow us-3, note 5", "",
+		},
+		"members keep their volumes": {scaleFixture{replicas: 3, members: five}, "5", "note 5", ""},
+		"volume deletion fails": {
+			scaleFixture{replicas: 3, members: three, removed: "us-3", failingChange: "delete data-us-3"}, "5", "",
+			"409 Conflict: not now",
+		},
 		"no leader":                   {scaleFixture{replicas: 3, members: "us-1", removed: "us-3"}, "5", "", "no leader"},
 		"same size without a leader":  {scaleFixture{replicas: 5, removed: "us-4"}, "5", "", ""},
 		"stop":                        {scaleFixture{replicas: 5, members: five}, "0", "note 5", ""},

@@ -44,9 +44,13 @@ func (s *mirrorSchema) openDatabase() (*mirror.Database, error) {
 }
 
 func newMirrorCommand() *cobra.Command {
-	t, schema, m := new(target), new(mirrorSchema), new(mirror.Mirror)
+	t := new(target)
+	schema := new(mirrorSchema)
+	m := new(mirror.Mirror)
 	cmd := &cobra.Command{
-		Use: "mirror", Short: "Mirror organizations, users, teams and roles to your PostgreSQL database", Args: ValidateArgs(cobra.NoArgs),
+		Use:     "mirror",
+		Short:   "Mirror organizations, users, teams and roles to your PostgreSQL database",
+		Args:    ValidateArgs(cobra.NoArgs),
 		Long:    "Keeps the tables organizations, people, teams, memberships and roles in sync with the region. The command creates the\ntables, loads a snapshot, and then follows the event feed. After a restart, it resumes where it left off. It retries\nwhile the region or the database is unavailable. --token-file must contain an API key with the events:read permission.",
 		Example: "domicile mirror --to-file postgres-url --url https://us.example.com --token-file mirror.key",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -68,12 +72,15 @@ func newMirrorCommand() *cobra.Command {
 		},
 	}
 	t.addFlags(cmd)
-	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "", "`file` that contains the database URL, postgres://USER:PASSWORD@HOST/DATABASE")
-	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile", "database schema for the tables; each region needs its own")
+	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "",
+		"`file` that contains the database URL, postgres://USER:PASSWORD@HOST/DATABASE")
+	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile",
+		"database schema for the tables; each region needs its own")
 	_ = cmd.MarkPersistentFlagRequired("to-file")
 	cmd.Flags().StringVar(&m.Of, "of", "", "mirror only this organization (default: all)")
 	cmd.Flags().BoolVar(&m.Once, "once", false, "exit when the tables are up to date")
-	durationVar(cmd.Flags(), &m.RetryTimeout, "give-up-after", "exit with an error after retrying for this long (default: never, or 1m with --once)")
+	durationVar(cmd.Flags(), &m.RetryTimeout, "give-up-after",
+		"exit with an error after retrying for this long (default: never, or 1m with --once)")
 	cmd.AddCommand(newMirrorStatusCommand(t, schema))
 	return cmd
 }
@@ -99,8 +106,11 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 			}
 			lag := time.Duration(state.Behind * float64(time.Second)).Round(time.Millisecond)
 			err = t.print(cmd.OutOrStdout(), state, table{rows: [][]string{
-				{"copy of", mirror.Describe(&state.EventSource)}, {"attributes", cmp.Or(strings.Join(state.Attributes, ", "), "none")},
-				{"position", state.Position}, {"as of", formatTimeWithSeconds(state.AsOf)}, {"behind", "at most " + lag.String()},
+				{"copy of", mirror.Describe(&state.EventSource)},
+				{"attributes", cmp.Or(strings.Join(state.Attributes, ", "), "none")},
+				{"position", state.Position},
+				{"as of", formatTimeWithSeconds(state.AsOf)},
+				{"behind", "at most " + lag.String()},
 			}})
 			if err == nil && limit > 0 && lag > limit {
 				return fmt.Errorf("the tables may be up to %s behind, which exceeds the limit of %s", lag, limit)
@@ -128,7 +138,8 @@ func (f eventFeed) Find(ctx context.Context, name string) (string, error) {
 		return id, nil
 	}
 	found, err := f.resolveOrganization(ctx, name)
-	if _, notFound := errors.AsType[organizationNotFoundError](err); notFound || errors.Is(err, errSlugLookupForbidden) || errors.As(err, new(usageError)) {
+	if _, notFound := errors.AsType[organizationNotFoundError](err); notFound ||
+		errors.Is(err, errSlugLookupForbidden) || errors.As(err, new(usageError)) {
 		return "", mirror.PermanentError{Err: err}
 	}
 	return path.Base(found), markPermanent(err)
@@ -151,7 +162,8 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 // markPermanent wraps an API error that retrying cannot fix, so that the mirror stops instead of retrying. It returns
 // other errors unchanged.
 func markPermanent(err error) error {
-	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
+	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout &&
+		status != http.StatusTooManyRequests {
 		return mirror.PermanentError{Err: err}
 	}
 	return err
@@ -166,7 +178,8 @@ func (f eventFeed) Snapshot(ctx context.Context, organization string) (io.ReadCl
 func (f eventFeed) Events(ctx context.Context, organization, after string, wait time.Duration) (page api.Events, err error) {
 	query := url.Values{"after": {after}, "page_size": {"1000"}, "wait": {strconv.Itoa(int(wait.Seconds()))}}
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "?"+query.Encode()), nil, &page)
-	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest { // the position has expired or is invalid
+	if status := errorStatus(err); status == http.StatusGone || status == http.StatusBadRequest {
+		// the position has expired or is invalid
 		return page, mirror.ErrMissed
 	}
 	return page, err

@@ -112,7 +112,8 @@ func (s *mirrorFixture) wantMatchesRegion() {
 	s.catchUp("--schema", "fresh")
 	var differences []string
 	for table := range strings.FieldsSeq("organizations people teams memberships roles") {
-		differences = append(differences, fmt.Sprintf(`SELECT 'extra', t::text FROM (TABLE domicile.%[1]s EXCEPT TABLE fresh.%[1]s) t
+		differences = append(differences,
+			fmt.Sprintf(`SELECT 'extra', t::text FROM (TABLE domicile.%[1]s EXCEPT TABLE fresh.%[1]s) t
 			UNION ALL SELECT 'missing', t::text FROM (TABLE fresh.%[1]s EXCEPT TABLE domicile.%[1]s) t`, table))
 	}
 	s.wantRows(strings.Join(differences, " UNION ALL "), "")
@@ -159,9 +160,13 @@ func (s *mirrorFixture) withCluster(cluster *shell) *mirrorFixture {
 func (s *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID) {
 	for _, name := range names {
 		ids = append(ids, directory.ResourceID(name))
-		s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateUser{ID: ids[len(ids)-1], Source: directory.SourceSCIM, UserFields: command.UserFields{
-			Active: true, UserName: name, UserNameKey: name, Emails: []string{name + "@acme.example"}, Attributes: `{"title":"Engineer"}`,
-		}})
+		s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateUser{
+			ID:     ids[len(ids)-1],
+			Source: directory.SourceSCIM, UserFields: command.UserFields{
+				Active: true, UserName: name, UserNameKey: name, Emails: []string{name + "@acme.example"},
+				Attributes: `{"title":"Engineer"}`,
+			},
+		})
 	}
 	return ids
 }

@@ -24,9 +24,12 @@ func TestMirror(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = server.Close() })
 	for name, subtest := range map[string]func(*mirrorFixture){
-		"changes": testMirrorChanges, "attributes": testMirrorAttributes, "foreign_keys": testMirrorForeignKeys, "whole_states": testMirrorAtomicUpdates,
-		"outages": testMirrorOutages, "one_organization": testMirrorOneOrganization, "moves": testMirrorMoves, "refusals": testMirrorErrors,
-		"unverified": testMirrorUnverifiedEmails, "texts": testMirrorUnusualStrings, "status": testMirrorStatus, "manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributesAfterKeyRevocation,
+		"changes": testMirrorChanges, "attributes": testMirrorAttributes, "foreign_keys": testMirrorForeignKeys,
+		"whole_states": testMirrorAtomicUpdates,
+		"outages":      testMirrorOutages, "one_organization": testMirrorOneOrganization, "moves": testMirrorMoves,
+		"refusals":   testMirrorErrors,
+		"unverified": testMirrorUnverifiedEmails, "texts": testMirrorUnusualStrings, "status": testMirrorStatus,
+		"manual": testMirrorDocs, "withheld_without_a_key": testMirrorDropsWithheldAttributesAfterKeyRevocation,
 	} {
 		t.Run(name, func(t *testing.T) { subtest(newMirrorFixture(t, server, name)) })
 	}
@@ -41,7 +44,9 @@ const (
 )
 
 func (s *mirrorFixture) setReferenceID(user, reference string) {
-	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.PutReferences{References: []directory.Reference{{Kind: directory.ReferenceUser, ID: user, Value: reference}}})
+	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.PutReferences{
+		References: []directory.Reference{{Kind: directory.ReferenceUser, ID: user, Value: reference}},
+	})
 }
 
 func testMirrorChanges(s *mirrorFixture) {
@@ -53,7 +58,8 @@ func testMirrorChanges(s *mirrorFixture) {
 	if log := s.catchUp(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
 		s.t.Errorf("log after a snapshot:\n%s", log)
 	}
-	s.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations", "customer-7 acme {acme.example} f f")
+	s.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations",
+		"customer-7 acme {acme.example} f f")
 	s.wantRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
 		"ada 42 ada@acme.example t t scim {}; alan - alan@acme.example t t scim {}")
 
@@ -209,13 +215,15 @@ func testMirrorAtomicUpdates(s *mirrorFixture) {
 	wantSeen := func(want string) {
 		s.t.Helper()
 		seen = nil
-		if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile); err != nil || strings.Join(seen, " ") != want {
+		if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile); err != nil ||
+			strings.Join(seen, " ") != want {
 			s.t.Errorf("%s returned %q, want %q (%v)", watched, seen, want, err)
 		}
 	}
 	wantSeen("0 0 0 0 7")
 	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateGroup{
-		ID: "all", Source: directory.SourceSCIM, Members: ids, GroupFields: command.GroupFields{DisplayName: "All", DisplayNameKey: "all"},
+		ID: "all", Source: directory.SourceSCIM, Members: ids,
+		GroupFields: command.GroupFields{DisplayName: "All", DisplayNameKey: "all"},
 	})
 	watched = "SELECT count(*) FROM domicile.memberships"
 	wantSeen("0 0 0 0")
@@ -264,7 +272,8 @@ func testMirrorOutages(s *mirrorFixture) {
 	s.wantMatchesRegion()
 
 	down.Store(true)
-	if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile, "--give-up-after", "1s"); err == nil || !strings.Contains(err.Error(), "502") {
+	if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile, "--give-up-after",
+		"1s"); err == nil || !strings.Contains(err.Error(), "502") {
 		s.t.Errorf("--once while the region is down: %v", err)
 	}
 }
@@ -273,7 +282,9 @@ func testMirrorOneOrganization(s *mirrorFixture) {
 	s.createUsers("ada")
 	s.run("org", "create", "globex")
 	s.run("user", "invite", "globex", "hank@globex.example")
-	limited, own, foreign := s.withKey("--organization", "acme"), s.withKey("--of", "acme"), s.withKey("--organization", "globex")
+	limited := s.withKey("--organization", "acme")
+	own := s.withKey("--of", "acme")
+	foreign := s.withKey("--organization", "globex")
 	limited.wantMirrorError("--of")
 	limited.wantMirrorError("give its id", "--of", "acme")
 	s.wantMirrorError("there is no organization", "--of", "initech")
@@ -331,7 +342,10 @@ func testMirrorErrors(s *mirrorFixture) {
 	s.wantMirrorError("password authentication failed", to(s.server.URL("copier:wrong", s.database))...)
 	s.wantMirrorError(`"none" does not exist`, to(s.server.URL("postgres", "none"))...)
 	s.wantMirrorError("encoding LATIN1", to(s.server.URL("postgres", "latin"))...)
-	for _, url := range []string{"DATABASE_URL=" + s.server.URL("copier:secret", "x"), s.server.URL("copier:secret%zz", "x"), s.server.URL("copier:secret", "x") + "&connect_timeout=soon"} {
+	for _, url := range []string{
+		"DATABASE_URL=" + s.server.URL("copier:secret", "x"), s.server.URL("copier:secret%zz", "x"),
+		s.server.URL("copier:secret", "x") + "&connect_timeout=soon",
+	} {
 		_, stderr, code := s.runRaw("", append(to(url), "mirror", "--url", s.url, "--token-file", s.tokenFile)...)
 		if code != 1 || !strings.Contains(stderr, "postgres://USER") || strings.Contains(stderr, "secret") {
 			s.t.Errorf("%s: exit %d: %s", url, code, stderr)
@@ -357,10 +371,14 @@ func testMirrorUnusualStrings(s *mirrorFixture) {
 		fmt.Fprint(&long, i*i*7919)
 	}
 	const odd = "a\x00'\\\t\n😀 domicile.$$"
-	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateUser{ID: "odd", Source: directory.SourceSCIM, UserFields: command.UserFields{
-		Active: true, UserName: odd, UserNameKey: odd, DisplayName: odd, ExternalID: odd, Emails: []string{long.String() + "@acme.example", odd},
-		Attributes: `{"title":"a\u0000b \\u0000"}`,
-	}})
+	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateUser{
+		ID: "odd", Source: directory.SourceSCIM,
+		UserFields: command.UserFields{
+			Active: true, UserName: odd, UserNameKey: odd, DisplayName: odd, ExternalID: odd,
+			Emails:     []string{long.String() + "@acme.example", odd},
+			Attributes: `{"title":"a\u0000b \\u0000"}`,
+		},
+	})
 	s.createGroup("acme", odd)
 	const texts = "SELECT display_name, name, attributes->>'title' FROM domicile.people, domicile.teams"
 	stored := strings.ReplaceAll(odd, "\x00", "\uFFFD")

@@ -26,7 +26,8 @@ func newMoveCommand() *cobra.Command {
 		newShowCommand(n, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(n, "freeze", do.FreezeMove, ""),
-		newShowCommand(n, "unfreeze", do.UnfreezeMove, "Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
+		newShowCommand(n, "unfreeze", do.UnfreezeMove,
+			"Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
 		newMoveStepCommand(n, "finish", do.FinishMove, "receipt", "`file` written by move import on the destination cluster"),
 		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "Discarded the uploaded archive parts of %s."),
@@ -34,7 +35,9 @@ func newMoveCommand() *cobra.Command {
 }
 
 // newMoveStepCommand returns the command for a step that reads its request from a file written on the other cluster.
-func newMoveStepCommand[In any](n resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string) *cobra.Command {
+func newMoveStepCommand[In any](
+	n resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string,
+) *cobra.Command {
 	cmd := &cobra.Command{Use: usageLine(verb, o.Spec), Short: o.Summary, Args: ValidateArgs(cobra.ExactArgs(1))}
 	file := cmd.Flags().String(flag, "", usage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -69,7 +72,9 @@ func readMoveFile[T any](cmd *cobra.Command, file string) (*T, error) {
 func moveTable(move *api.MoveStatus) table {
 	rows := [][]string{{"state", move.State}}
 	if other := move.Other; other != nil {
-		rows = append(rows, []string{"since", formatTimeOrNever(move.Modified)}, []string{"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL})
+		rows = append(rows, []string{"since", formatTimeOrNever(move.Modified)}, []string{
+			"other cluster", other.Region + "/" + other.Cluster + " at " + other.URL,
+		})
 	}
 	return tableWithTasks(rows, move.Tasks)
 }
@@ -89,25 +94,31 @@ func tableWithTasks(rows [][]string, tasks []api.MoveTask) table {
 
 func newMoveDestinationCommand(t *target) *cobra.Command {
 	o := api.Do.GetDestination
-	cmd := newOperationCommand("destination", o.Spec, "Print the information that another cluster needs to move an organization to this one", func(cmd *cobra.Command, args []string, in any) error {
-		destination, err := callOperation(t, cmd, o, args, in)
-		if err != nil {
-			return err
-		}
-		return printJSON(cmd.OutOrStdout(), destination)
-	})
+	cmd := newOperationCommand("destination", o.Spec,
+		"Print the information that another cluster needs to move an organization to this one",
+		func(cmd *cobra.Command, args []string, in any) error {
+			destination, err := callOperation(t, cmd, o, args, in)
+			if err != nil {
+				return err
+			}
+			return printJSON(cmd.OutOrStdout(), destination)
+		})
 	cmd.Example = "domicile move destination >eu.json"
 	return cmd
 }
 
 func newMoveArchiveCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "archive ORGANIZATION", Short: "Write an organization's archive, encrypted for the destination cluster", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:     "archive ORGANIZATION",
+		Short:   "Write an organization's archive, encrypted for the destination cluster",
+		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile move archive acme --out acme.archive\ndomicile move archive acme --since acme.archive --out final.archive",
 	}
 	out := cmd.Flags().String("out", "", "output `file`, or - for standard output")
-	since := cmd.Flags().String("since", "", "earlier archive `file` that the destination cluster has already imported; only the changes since then are written")
-	copyFor := cmd.Flags().String("copy-for", "", "write a copy without personal data for the test region described by this destination `file`")
+	since := cmd.Flags().String("since", "",
+		"earlier archive `file` that the destination cluster has already imported; only the changes since then are written")
+	copyFor := cmd.Flags().String("copy-for", "",
+		"write a copy without personal data for the test region described by this destination `file`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
@@ -161,7 +172,9 @@ const slugUsage = "new slug to use if the organization's slug is already taken i
 
 func newMoveImportCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Upload an archive, and create the organization if the archive is final or a test copy", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:     "import FILE",
+		Short:   "Upload an archive, and create the organization if the archive is final or a test copy",
+		Args:    ValidateArgs(cobra.ExactArgs(1)),
 		Long:    "An archive that was created before the organization was frozen is only uploaded and checked. If the command is\ninterrupted, run it again.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
 	}
@@ -188,7 +201,8 @@ func newMoveImportCommand(t *target) *cobra.Command {
 		}
 		if arrival.Receipt != nil {
 			file := cmp.Or(*receipt, arrival.Slug+".receipt")
-			if err := WriteFile(cmd.Context(), file, func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
+			if err := WriteFile(cmd.Context(), file,
+				func(w io.Writer) error { return printJSON(w, arrival.Receipt) }); err != nil {
 				return fmt.Errorf("the organization was imported, but the receipt could not be written; run the command again: %w", err)
 			}
 			cmd.PrintErrf("Next, run this against the old cluster: domicile move finish %s --receipt %s\n", arrival.ID, file)

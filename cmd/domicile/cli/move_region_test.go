@@ -14,7 +14,8 @@ import (
 func TestMove_withinARegionNamesTheCluster(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newShell(t, func(p *services.Parts) {
-		p.Region.URL, p.Identity.Cluster = "https://us2.example.com", "cluster-2"
+		p.Region.URL = "https://us2.example.com"
+		p.Identity.Cluster = "cluster-2"
 		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
 	})
 	two.run("role", "create", "--id", "billing", "--name", "Billing")
@@ -28,5 +29,6 @@ func TestMove_withinARegionNamesTheCluster(t *testing.T) {
 		t.Errorf("the move is %+v", status)
 	}
 	one.wantResponse(http.StatusMisdirectedRequest, "but on another cluster", http.MethodGet, "/login/acme", "")
-	one.wantResponse(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost, "/scim/v2/"+id+"/Users", "")
+	one.wantResponse(http.StatusMisdirectedRequest, "has moved to another cluster in", http.MethodPost,
+		"/scim/v2/"+id+"/Users", "")
 }

@@ -48,9 +48,12 @@ func (s *shell) consentToMove(region string) string {
 	s.runJSON(&acme, "org", "get", "acme")
 	secret, hash := seal.MintToken("dom_us_key_")
 	create := &command.CreateKey{ID: directory.KeyID(seal.NewID()), Hash: hash, KeyFields: directory.KeyFields{
-		Name: "Owner", Rights: []string{"organizations:write"}, Expires: directory.Time(s.ledger.Now().Add(time.Hour).UnixMicro()),
+		Name: "Owner", Rights: []string{"organizations:write"},
+		Expires: directory.Time(s.ledger.Now().Add(time.Hour).UnixMicro()),
 	}}
-	if _, err := s.ledger.Propose(s.t.Context(), command.Command{Organization: directory.OrganizationID(acme.ID), Actor: "user:owner", Payload: create}); err != nil {
+	if _, err := s.ledger.Propose(s.t.Context(), command.Command{
+		Organization: directory.OrganizationID(acme.ID), Actor: "user:owner", Payload: create,
+	}); err != nil {
 		s.t.Fatal(err)
 	}
 	owner := *s
@@ -175,12 +178,15 @@ func TestMove_byFiles(t *testing.T) {
 	for _, c := range [][4]string{
 		{"https://eu.example.com/scim/v2/" + id, http.MethodPost, "/scim/v2/" + id + "/Users", "not read"},
 		{"https://eu.example.com", http.MethodPost, api.OrganizationsPath + "/" + id + "/teams", "not read"},
-		{newLoginLink, http.MethodGet, "/login/acme"}, {newLoginLink, http.MethodGet, "/console/acme/people"},
-		{newLoginLink, http.MethodPost, "/login/start", "email=P1@acme.example"}, {newLoginLink, http.MethodPost, "/login/local/mail", "email=ivy@acme.example&organization=acme"},
+		{newLoginLink, http.MethodGet, "/login/acme"},
+		{newLoginLink, http.MethodGet, "/console/acme/people"},
+		{newLoginLink, http.MethodPost, "/login/start", "email=P1@acme.example"},
+		{newLoginLink, http.MethodPost, "/login/local/mail", "email=ivy@acme.example&organization=acme"},
 	} {
 		us.wantResponse(http.StatusMisdirectedRequest, c[0], c[1], c[2], c[3])
 	}
-	us.wantResponse(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail", "email=guest-elsewhere@acme.example")
+	us.wantResponse(http.StatusServiceUnavailable, "mail server", http.MethodPost, "/login/local/mail",
+		"email=guest-elsewhere@acme.example")
 	us.run("org", "create", "acme")
 	us.run("user", "invite", "acme", "new@other.example")
 }
@@ -206,7 +212,8 @@ func TestOrgRestore_everything(t *testing.T) {
 	location := t.TempDir()
 	s, _ := newShellWithCustomer(t, func(p *services.Parts) {
 		p.Backups = &backup.Store{
-			Location: backup.Directory{Path: location, AllowLocalDisk: true}, Identity: admintest.Identity, Open: func(r io.Reader) (io.Reader, error) { return r, nil },
+			Location: backup.Directory{Path: location, AllowLocalDisk: true}, Identity: admintest.Identity,
+			Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 		}
 	})
 	s.run("team", "create", "acme", "--name", "Support")
@@ -221,7 +228,9 @@ func TestOrgRestore_everything(t *testing.T) {
 	before := s.exportFiles("index", "audit", "sync-log", "losses")
 
 	restore := []string{"org", "restore", "acme", "--from", name, "--yes"}
-	for _, line := range []string{"token revoke acme", "key revoke --of acme", "webhook delete --of acme", "connection delete acme"} {
+	for _, line := range []string{
+		"token revoke acme", "key revoke --of acme", "webhook delete --of acme", "connection delete acme",
+	} {
 		remove := strings.Fields(line)
 		var all []struct{ ID string }
 		s.runJSON(&all, slices.Concat(remove[:1], []string{"list"}, remove[2:])...)

@@ -16,15 +16,18 @@ func newOrgCommand() *cobra.Command {
 	remove := newActionCommand(t, "delete", do.DeleteOrganization, "", "Deleted organization %s.")
 	get.Use, remove.Use = "get SLUG|ID", "delete SLUG|ID"
 	return newCommandGroup("org", "Manage the organizations in a region", t,
-		newOrgCreateCommand(n), newListCommand(n, "list", do.ListOrganizations, "List all organizations"), get, newOrgUpdateCommand(n), remove,
+		newOrgCreateCommand(n), newListCommand(n, "list", do.ListOrganizations, "List all organizations"), get,
+		newOrgUpdateCommand(n), remove,
 		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t), newOrgAttributesCommand(t))
 }
 
 func organizationResource(t *target) resource[api.Organization] {
 	return resource[api.Organization]{
-		target: t, columns: "SLUG slug, NAME name, DOMAINS domains, SCIM, SCIM PROFILE scim_profile, CREATED created_at, ID id",
-		emptyText: "No organizations.", firstRows: "id, slug, name, suspended, domains, root, plan, login, scim, scim note, scim paused, scim base",
-		computed: map[string]func(*api.Organization) string{"SCIM": formatSCIMState},
+		target:    t,
+		columns:   "SLUG slug, NAME name, DOMAINS domains, SCIM, SCIM PROFILE scim_profile, CREATED created_at, ID id",
+		emptyText: "No organizations.",
+		firstRows: "id, slug, name, suspended, domains, root, plan, login, scim, scim note, scim paused, scim base",
+		computed:  map[string]func(*api.Organization) string{"SCIM": formatSCIMState},
 	}
 }
 
@@ -56,7 +59,11 @@ func newOrgCreateCommand(n resource[api.Organization]) *cobra.Command {
 }
 
 func newOrgUpdateCommand(n resource[api.Organization]) *cobra.Command {
-	cmd := &cobra.Command{Use: "update SLUG|ID", Short: "Update an organization; only the specified fields change", Args: ValidateArgs(cobra.ExactArgs(1))}
+	cmd := &cobra.Command{
+		Use:   "update SLUG|ID",
+		Short: "Update an organization; only the specified fields change",
+		Args:  ValidateArgs(cobra.ExactArgs(1)),
+	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.OrganizationFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.body(cmd)
@@ -82,5 +89,7 @@ func confirmSuspension(cmd *cobra.Command, n resource[api.Organization], name st
 	if err != nil {
 		return err
 	}
-	return promptYesNo(cmd, fmt.Sprintf("Suspend %s, locking out %d users and ending %d sessions immediately?", name, preview.LockedOut, preview.Sessions))
+	return promptYesNo(cmd,
+		fmt.Sprintf("Suspend %s, locking out %d users and ending %d sessions immediately?", name, preview.LockedOut,
+			preview.Sessions))
 }

@@ -23,17 +23,25 @@ func TestPeople_byName(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{
-		{"session", "list", "acme", "--user", "rosa@acme.example"}, {"link", "list", "acme", "--user", "rosa@acme.example"},
+		{"session", "list", "acme", "--user", "rosa@acme.example"},
+		{"link", "list", "acme", "--user", "rosa@acme.example"},
 		{"session", "end", "acme", "--user", "rosa@acme.example"},
-		{"user", "convert", "acme", "rosa@acme.example", "--to", "scim"}, {"user", "convert", "acme", "rosa@acme.example", "--to", "invited"},
-		{"user", "delete", "acme", "rosa@acme.example"}, {"user", "get", "acme", "rosa@acme.example"}, {"user", "restore", "acme", "Rosa@acme.example"},
-		{"user", "delete", "acme", "rosa@acme.example"}, {"user", "erase", "acme", "rosa@acme.example"},
+		{"user", "convert", "acme", "rosa@acme.example", "--to", "scim"},
+		{"user", "convert", "acme", "rosa@acme.example", "--to", "invited"},
+		{"user", "delete", "acme", "rosa@acme.example"},
+		{"user", "get", "acme", "rosa@acme.example"},
+		{"user", "restore", "acme", "Rosa@acme.example"},
+		{"user", "delete", "acme", "rosa@acme.example"},
+		{"user", "erase", "acme", "rosa@acme.example"},
 	} {
 		s.run(args...)
 	}
 	for _, args := range [][]string{
-		{"user", "get", "acme", "rosa@acme.example"}, {"user", "delete", "acme", "nobody"},
-		{"user", "convert", "acme", "nobody", "--to", "scim"}, {"link", "delete", "acme", "nobody"}, {"session", "list", "acme", "--user", "../users"},
+		{"user", "get", "acme", "rosa@acme.example"},
+		{"user", "delete", "acme", "nobody"},
+		{"user", "convert", "acme", "nobody", "--to", "scim"},
+		{"link", "delete", "acme", "nobody"},
+		{"session", "list", "acme", "--user", "../users"},
 	} {
 		s.expectError(1, "there is no user", args...)
 	}
@@ -49,8 +57,10 @@ func TestPeople_ambiguous(t *testing.T) {
 	for _, name := range []string{"anna", "bert"} {
 		ids[name] = s.provision("acme", name, "team@acme.example")
 	}
-	out, stderr, code := s.runRaw("", "user", "delete", "acme", "team@acme.example", "--url", s.url, "--token-file", s.tokenFile)
-	if code != 1 || out != "" || !strings.Contains(stderr, ids["anna"]+" (anna)") || !strings.Contains(stderr, ids["bert"]+" (bert)") {
+	out, stderr, code := s.runRaw("", "user", "delete", "acme", "team@acme.example", "--url", s.url, "--token-file",
+		s.tokenFile)
+	if code != 1 || out != "" || !strings.Contains(stderr, ids["anna"]+" (anna)") ||
+		!strings.Contains(stderr, ids["bert"]+" (bert)") {
 		t.Errorf("exit %d: %s %s", code, stderr, out)
 	}
 	var anna api.UserWithGroups
@@ -65,8 +75,13 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	s.run("user", "invite", "acme", "rosa@acme.example")
 	for _, args := range [][]string{
-		{"user", "delete", "acme", "rosa@acme.example"}, {"user", "erase", "acme", "rosa@acme.example"}, {"session", "end", "acme", "--all"},
-		{"member", "transfer"}, {"domain", "claim", "acme", "acme.test"}, {"domain", "delete", "acme", "acme.test"}, {"simulate", "--list"},
+		{"user", "delete", "acme", "rosa@acme.example"},
+		{"user", "erase", "acme", "rosa@acme.example"},
+		{"session", "end", "acme", "--all"},
+		{"member", "transfer"},
+		{"domain", "claim", "acme", "acme.test"},
+		{"domain", "delete", "acme", "acme.test"},
+		{"simulate", "--list"},
 		{"org", "delete", "acme", "--yes"},
 	} {
 		targetFlags := []string{"--url", s.url, "--token-file", s.tokenFile}
@@ -99,14 +114,16 @@ func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	}
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	s.expectError(1, "credentials", "credentials", "delete", "acme", old) // the error comes from the region, not from flag parsing
+	// the error comes from the region, not from flag parsing
+	s.expectError(1, "credentials", "credentials", "delete", "acme", old)
 }
 
 // provision creates a user through SCIM and returns the user ID.
 func (s *shell) provision(organization, name, address string) string {
 	s.t.Helper()
-	return s.scimRequester(organization)(http.MethodPost, "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+
-		`","emails":[{"value":"`+address+`","primary":true}]}`)["id"].(string)
+	return s.scimRequester(organization)(http.MethodPost, "/Users",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+
+			`","emails":[{"value":"`+address+`","primary":true}]}`)["id"].(string)
 }
 
 // scimRequester returns a function that sends a SCIM request for the organization and returns the decoded response. The
@@ -119,7 +136,8 @@ func (s *shell) scimRequester(organization string) func(method, path, body strin
 	s.runJSON(&created, "token", "create", organization)
 	return func(method, path, body string) map[string]any {
 		s.t.Helper()
-		request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+"/scim/v2/"+org.ID+path, strings.NewReader(body))
+		request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+"/scim/v2/"+org.ID+path,
+			strings.NewReader(body))
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -131,7 +149,8 @@ func (s *shell) scimRequester(organization string) func(method, path, body strin
 		}
 		defer resp.Body.Close()
 		var resource map[string]any
-		if err := json.NewDecoder(resp.Body).Decode(&resource); err != nil && err != io.EOF || resp.StatusCode >= http.StatusMultipleChoices {
+		if err := json.NewDecoder(resp.Body).Decode(&resource); err != nil && err != io.EOF ||
+			resp.StatusCode >= http.StatusMultipleChoices {
 			s.t.Fatalf("%s %s: %s: %v %v", method, path, resp.Status, err, resource)
 		}
 		return resource

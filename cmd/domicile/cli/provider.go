@@ -21,7 +21,9 @@ func newProviderCommand() *cobra.Command {
 
 func newProviderShowCommand(n resource[api.Provider]) *cobra.Command {
 	return &cobra.Command{
-		Use: "show ISSUER", Short: "Show an identity provider, its connections, and changes to its endpoints", Args: ValidateArgs(cobra.ExactArgs(1)),
+		Use:   "show ISSUER",
+		Short: "Show an identity provider, its connections, and changes to its endpoints",
+		Args:  ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := callOperation(n.target, cmd, api.Do.ListProviders, nil, url.Values{"issuer": args})
 			if err != nil {

@@ -18,7 +18,8 @@ func TestProvider(t *testing.T) {
 	}
 	s.run("org", "create", "acme")
 	var created api.Connection
-	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")
+	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method",
+		"private_key_jwt")
 	fetched := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	for _, put := range []*command.PutProvider{
 		{Document: directory.ProviderKeys, Text: "{}", Fetched: directory.Time(fetched.UnixMicro())},
@@ -31,11 +32,15 @@ func TestProvider(t *testing.T) {
 		s.ledger.MustApply("", put)
 	}
 	const move = "2026-11-22 12:00Z jwks_uri: one.example to two.example"
-	if out := collapseSpaces(s.run("provider", "list")); !strings.Contains(out, issuer.URL+" 1 2026-11-22 12:00Z 2026-11-22 12:00Z "+move) {
+	if out := collapseSpaces(s.run("provider", "list")); !strings.Contains(out,
+		issuer.URL+" 1 2026-11-22 12:00Z 2026-11-22 12:00Z "+move) {
 		t.Fatalf("listed\n%s", out)
 	}
 	out := collapseSpaces(s.run("provider", "show", issuer.URL))
-	for _, row := range []string{"issuer " + issuer.URL, "keys 2026-11-22 12:00Z", "connections 1", "connection " + created.ID + " of ", ", enabled moved " + move} {
+	for _, row := range []string{
+		"issuer " + issuer.URL, "keys 2026-11-22 12:00Z", "connections 1", "connection " + created.ID + " of ",
+		", enabled moved " + move,
+	} {
 		if !strings.Contains(out, row) {
 			t.Errorf("no %q in\n%s", row, out)
 		}
@@ -52,11 +57,13 @@ func TestConnection_algorithm(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
 	s.run("org", "create", "acme")
 	var created api.Connection
-	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method", "private_key_jwt")
+	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method",
+		"private_key_jwt")
 	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID)
 	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID, "--any", "--accept", "ES256")
 	s.expectError(1, "has not offered ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
-	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out, "algorithm - algorithm offered - ") {
+	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out,
+		"algorithm - algorithm offered - ") {
 		t.Fatalf("unexpected output:\n%s", out)
 	}
 }

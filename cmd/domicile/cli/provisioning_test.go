@@ -14,8 +14,11 @@ import (
 func TestSettings(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	out := collapseSpaces(s.run("settings", "set", "--plan", "basic=sign-in", "--plan", "business=sign-in+scim", "--plan", "none=", "--default-plan", "basic"))
-	for _, row := range []string{"plans basic=sign-in, business=sign-in+scim, none= ", "request rate no limit ", "new scim active "} {
+	out := collapseSpaces(s.run("settings", "set", "--plan", "basic=sign-in", "--plan", "business=sign-in+scim",
+		"--plan", "none=", "--default-plan", "basic"))
+	for _, row := range []string{
+		"plans basic=sign-in, business=sign-in+scim, none= ", "request rate no limit ", "new scim active ",
+	} {
 		if !strings.Contains(out, row) {
 			t.Fatalf("no %q in\n%s", row, out)
 		}
@@ -34,7 +37,8 @@ func TestSettings(t *testing.T) {
 	s.expectError(1, "new_scim must be", "settings", "set", "--new-scim", "on")
 	s.run("org", "update", "acme", "--plan", "")
 	s.expectError(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
-	if out := collapseSpaces(s.run("settings", "set", "--provider-port", "8443,9443")); !strings.Contains(out, "provider ports 8443, 9443 ") {
+	if out := collapseSpaces(s.run("settings", "set", "--provider-port", "8443,9443")); !strings.Contains(out,
+		"provider ports 8443, 9443 ") {
 		t.Fatalf("unexpected output:\n%s", out)
 	}
 	s.run("settings", "set", "--plan=", "--default-plan=", "--provider-port=")
@@ -46,13 +50,17 @@ func TestSettings(t *testing.T) {
 func TestOrg_provisioning(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
-	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single", "--delete-policy", "deactivate")
-	if org.SCIM != "off" || org.SCIMBase != "" || org.Principal != "Okta" || org.TokenMode != "single" || org.DeletePolicy != "deactivate" {
+	s.runJSON(&org, "org", "create", "acme", "--scim", "off", "--scim-principal", "Okta", "--scim-token-mode", "single",
+		"--delete-policy", "deactivate")
+	if org.SCIM != "off" || org.SCIMBase != "" || org.Principal != "Okta" || org.TokenMode != "single" ||
+		org.DeletePolicy != "deactivate" {
 		t.Fatalf("created %+v", org)
 	}
 	s.expectError(1, "before single sign-on is set up", "org", "update", "acme", "--scim", "active")
 	s.run("settings", "set", "--scim-without-sign-in")
-	if out := s.run("org", "update", "acme", "--scim", "active", "--scim-paused"); !strings.Contains(collapseSpaces(out), "scim active ") || !strings.Contains(collapseSpaces(out), "scim paused yes ") {
+	if out := s.run("org", "update", "acme", "--scim", "active",
+		"--scim-paused"); !strings.Contains(collapseSpaces(out), "scim active ") ||
+		!strings.Contains(collapseSpaces(out), "scim paused yes ") {
 		t.Fatalf("updated to\n%s", out)
 	}
 	s.runJSON(&org, "org", "update", "acme", "--scim-paused=false")
@@ -78,7 +86,8 @@ func TestScimClient(t *testing.T) {
 	if created.Secret == "" || created.TokenURL == "" {
 		t.Fatalf("created %+v", created)
 	}
-	if list := s.run("scim-client", "list", "acme"); strings.Contains(list, string(created.Secret)) || !strings.Contains(list, "Okta  https://idp.example/back") {
+	if list := s.run("scim-client", "list", "acme"); strings.Contains(list, string(created.Secret)) ||
+		!strings.Contains(list, "Okta  https://idp.example/back") {
 		t.Fatalf("listed\n%s", list)
 	}
 	if out := s.run("scim-client", "approve", "acme", created.ID); !strings.HasPrefix(out, "code     ") {
@@ -115,7 +124,8 @@ func TestUser(t *testing.T) {
 	s.run("org", "create", "acme")
 	var ann api.UserWithGroups
 	s.runJSON(&ann, "user", "invite", "acme", "ann@acme.example", "--name", "Ann")
-	if list := s.run("user", "list", "acme", "--source", "invited", "--prefix", "AN"); !strings.Contains(list, "ann@acme.example  Ann           invited  yes") {
+	if list := s.run("user", "list", "acme", "--source", "invited", "--prefix", "AN"); !strings.Contains(list,
+		"ann@acme.example  Ann           invited  yes") {
 		t.Fatalf("listed\n%s", list)
 	}
 	if out := s.run("user", "list", "acme", "--active", "false"); out != "No users.\n" {
@@ -153,7 +163,8 @@ func TestUserInvite_toTeams(t *testing.T) {
 	s.run("team", "create", "acme", "--name", "Payments")
 	s.run("user", "invite", "acme", "ann@acme.example", "--team", "payments", "--expires", "14d")
 	s.run("user", "invite", "acme", "bob@acme.example", "--name", "Bob")
-	if out := s.run("user", "list", "acme", "--team", "Payments", "--search", "ANN"); !strings.Contains(out, "ann@acme.example") || strings.Contains(out, "bob") {
+	if out := s.run("user", "list", "acme", "--team", "Payments", "--search", "ANN"); !strings.Contains(out,
+		"ann@acme.example") || strings.Contains(out, "bob") {
 		t.Errorf("listed\n%s", out)
 	}
 	s.expectError(1, "less than a minute ago", "user", "reinvite", "acme", "ann@acme.example")
@@ -169,13 +180,15 @@ func TestSyncLog(t *testing.T) {
 	if len(rows) != 1 || rows[0].Method != "POST" || rows[0].Actor != "operator" {
 		t.Fatalf("listed %+v", rows)
 	}
-	if out := s.run("sync-log", "get", "acme", rows[0].ID); !strings.Contains(out, "name         ann@acme.example\n") || !strings.Contains(out, "\ndocument ") {
+	if out := s.run("sync-log", "get", "acme", rows[0].ID); !strings.Contains(out, "name         ann@acme.example\n") ||
+		!strings.Contains(out, "\ndocument ") {
 		t.Fatalf("row\n%s", out)
 	}
 	if out := s.run("sync-log", "list", "acme", "--outcome", "failed"); out != "Nothing.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
-	body := writeFile(t, "user.json", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bob@acme.example"}`)
+	body := writeFile(t, "user.json",
+		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"bob@acme.example"}`)
 	out := s.run("sync-log", "try", "acme", "post", "/Users", "--body", body)
 	if !strings.Contains(out, "would POST  User bob@acme.example: ") || !strings.HasPrefix(out, "status      201\n") {
 		t.Fatalf("unexpected dry run output:\n%s", out)
@@ -194,7 +207,9 @@ func TestPagination_fetchesPagesUpToLimit(t *testing.T) {
 	requests := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests++
-		pages := map[string]string{"": `{"rows":[1,2],"next_page_token":"a"}`, "a": `{"rows":[3],"next_page_token":"b"}`, "b": `{"rows":[]}`}
+		pages := map[string]string{
+			"": `{"rows":[1,2],"next_page_token":"a"}`, "a": `{"rows":[3],"next_page_token":"b"}`, "b": `{"rows":[]}`,
+		}
 		_, _ = w.Write([]byte(pages[r.URL.Query().Get("page_token")]))
 	}))
 	defer server.Close()

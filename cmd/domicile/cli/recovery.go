@@ -18,38 +18,39 @@ import (
 func newOrgRestoreCommand(t *target) *cobra.Command {
 	o := api.Do.RecoverOrganization
 	var dryRun, yes bool
-	cmd := newOperationCommand("restore", o.Spec, "Restore an organization from a backup", func(cmd *cobra.Command, args []string, in any) error {
-		body := make(map[string]any)
-		if fields, ok := in.(map[string]any); ok {
-			maps.Copy(body, fields)
-		}
-		plan, err := sendRecovery(t, cmd, api.Do.PreviewRecovery, args, body)
-		if err != nil {
-			return err
-		}
-		if dryRun {
-			return t.printRecovery(cmd, &plan, "possible")
-		}
-		if err := confirmRecovery(cmd, t, &plan, yes); err != nil {
-			return err
-		}
-		body["backup"] = plan.Backup.Name // pin the backup, because a time could select a different one by now
-		for total := (api.Recovered{}); ; {
-			result, err := sendRecovery(t, cmd, o, args, body)
+	cmd := newOperationCommand("restore", o.Spec, "Restore an organization from a backup",
+		func(cmd *cobra.Command, args []string, in any) error {
+			body := make(map[string]any)
+			if fields, ok := in.(map[string]any); ok {
+				maps.Copy(body, fields)
+			}
+			plan, err := sendRecovery(t, cmd, api.Do.PreviewRecovery, args, body)
 			if err != nil {
 				return err
 			}
-			next := mergeRecovery(total, result)
-			if next.Undo != total.Undo || next.Undo != "" && len(next.UndoAlso) > len(total.UndoAlso) {
-				body["without_undo"] = true
-				cmd.PrintErrf("To undo this restore, run: %s\n", undoCommand(args[0], &next))
+			if dryRun {
+				return t.printRecovery(cmd, &plan, "possible")
 			}
-			if total = next; total.Left == 0 {
-				return errors.Join(t.printRecovery(cmd, &total, "done"), checkRecoveryComplete(&total))
+			if err := confirmRecovery(cmd, t, &plan, yes); err != nil {
+				return err
 			}
-			cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
-		}
-	})
+			body["backup"] = plan.Backup.Name // pin the backup, because a time could select a different one by now
+			for total := (api.Recovered{}); ; {
+				result, err := sendRecovery(t, cmd, o, args, body)
+				if err != nil {
+					return err
+				}
+				next := mergeRecovery(total, result)
+				if next.Undo != total.Undo || next.Undo != "" && len(next.UndoAlso) > len(total.UndoAlso) {
+					body["without_undo"] = true
+					cmd.PrintErrf("To undo this restore, run: %s\n", undoCommand(args[0], &next))
+				}
+				if total = next; total.Left == 0 {
+					return errors.Join(t.printRecovery(cmd, &total, "done"), checkRecoveryComplete(&total))
+				}
+				cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
+			}
+		})
 	cmd.Long = "Restores what was manually deleted or changed since the backup, including invited users, teams, group mappings, roles\nand connections. Changes made by the identity provider are kept. Anything that was revoked, replaced, disabled or\nwithheld also stays that way, unless you pass its ID with --also. A preview is shown first.\nA deleted organization, specified by slug or ID, is first restored to its state at the time of deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
@@ -70,8 +71,12 @@ func mergeRecovery(total, result api.Recovered) api.Recovered {
 	for _, step := range earlier {
 		seen[step.ID] = true
 	}
-	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] }) // an --also ID that an earlier request already handled
-	result.Steps, result.Done, result.Gain, result.Lose = append(earlier, later...), total.Done+result.Done, total.Gain+result.Gain, total.Lose+result.Lose
+	// an --also ID that an earlier request already handled
+	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] })
+	result.Steps = append(earlier, later...)
+	result.Done = total.Done + result.Done
+	result.Gain = total.Gain + result.Gain
+	result.Lose = total.Lose + result.Lose
 	result.Undo, result.Doubts = cmp.Or(total.Undo, result.Undo), append(total.Doubts, result.Doubts...)
 	result.UndoAlso = slices.Compact(slices.Sorted(slices.Values(slices.Concat(total.UndoAlso, result.UndoAlso))))
 	return result
@@ -92,11 +97,14 @@ const backupRetryTimeout = 10 * time.Minute
 // enableBackupRetries makes the client retry while the region is busy with a backup, but not when the backup location
 // has failed.
 func (c *client) enableBackupRetries() {
-	c.retryTimeout, c.maxRetryAfter = backupRetryTimeout, api.BackupLocationRetry
+	c.retryTimeout = backupRetryTimeout
+	c.maxRetryAfter = api.BackupLocationRetry
 }
 
 // sendRecovery sends one request that restores an organization or previews the restore.
-func sendRecovery(t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any) (result api.Recovered, err error) {
+func sendRecovery(
+	t *target, cmd *cobra.Command, o api.Operation[api.Recovery, api.Recovered], args []string, in any,
+) (result api.Recovered, err error) {
 	c, path, err := t.resolvePath(cmd, o.Spec, args)
 	if name, ok := errors.AsType[organizationNotFoundError](err); ok { // a deleted organization may still be in the backup
 		c, err = t.client()

@@ -15,7 +15,8 @@ import (
 // argPlaceholder returns the placeholder that usage lines show for a path parameter.
 func argPlaceholder(kind string) string {
 	return cmp.Or(map[string]string{
-		"application": "CLIENT-ID", "id": "NODE", "name": "DOMAIN", "role": "ROLE", "team": "TEAM", "urn": "URN", "user": userPlaceholder,
+		"application": "CLIENT-ID", "id": "NODE", "name": "DOMAIN", "role": "ROLE", "team": "TEAM", "urn": "URN",
+		"user": userPlaceholder,
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
@@ -83,7 +84,9 @@ func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any
 }
 
 // callOperation runs an operation and returns its decoded response.
-func callOperation[In, Out any](t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any) (out Out, err error) {
+func callOperation[In, Out any](
+	t *target, cmd *cobra.Command, o api.Operation[In, Out], args []string, in any,
+) (out Out, err error) {
 	err = t.send(cmd, o.Spec, args, in, &out)
 	return out, err
 }

@@ -13,7 +13,8 @@ import (
 
 // resource defines how commands display one kind of API resource, whose type is T.
 type resource[T any] struct {
-	target    *target                    // not embedded, because the compiler would generate wrappers of all its methods for each T
+	// not embedded, because the compiler would generate wrappers of all its methods for each T
+	target    *target
 	columns   string                     // columns of the list view, in the format of listTable
 	emptyText string                     // printed for an empty list
 	computed  map[string]func(*T) string // computed columns, by header
@@ -25,9 +26,13 @@ type resource[T any] struct {
 // newOperationCommand returns the command for an API operation. The command's arguments are the operation's path
 // parameters, and its flags come from the struct tags of the request type. The values of both are passed to run. If
 // short is empty, the operation's summary is used.
-func newOperationCommand(verb string, o api.Spec, short string, run func(cmd *cobra.Command, args []string, in any) error) *cobra.Command {
+func newOperationCommand(
+	verb string, o api.Spec, short string, run func(cmd *cobra.Command, args []string, in any) error,
+) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: usageLine(verb, o), Short: cmp.Or(short, o.Summary), Args: ValidateArgs(cobra.ExactArgs(strings.Count(o.Path, ":"))),
+		Use:   usageLine(verb, o),
+		Short: cmp.Or(short, o.Summary),
+		Args:  ValidateArgs(cobra.ExactArgs(strings.Count(o.Path, ":"))),
 	}
 	fields := addFieldFlags(cmd, o.In)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -55,8 +60,12 @@ func usageLine(verb string, o api.Spec) string {
 }
 
 // newShowCommand returns a command that runs an operation and prints the resulting resource.
-func newShowCommand[In, Out, T any](n resource[T], verb string, o api.Operation[In, Out], short string, examples ...string) *cobra.Command {
-	cmd := newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error { return n.show(cmd, o.Spec, args, in) })
+func newShowCommand[In, Out, T any](
+	n resource[T], verb string, o api.Operation[In, Out], short string, examples ...string,
+) *cobra.Command {
+	cmd := newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
+		return n.show(cmd, o.Spec, args, in)
+	})
 	cmd.Example = strings.Join(examples, "\n")
 	return cmd
 }
@@ -73,7 +82,8 @@ func newListCommand[In, Out, T any](n resource[T], verb string, o api.Operation[
 // command's last argument.
 func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, Out], short, message string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
-		return t.sendAndReport(cmd, o.Spec, args, in, "%s", strings.Replace(message, "%s", strings.Join(args[max(0, len(args)-1):], ""), 1))
+		return t.sendAndReport(cmd, o.Spec, args, in, "%s",
+			strings.Replace(message, "%s", strings.Join(args[max(0, len(args)-1):], ""), 1))
 	})
 }
 

@@ -37,8 +37,13 @@ func newRestoreCommand() *cobra.Command {
 			if err := guard.check(cmd.Context()); err != nil {
 				return err
 			}
-			next := [][]string{{"data directory", cfg.DataDir}, {"next", "start this node, then the others with empty data directories"},
-				{"quiet", "the region sends no emails, webhooks or logout requests until you confirm that it is the production region with domicile quiet end"}}
+			next := [][]string{
+				{"data directory", cfg.DataDir},
+				{"next", "start this node, then the others with empty data directories"},
+				{
+					"quiet", "the region sends no emails, webhooks or logout requests until you confirm that it is the production region with domicile quiet end",
+				},
+			}
 			if data != "" {
 				report, err := restoreData(cmd, cfg, data, yes)
 				if err != nil {
@@ -116,7 +121,8 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 // may be lost, and asks for confirmation.
 func restoreData(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s contains the data of region %s up to change %d at %s: %d organizations, %d users.\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nThe other nodes must never start with their old data again. Empty their data directories before you start them.\n",
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"%s contains the data of region %s up to change %d at %s: %d organizations, %d users.\nAny later change that the region acknowledged but this node did not receive is LOST. Changes that were in progress\nmay be included even though they were never acknowledged.\nThe other nodes must never start with their old data again. Empty their data directories before you start them.\n",
 			dir, found.Region, found.Seq, found.Time.Format(time.RFC3339), found.Organizations, found.Users)
 		if yes {
 			return nil

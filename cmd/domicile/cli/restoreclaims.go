@@ -22,8 +22,10 @@ type claimGuard struct {
 }
 
 func (g *claimGuard) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil, "when running in a Kubernetes pod, fail if a volume claim with one of these `names` exists")
-	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute, "how long --unless-claims keeps trying to reach Kubernetes")
+	cmd.Flags().StringSliceVar(&g.claims, "unless-claims", nil,
+		"when running in a Kubernetes pod, fail if a volume claim with one of these `names` exists")
+	cmd.Flags().DurationVar(&g.timeout, "claims-timeout", time.Minute,
+		"how long --unless-claims keeps trying to reach Kubernetes")
 	addServiceAccountFlag(cmd, &g.account)
 }
 

@@ -12,11 +12,13 @@ func newRoleCommand() *cobra.Command {
 		target: t, columns: "ID id, NAME name, DESCRIPTION description", firstRows: "id, name",
 		emptyText: "No custom roles. Every organization has the built-in roles owner, administrator and member.",
 	}
-	return newCommandGroup("role", "Manage custom roles for your applications, in addition to owner, administrator and member", t,
+	return newCommandGroup("role",
+		"Manage custom roles for your applications, in addition to owner, administrator and member", t,
 		newShowCommand(n, "create", do.CreateRole, "Create a role", "domicile role create --id billing --name Billing"),
 		newListCommand(n, "list", do.ListRoles, ""),
 		newShowCommand(n, "get", do.GetRole, "Show a role"),
-		newShowCommand(n, "update", do.UpdateRole, "Update a role; only the specified fields change", "domicile role update billing --name Accounting"),
+		newShowCommand(n, "update", do.UpdateRole, "Update a role; only the specified fields change",
+			"domicile role update billing --name Accounting"),
 		newActionCommand(t, "delete", do.DeleteRole, "", "Deleted role %s."))
 }
 
@@ -28,7 +30,9 @@ func newGiveRoleCommand(t *target) *cobra.Command {
 }
 
 func newTakeRoleCommand(t *target) *cobra.Command {
-	return newOperationCommand("take-role", api.Do.TakeRole.Spec, "Remove a manually assigned role from a user", func(cmd *cobra.Command, args []string, _ any) error {
-		return t.sendAndReport(cmd, api.Do.TakeRole.Spec, args, nil, "%s no longer has a manual assignment of the role %s.", args[1], args[2])
-	})
+	return newOperationCommand("take-role", api.Do.TakeRole.Spec, "Remove a manually assigned role from a user",
+		func(cmd *cobra.Command, args []string, _ any) error {
+			return t.sendAndReport(cmd, api.Do.TakeRole.Spec, args, nil,
+				"%s no longer has a manual assignment of the role %s.", args[1], args[2])
+		})
 }

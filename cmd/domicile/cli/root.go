@@ -9,7 +9,8 @@ import (
 
 // New returns the root command, with this package's commands and any others as subcommands.
 func New(version string, others ...*cobra.Command) *cobra.Command {
-	root := NewParentCommand("domicile", "Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",
+	root := NewParentCommand("domicile",
+		"Directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect) in regions that never share data",
 		newOrgCommand(), newMoveCommand(), newImportCommand(),
 		newSettingsCommand(),
 		newTokenCommand(),
@@ -46,7 +47,9 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		"Exit status: 0 on success, 2 for an invalid command line, and 1 for any other failure. A command line is invalid if,\n" +
 		"for example, it has an unknown flag, lacks a required flag or has too many arguments; nothing is attempted then.\nA node that cannot safely continue exits with 75 (its disk hangs or fails) or 78 (its log contains entries that\n" +
 		"this release must not apply)."
-	root.SilenceUsage, root.SilenceErrors, root.Version = true, true, version
+	root.SilenceUsage = true
+	root.SilenceErrors = true
+	root.Version = version
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error {
 		msg, _, _ := strings.Cut(err.Error(), ": strconv.") // Go's function names mean nothing to users
 		return usageError{errors.New(msg)}

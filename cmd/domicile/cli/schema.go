@@ -14,7 +14,9 @@ import (
 
 func newSchemaCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.ExtensionSchema]{target: t, columns: "ID id, NAME name, RESOURCE resource, ATTRIBUTES attributes", emptyText: "No extension schemas."}
+	n := resource[api.ExtensionSchema]{
+		target: t, columns: "ID id, NAME name, RESOURCE resource, ATTRIBUTES attributes", emptyText: "No extension schemas.",
+	}
 	return newCommandGroup("schema", "Manage an organization's SCIM extension schemas", t,
 		newSchemaPutCommand(t), newListCommand(n, "list", do.ListSchemas, ""), newSchemaGetCommand(t),
 		newActionCommand(t, "delete", do.DeleteSchema, "", "Deleted schema %s."))
@@ -40,7 +42,8 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 			return t.sendAndReport(cmd, api.Do.PutSchema.Spec, []string{args[0], urn}, document, "Saved schema %s.", urn)
 		},
 	}
-	cmd.Flags().StringVar(&resource, "resource", "", "resource type that the schema extends, User or Group, if the file does not specify it")
+	cmd.Flags().StringVar(&resource, "resource", "",
+		"resource type that the schema extends, User or Group, if the file does not specify it")
 	return cmd
 }
 
@@ -63,11 +66,12 @@ func readDocument(file string, stdin io.Reader) (map[string]any, error) {
 }
 
 func newSchemaGetCommand(t *target) *cobra.Command {
-	return newOperationCommand("get", api.Do.GetSchema.Spec, "Show an extension schema as JSON", func(cmd *cobra.Command, args []string, _ any) error {
-		var document json.RawMessage
-		if err := t.send(cmd, api.Do.GetSchema.Spec, args, nil, &document); err != nil {
-			return err
-		}
-		return printJSON(cmd.OutOrStdout(), document)
-	})
+	return newOperationCommand("get", api.Do.GetSchema.Spec, "Show an extension schema as JSON",
+		func(cmd *cobra.Command, args []string, _ any) error {
+			var document json.RawMessage
+			if err := t.send(cmd, api.Do.GetSchema.Spec, args, nil, &document); err != nil {
+				return err
+			}
+			return printJSON(cmd.OutOrStdout(), document)
+		})
 }

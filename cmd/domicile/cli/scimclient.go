@@ -9,7 +9,9 @@ import (
 func newScimClientCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.CreatedScimClient]{
-		target: t, columns: "NAME name, REDIRECT URIS redirect_uris, TOKENS tokens, CREATED created_at, CLIENT ID id", emptyText: "No SCIM clients.",
+		target:    t,
+		columns:   "NAME name, REDIRECT URIS redirect_uris, TOKENS tokens, CREATED created_at, CLIENT ID id",
+		emptyText: "No SCIM clients.",
 		firstRows: "client id, client secret, token url, authorize url, redirect uris, name",
 	}
 	create := withDefaultName(newShowCommand(n, "create", do.CreateScimClient, "Create a client and show its secret once"))
@@ -17,6 +19,7 @@ func newScimClientCommand() *cobra.Command {
 	return newCommandGroup("scim-client", "Manage the OAuth 2.0 clients of an organization's identity provider", t,
 		create,
 		newListCommand(n, "list", do.ListScimClients, "List an organization's clients"),
-		newShowCommand(resource[api.ScimClientApproval]{target: t}, "approve", do.ApproveScimClient, "Create a single-use code that approves a client on the authorization page"),
+		newShowCommand(resource[api.ScimClientApproval]{target: t}, "approve", do.ApproveScimClient,
+			"Create a single-use code that approves a client on the authorization page"),
 		newActionCommand(t, "delete", do.DeleteScimClient, "Delete a client and revoke its tokens", "Deleted client %s."))
 }

@@ -53,12 +53,16 @@ func settingsRows(s *api.Settings) [][]string {
 	case s.RequestRate < 0:
 		rate = "no limit"
 	}
-	return [][]string{{"plans", cmp.Or(strings.Join(plans, ", "), "none; every organization can use all features")}, {"request rate", rate}}
+	return [][]string{
+		{"plans", cmp.Or(strings.Join(plans, ", "), "none; every organization can use all features")}, {"request rate", rate},
+	}
 }
 
 func newSettingsCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Settings]{target: t, firstRows: "plans, default plan, new scim, scim without sign-in, request rate", extraRows: settingsRows}
+	n := resource[api.Settings]{
+		target: t, firstRows: "plans, default plan, new scim, scim without sign-in, request rate", extraRows: settingsRows,
+	}
 	return newCommandGroup("settings", "Manage the settings of a region", t,
 		newShowCommand(n, "get", api.Do.GetSettings, "Show the region's settings"), newSettingsSetCommand(n))
 }
@@ -78,7 +82,8 @@ func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
 		}
 		if cmd.Flags().Changed("plan") {
 			all := []api.Plan{}
-			for _, text := range slices.DeleteFunc(plans, func(plan string) bool { return plan == "" }) { // an empty --plan= removes all plans
+			for _, text := range slices.DeleteFunc(plans, func(plan string) bool { return plan == "" }) {
+				// an empty --plan= removes all plans
 				p, err := parsePlan(text)
 				if err != nil {
 					return err

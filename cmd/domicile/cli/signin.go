@@ -18,12 +18,15 @@ import (
 func newSessionCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.PersonSession]{
-		target: t, emptyText: "No active sessions.", columns: "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
+		target:    t,
+		emptyText: "No active sessions.",
+		columns:   "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
 		computed: map[string]func(*api.PersonSession) string{
 			"USER": func(s *api.PersonSession) string { return cmp.Or(s.Email, s.UserName) },
 		},
 	}
-	return newCommandGroup("session", "Manage the sessions of an organization's users", t, newSessionListCommand(n), newSessionEndCommand(t))
+	return newCommandGroup("session", "Manage the sessions of an organization's users", t, newSessionListCommand(n),
+		newSessionEndCommand(t))
 }
 
 func newSessionListCommand(n resource[api.PersonSession]) *cobra.Command {
@@ -47,14 +50,17 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	var user string
 	var all bool
 	cmd := &cobra.Command{
-		Use: "end ORGANIZATION [SESSION-ID|NAME|EMAIL]", Short: "End one session, all sessions of a user, or all sessions in the organization", Args: ValidateArgs(cobra.RangeArgs(1, 2)),
-		Long: "Ends one session, specified by its ID or, if the user has only one session, by user name or email address.\nWith --user, ends all sessions of that user. With --all, ends all sessions in the organization.",
+		Use:   "end ORGANIZATION [SESSION-ID|NAME|EMAIL]",
+		Short: "End one session, all sessions of a user, or all sessions in the organization",
+		Args:  ValidateArgs(cobra.RangeArgs(1, 2)),
+		Long:  "Ends one session, specified by its ID or, if the user has only one session, by user name or email address.\nWith --user, ends all sessions of that user. With --all, ends all sessions in the organization.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch hasSession := len(args) == 2; {
 			case hasSession && user == "" && !all:
 				return t.endSession(cmd, args[0], args[1])
 			case user != "" && !hasSession && !all:
-				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil, "Ended all sessions of user %s.", user)
+				return t.sendAndReport(cmd, api.Do.EndUserSessions.Spec, []string{args[0], user}, nil,
+					"Ended all sessions of user %s.", user)
 			case all && !hasSession && user == "":
 				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
 			default:
@@ -118,14 +124,18 @@ func (c *client) listUserSessions(ctx context.Context, path, name string) ([]api
 func newLinkCommand() *cobra.Command {
 	t := new(target)
 	n := resource[api.Link]{
-		target: t, columns: "USER user_name, SUBJECT subject, ISSUER issuer, SINCE created_at, USER ID user, ID id", emptyText: "No links.",
+		target:    t,
+		columns:   "USER user_name, SUBJECT subject, ISSUER issuer, SINCE created_at, USER ID user, ID id",
+		emptyText: "No links.",
 	}
-	return newCommandGroup("link", "Manage the links between users and their accounts at identity providers", t, newLinkListCommand(n), newLinkDeleteCommand(t))
+	return newCommandGroup("link", "Manage the links between users and their accounts at identity providers", t,
+		newLinkListCommand(n), newLinkDeleteCommand(t))
 }
 
 func newLinkListCommand(n resource[api.Link]) *cobra.Command {
 	cmd := newListCommand(n, "list", api.Do.ListLinks, "List links")
-	user, listAllLinks := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address"), cmd.RunE
+	user := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address")
+	listAllLinks := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *user == "" {
 			return listAllLinks(cmd, args)
@@ -137,11 +147,13 @@ func newLinkListCommand(n resource[api.Link]) *cobra.Command {
 
 func newLinkDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete ORGANIZATION ID|NAME|EMAIL [LINK-ID]", Short: "Unlink one or all identities from a user, so that the next sign-in can link a new one",
-		Args: ValidateArgs(cobra.RangeArgs(2, 3)),
+		Use:   "delete ORGANIZATION ID|NAME|EMAIL [LINK-ID]",
+		Short: "Unlink one or all identities from a user, so that the next sign-in can link a new one",
+		Args:  ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil, "User %s no longer has any links. Their next sign-in is treated as a first sign-in.", args[1])
+				return t.sendAndReport(cmd, api.Do.DeleteLinks.Spec, args, nil,
+					"User %s no longer has any links. Their next sign-in is treated as a first sign-in.", args[1])
 			}
 			return t.sendAndReport(cmd, api.Do.DeleteLink.Spec, args, nil, "Deleted link %s.", args[2])
 		},

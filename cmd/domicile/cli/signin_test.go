@@ -25,9 +25,12 @@ func TestConnectionRequest(t *testing.T) {
 	}
 	s.expectError(2, "--issuer and --client-id", "request", "create", "acme")
 	var created api.ConnectionRequest
-	s.runJSON(&created, "request", "create", "acme", "--issuer", issuer.URL, "--client-id", "domicile", "--client-secret-file", secret,
-		"--secret-expires-in", "8760h", "--domain", "corp.example", "--break-glass", "it@corp.example", "--max-age", "1h", "--acr", "phr")
-	if created.State != "draft" || created.ClientSecret != "given" || created.MaxAge != 3600 || created.SecretExpires == nil || created.Discovery == nil {
+	s.runJSON(&created, "request", "create", "acme", "--issuer", issuer.URL, "--client-id", "domicile",
+		"--client-secret-file", secret,
+		"--secret-expires-in", "8760h", "--domain", "corp.example", "--break-glass", "it@corp.example", "--max-age",
+		"1h", "--acr", "phr")
+	if created.State != "draft" || created.ClientSecret != "given" || created.MaxAge != 3600 ||
+		created.SecretExpires == nil || created.Discovery == nil {
 		t.Fatalf("created %+v", created)
 	}
 	out := collapseSpaces(s.run("request", "edit", "acme", created.ID, "--scope", "groups", "--phone-may-change"))
@@ -42,28 +45,37 @@ func TestConnectionRequest(t *testing.T) {
 	s.expectError(1, "changed meanwhile", "request", "return", "acme", created.ID, "--version", "1", "--note", "x")
 	s.runJSON(&created, "request", "get", "acme", created.ID)
 	s.runJSON(&created, "request", "approve", "acme", created.ID, "--version", fmt.Sprint(created.Version))
-	if list := collapseSpaces(s.run("request", "list", "--state", "approved")); !strings.Contains(list, "acme approved "+issuer.URL) {
+	if list := collapseSpaces(s.run("request", "list", "--state", "approved")); !strings.Contains(list,
+		"acme approved "+issuer.URL) {
 		t.Fatalf("listed\n%s", list)
 	}
 	s.run("request", "activate", "acme", created.ID)
 	s.expectError(1, "is in force", "request", "delete", "acme", created.ID)
-	if out := s.run("request", "check", "acme", created.ID); !strings.Contains(out, issuer.URL+"/token") || strings.Contains(out, "canary") {
+	if out := s.run("request", "check", "acme", created.ID); !strings.Contains(out, issuer.URL+"/token") ||
+		strings.Contains(out, "canary") {
 		t.Fatalf("checked\n%s", out)
 	}
 
 	// A second request for the same connection starts from the active settings.
 	var next api.ConnectionRequest
-	s.runJSON(&next, "request", "create", "acme", "--connection", created.Connection, "--just-in-time", "--break-glass", "it@corp.example,ops@corp.example")
-	if next.Connection != created.Connection || next.ClientSecret != "kept" || next.MaxAge != 3600 || len(next.Scopes) != 1 || !next.Phone.MayChange ||
-		len(next.Domains) != 1 || len(next.Changes) != 3 || next.Changes[0].Field != "just_in_time" || next.Changes[2].Field != "break_glass" {
+	s.runJSON(&next, "request", "create", "acme", "--connection", created.Connection, "--just-in-time", "--break-glass",
+		"it@corp.example,ops@corp.example")
+	if next.Connection != created.Connection || next.ClientSecret != "kept" || next.MaxAge != 3600 ||
+		len(next.Scopes) != 1 || !next.Phone.MayChange ||
+		len(next.Domains) != 1 || len(next.Changes) != 3 || next.Changes[0].Field != "just_in_time" ||
+		next.Changes[2].Field != "break_glass" {
 		t.Fatalf("created %+v", next)
 	}
-	s.expectError(1, "(--client-secret-file, or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID, "--client-id", "another")
-	s.runJSON(&next, "request", "edit", "acme", next.ID, "--client-id", "another", "--client-secret-file", secret, "--shared-redirect")
+	s.expectError(1, "(--client-secret-file, or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID,
+		"--client-id", "another")
+	s.runJSON(&next, "request", "edit", "acme", next.ID, "--client-id", "another", "--client-secret-file", secret,
+		"--shared-redirect")
 	s.run("request", "submit", "acme", next.ID)
 	s.runJSON(&next, "request", "get", "acme", next.ID)
-	s.expectError(1, "trust_shared_callback is required", "request", "approve", "acme", next.ID, "--version", fmt.Sprint(next.Version))
-	s.runJSON(&next, "request", "approve", "acme", next.ID, "--version", fmt.Sprint(next.Version), "--trust-shared-callback", "--note", "fine")
+	s.expectError(1, "trust_shared_callback is required", "request", "approve", "acme", next.ID, "--version",
+		fmt.Sprint(next.Version))
+	s.runJSON(&next, "request", "approve", "acme", next.ID, "--version", fmt.Sprint(next.Version),
+		"--trust-shared-callback", "--note", "fine")
 	if !strings.HasPrefix(next.Note, "Trusted at") || !strings.HasSuffix(next.Note, "\nfine") {
 		t.Fatalf("note %q", next.Note)
 	}
@@ -72,19 +84,26 @@ func TestConnectionRequest(t *testing.T) {
 
 	var conn api.Connection
 	newer := writeFile(t, "newer", "canary-51c3\n")
-	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", newer, "--expires-in", "24h")
-	s.expectError(1, "a rotation is under way", "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", secret)
-	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", secret, "--expires-in", "24h", "--replace-newest")
+	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", newer,
+		"--expires-in", "24h")
+	s.expectError(1, "a rotation is under way", "connection", "rotate-secret", "acme", created.Connection,
+		"--client-secret-file", secret)
+	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", secret,
+		"--expires-in", "24h", "--replace-newest")
 	if !conn.Rotating || conn.SecretExpires == nil {
 		t.Fatalf("rotated %+v", conn)
 	}
 	s.run("connection", "drop-previous-secret", "acme", created.Connection)
 	s.expectError(2, "--client-secret-file is required", "connection", "rotate-secret", "acme", created.Connection)
-	if out := collapseSpaces(s.run("connection", "get", "acme", created.Connection)); !strings.Contains(out, "initiate login uri https://us.example.com/login/initiate/"+created.Connection) ||
+	if out := collapseSpaces(s.run("connection", "get", "acme", created.Connection)); !strings.Contains(out,
+		"initiate login uri https://us.example.com/login/initiate/"+created.Connection) ||
 		!strings.Contains(out, "domains corp.example ") {
 		t.Fatalf("got\n%s", out)
 	}
-	set := []string{"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "subsidiary", "--client-secret-file", secret, "--domain"}
+	set := []string{
+		"connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "subsidiary", "--client-secret-file",
+		secret, "--domain",
+	}
 	s.expectError(1, `belongs to the connection "`, append(set, "Corp.example")...)
 	s.runJSON(&conn, append(set, "Sub.example")...)
 	if len(conn.Domains) != 1 || conn.Domains[0] != "sub.example" {
@@ -92,7 +111,8 @@ func TestConnectionRequest(t *testing.T) {
 	}
 	s.run("request", "disable", "acme", created.ID)
 	s.run("request", "delete", "acme", created.ID)
-	if out := s.run("audit", "list", "acme", "--limit", "0"); !strings.Contains(out, "request.active") || !strings.Contains(out, "operator") {
+	if out := s.run("audit", "list", "acme", "--limit", "0"); !strings.Contains(out, "request.active") ||
+		!strings.Contains(out, "operator") {
 		t.Fatalf("audit\n%s", out)
 	}
 }
@@ -108,23 +128,28 @@ func TestDomain(t *testing.T) {
 	if created.Record == nil || created.Record.Name != "_domicile-challenge.corp.example" || created.State != "pending" {
 		t.Fatalf("created %+v", created)
 	}
-	if out := collapseSpaces(s.run("domain", "get", "acme", "corp.example")); !strings.Contains(out, "record value "+created.Record.Value) {
+	if out := collapseSpaces(s.run("domain", "get", "acme", "corp.example")); !strings.Contains(out,
+		"record value "+created.Record.Value) {
 		t.Fatalf("got\n%s", out)
 	}
 	s.expectError(1, "open to everybody", "domain", "claim", "acme", "gmail.com")
 	s.expectError(1, "there is no domain", "domain", "verify", "acme", "other.example")
-	wanted := "wanted is the TXT record " + created.Record.Name + " with the value " + created.Record.Value + ", and found was: "
+	wanted := "wanted is the TXT record " + created.Record.Name + " with the value " + created.Record.Value +
+		", and found was: "
 	s.expectError(1, "corp.example is not proved (missing): "+wanted+"no record", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, "v=spf1 -all", "domicile-verification=wrong")
 	s.expectError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
-	s.expectError(1, "the record is at _domicile-challenge.corp.example.corp.example, not at _domicile-challenge.corp.example; forms of DNS services add the domain "+
-		"to a name by themselves, so enter only _domicile-challenge there", "domain", "verify", "acme", "corp.example")
+	s.expectError(1,
+		"the record is at _domicile-challenge.corp.example.corp.example, not at _domicile-challenge.corp.example; forms of DNS services add the domain "+
+			"to a name by themselves, so enter only _domicile-challenge there", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, `"`+created.Record.Value+`"`)
 	if out := collapseSpaces(s.run("domain", "verify", "acme", "corp.example")); !strings.Contains(out, "state verified") {
 		t.Fatalf("verified\n%s", out)
 	}
-	for name, want := range map[string]string{"ada@Corp.example": "name corp.example known yes", "other.example": "name other.example known no"} {
+	for name, want := range map[string]string{
+		"ada@Corp.example": "name corp.example known yes", "other.example": "name other.example known no",
+	} {
 		if out := strings.Join(strings.Fields(s.run("domain", "lookup", name)), " "); !strings.HasPrefix(out, want) {
 			t.Errorf("lookup of %s printed %s", name, out)
 		}
@@ -168,11 +193,19 @@ func TestSignInLog(t *testing.T) {
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.RecordRefusals{Rows: []directory.SignIn{
-		{At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned", Reference: "4F2A9C01", Agent: "Firefox on Linux", Address: "192.0.2.7"},
-		{At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInLocal, Reason: "code_wrong", Reference: "00000000", More: 7},
+		{
+			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned",
+			Reference: "4F2A9C01", Agent: "Firefox on Linux", Address: "192.0.2.7",
+		},
+		{
+			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInLocal, Reason: "code_wrong",
+			Reference: "00000000", More: 7,
+		},
 	}})
 	out := collapseSpaces(s.run("sign-in", "list", "acme", "--refused"))
-	for _, row := range []string{"provider - not_provisioned 4F2A9C01 Firefox on Linux 192.0.2.7", "local - code_wrong, and 7 more 00000000 - -"} {
+	for _, row := range []string{
+		"provider - not_provisioned 4F2A9C01 Firefox on Linux 192.0.2.7", "local - code_wrong, and 7 more 00000000 - -",
+	} {
 		if !strings.Contains(out, row) {
 			t.Fatalf("no %q in\n%s", row, out)
 		}

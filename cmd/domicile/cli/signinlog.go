@@ -15,13 +15,15 @@ func newSignInCommand() *cobra.Command {
 		target: t, emptyText: "No entries.",
 		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures",
 		computed: map[string]func(*api.SignInRow) string{
-			"USER": func(r *api.SignInRow) string { return orDash(cmp.Or(r.Email, r.UserName, r.User)) }, "OUTCOME": formatSignInOutcome,
+			"USER":    func(r *api.SignInRow) string { return orDash(cmp.Or(r.Email, r.UserName, r.User)) },
+			"OUTCOME": formatSignInOutcome,
 		},
 	}
 	list := newLogListCommand(n, api.Do.ListSignIns, "List successful and refused sign-ins, newest first")
 	list.Long = "Lists successful and refused sign-ins, newest first. Refused sign-ins appear after a delay of a few seconds."
 	list.Example = "domicile sign-in list acme --reference 4F2A9C01\ndomicile sign-in list acme --refused --limit 0"
-	refused, run := list.Flags().Bool("refused", false, "list only refused sign-ins"), list.RunE
+	refused := list.Flags().Bool("refused", false, "list only refused sign-ins")
+	run := list.RunE
 	list.RunE = func(cmd *cobra.Command, args []string) error {
 		if *refused {
 			if err := cmd.Flags().Set("outcome", "refused"); err != nil {
@@ -30,11 +32,13 @@ func newSignInCommand() *cobra.Command {
 		}
 		return run(cmd, args)
 	}
-	return newCommandGroup("sign-in", "Inspect an organization's sign-ins and preview changes to its sign-in settings", t, list, newSignInPreviewCommand(t))
+	return newCommandGroup("sign-in", "Inspect an organization's sign-ins and preview changes to its sign-in settings",
+		t, list, newSignInPreviewCommand(t))
 }
 
 func newSignInPreviewCommand(t *target) *cobra.Command {
-	return newShowCommand(resource[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn, "Show who would be signed out or locked out by a change, without applying it",
+	return newShowCommand(resource[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn,
+		"Show who would be signed out or locked out by a change, without applying it",
 		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
 }
 

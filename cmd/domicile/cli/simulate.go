@@ -63,7 +63,8 @@ command line.`,
 func (f *simulateFlags) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.base, "base", "", "SCIM base `URL`, as you would enter it in the identity provider")
-	flags.StringVar(&f.token, "token", "", "bearer token; prefer --token-file, because other users of this machine can see command lines")
+	flags.StringVar(&f.token, "token", "",
+		"bearer token; prefer --token-file, because other users of this machine can see command lines")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` that contains the bearer token, or - for standard input")
 	flags.IntVar(&f.users, "users", 100, "number of users in the initial cycle")
 	flags.IntVar(&f.groups, "groups", 10, "number of groups in the initial cycle")
@@ -191,9 +192,19 @@ func reportTable(r *simulate.Report) table {
 	l := r.Latency
 	s := table{rows: [][]string{
 		{"dialect", r.Dialect},
-		{"directory", fmt.Sprintf("%d users, %d groups, %d memberships after %d cycles (seed %d)", r.Users, r.Groups, r.Memberships, r.Cycles, r.Seed)},
-		{"requests", fmt.Sprintf("%d in %s, %.0f/s, %d retries", r.Requests, formatShortDuration(r.Duration), r.RequestsPerSecond, r.Retries)},
-		{"latency", fmt.Sprintf("p50 %s, p99 %s, max %s", formatShortDuration(l.P50), formatShortDuration(l.P99), formatShortDuration(l.Max))},
+		{
+			"directory",
+			fmt.Sprintf("%d users, %d groups, %d memberships after %d cycles (seed %d)", r.Users, r.Groups,
+				r.Memberships, r.Cycles, r.Seed),
+		},
+		{
+			"requests", fmt.Sprintf("%d in %s, %.0f/s, %d retries", r.Requests, formatShortDuration(r.Duration),
+				r.RequestsPerSecond, r.Retries),
+		},
+		{
+			"latency", fmt.Sprintf("p50 %s, p99 %s, max %s", formatShortDuration(l.P50), formatShortDuration(l.P99),
+				formatShortDuration(l.Max)),
+		},
 	}}
 	for _, method := range slices.Sorted(maps.Keys(countsByMethod)) {
 		s.rows = append(s.rows, []string{method, strings.Join(countsByMethod[method], ", ")})

@@ -32,7 +32,8 @@ func TestSimulate(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &report); err != nil || code != 0 || stderr != "" {
 		t.Fatalf("exit %d %s, %v\n%s", code, stderr, err, out)
 	}
-	if !report.Equal || !report.CleanedUp || report.Users < 12 || report.Groups < 3 || report.Requests < 50 || len(report.Counts) == 0 {
+	if !report.Equal || !report.CleanedUp || report.Users < 12 || report.Groups < 3 || report.Requests < 50 ||
+		len(report.Counts) == 0 {
 		t.Errorf("reported %+v", report)
 	}
 	if strings.Contains(out, string(created.Token)) {
@@ -75,7 +76,9 @@ func TestSimulate_usage(t *testing.T) {
 func TestSimulate_printsDifferences(t *testing.T) {
 	r := &simulate.Report{Differences: []simulate.Difference{}}
 	for range maxPrintedDifferences + 5 {
-		r.Differences = append(r.Differences, simulate.Difference{Kind: simulate.KindLost, Object: "ada@x", Detail: "is not there"})
+		r.Differences = append(r.Differences, simulate.Difference{
+			Kind: simulate.KindLost, Object: "ada@x", Detail: "is not there",
+		})
 	}
 	var out strings.Builder
 	if err := new(simulateFlags).printVerdict(&out, r); err != nil {

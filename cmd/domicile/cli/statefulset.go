@@ -18,7 +18,8 @@ func openStatefulSet(name, account string) (*statefulSet, error) {
 	if name == "" || url.PathEscape(name) != name {
 		return nil, Usagef("%q is not a valid StatefulSet name", name)
 	}
-	k, err := newKubernetesClient(account, "this command must run in a Kubernetes pod; elsewhere, use member remove and member allow")
+	k, err := newKubernetesClient(account,
+		"this command must run in a Kubernetes pod; elsewhere, use member remove and member allow")
 	if err != nil {
 		return nil, err
 	}

@@ -17,22 +17,26 @@ import (
 
 func newResidencyCommand() *cobra.Command {
 	t := new(target)
-	report := newDownloadCommand(t, "report", api.Do.SaveResidency.Spec, "Write a signed report of the region's nodes, volumes, backups, keys, outbound destinations and administrators")
-	verify := newVerifyCommand("Verify the signature of a residency report; does not need a running region", func(cmd *cobra.Command, ca, file string) error {
-		s, err := readStatement(cmd, "--ca", ca, file)
-		if err != nil {
-			return err
-		}
-		if !bytes.HasPrefix(s.Text, []byte(api.ResidencyTitle+"\n")) {
-			return fmt.Errorf("%s is not a residency report", file)
-		}
-		return t.PrintResult(cmd.OutOrStdout(), "%s", describeSignature(&s))
-	})
-	return newCommandGroup("residency", "Create and verify signed reports of where a region's data is stored", t, report, verify)
+	report := newDownloadCommand(t, "report", api.Do.SaveResidency.Spec,
+		"Write a signed report of the region's nodes, volumes, backups, keys, outbound destinations and administrators")
+	verify := newVerifyCommand("Verify the signature of a residency report; does not need a running region",
+		func(cmd *cobra.Command, ca, file string) error {
+			s, err := readStatement(cmd, "--ca", ca, file)
+			if err != nil {
+				return err
+			}
+			if !bytes.HasPrefix(s.Text, []byte(api.ResidencyTitle+"\n")) {
+				return fmt.Errorf("%s is not a residency report", file)
+			}
+			return t.PrintResult(cmd.OutOrStdout(), "%s", describeSignature(&s))
+		})
+	return newCommandGroup("residency", "Create and verify signed reports of where a region's data is stored", t,
+		report, verify)
 }
 
 func newAuditExportCommand(t *target) *cobra.Command {
-	cmd := newDownloadCommand(t, "export", api.Do.ExportAudit.Spec, "Export a complete, signed audit log, including its hash chains")
+	cmd := newDownloadCommand(t, "export", api.Do.ExportAudit.Spec,
+		"Export a complete, signed audit log, including its hash chains")
 	cmd.Use, cmd.Args = "export [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	return cmd
 }
@@ -58,12 +62,17 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 		}
 		cmd.PrintErrln(describeSignature(&s))
 		return t.print(cmd.OutOrStdout(), log, table{rows: [][]string{
-			{"log of", cmp.Or(log.Organization, "the region")}, {"rows", fmt.Sprint(log.Rows)}, {"of these older than the chain", fmt.Sprint(log.Unchained)},
-			{"rows pruned before them", fmt.Sprint(log.Pruned)}, {"values erased", fmt.Sprint(log.Erased)},
+			{"log of", cmp.Or(log.Organization, "the region")},
+			{"rows", fmt.Sprint(log.Rows)},
+			{"of these older than the chain", fmt.Sprint(log.Unchained)},
+			{"rows pruned before them", fmt.Sprint(log.Pruned)},
+			{"values erased", fmt.Sprint(log.Erased)},
 		}})
 	})
-	cmd.Flags().StringVar(&after, "after", "", "earlier export `file`; also verifies that the log has not been rewritten since then")
-	cmd.Flags().StringVar(&afterCA, "after-ca", "", "CA `file` for the earlier export, if the CA has been replaced or the organization has moved since then")
+	cmd.Flags().StringVar(&after, "after", "",
+		"earlier export `file`; also verifies that the log has not been rewritten since then")
+	cmd.Flags().StringVar(&afterCA, "after-ca", "",
+		"CA `file` for the earlier export, if the CA has been replaced or the organization has moved since then")
 	return cmd
 }
 
@@ -124,7 +133,8 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	case err == nil:
 		return s, nil
 	case errors.Is(err, seal.ErrChanged):
-		return s, fmt.Errorf("%s: %w%s; use the original file, or create a new one", file, err, describeFirstChange(seal.UnverifiedText(data)))
+		return s, fmt.Errorf("%s: %w%s; use the original file, or create a new one", file, err,
+			describeFirstChange(seal.UnverifiedText(data)))
 	case errors.Is(err, seal.ErrUnknownAuthority):
 		return s, fmt.Errorf("%s: signed under a CA that is not in %s; if the CA has been replaced, pass the ca.pem from the time of signing with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
@@ -158,5 +168,6 @@ func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, 
 }
 
 func describeSignature(s *seal.Statement) string {
-	return fmt.Sprintf("Unchanged since it was signed by node %s of region %s, cluster %s, at %s.", s.By.Node, s.By.Region, s.By.Cluster, formatTimeWithSeconds(s.At))
+	return fmt.Sprintf("Unchanged since it was signed by node %s of region %s, cluster %s, at %s.", s.By.Node,
+		s.By.Region, s.By.Cluster, formatTimeWithSeconds(s.At))
 }

@@ -23,8 +23,10 @@ func newSyncLogCommand() *cobra.Command {
 	}
 	replay := resource[api.ScimRehearsal]{target: t, extraRows: dryRunRows}
 	return newCommandGroup("sync-log", "Inspect the SCIM requests from an organization's identity provider", t,
-		newLogListCommand(n, api.Do.ListSyncLog, "List the sync log, newest first"), newShowCommand(n, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
-		newShowCommand(replay, "replay", api.Do.ReplaySyncRow, "Show what a logged request would do now, without changing anything"), newSyncLogTryCommand(replay))
+		newLogListCommand(n, api.Do.ListSyncLog, "List the sync log, newest first"),
+		newShowCommand(n, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
+		newShowCommand(replay, "replay", api.Do.ReplaySyncRow,
+			"Show what a logged request would do now, without changing anything"), newSyncLogTryCommand(replay))
 }
 
 func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
@@ -58,7 +60,8 @@ func dryRunRows(r *api.ScimRehearsal) [][]string {
 	for _, e := range r.Effects {
 		effect := "no changes"
 		if e.Changed {
-			effect = fmt.Sprintf("attributes: %s; members added: %d, removed: %d", orDash(strings.Join(e.Attributes, ", ")), len(e.Added), len(e.Removed))
+			effect = fmt.Sprintf("attributes: %s; members added: %d, removed: %d",
+				orDash(strings.Join(e.Attributes, ", ")), len(e.Added), len(e.Removed))
 		}
 		rows = append(rows, []string{"would " + e.Method, e.Resource + " " + cmp.Or(e.Name, e.ID) + ": " + effect})
 	}

@@ -17,13 +17,19 @@ import (
 func newTeamCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.Team]{
-		target: t, columns: "NAME name, MEMBERS members, SOURCE source, SAME NAME same_name, ID id", emptyText: "No teams.", firstRows: "name, id",
+		target:    t,
+		columns:   "NAME name, MEMBERS members, SOURCE source, SAME NAME same_name, ID id",
+		emptyText: "No teams.",
+		firstRows: "name, id",
 	}
 	members := resource[api.TeamMember]{
 		target: t, columns: "USER user_name, NAME display_name, ROLE role, WHY, ID id", emptyText: "This team has no members.",
-		computed: map[string]func(*api.TeamMember) string{"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Why), "; ") }},
+		computed: map[string]func(*api.TeamMember) string{
+			"WHY": func(m *api.TeamMember) string { return strings.Join(formatReasons(m.Why), "; ") },
+		},
 	}
-	add := newShowCommand(accessResource(t), "add", do.PutTeamMember, "Manually add a user to a team, or change their role in it")
+	add := newShowCommand(accessResource(t), "add", do.PutTeamMember,
+		"Manually add a user to a team, or change their role in it")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
 	return newCommandGroup("team", "Manage an organization's teams and their members", t,
 		newListCommand(n, "list", do.ListTeams, "List an organization's teams"),
@@ -31,7 +37,8 @@ func newTeamCommand() *cobra.Command {
 		newShowCommand(n, "get", do.GetTeam, "Show a team"),
 		newShowCommand(n, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
 		newActionCommand(t, "delete", do.DeleteTeam, "", "Deleted team %s."),
-		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t), newSetReferenceCommand(t, "team", "Payments"))
+		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t),
+		newSetReferenceCommand(t, "team", "Payments"))
 }
 
 // resolveTeam resolves a team ID or name to the team's ID.
@@ -60,7 +67,9 @@ func equalNames(a, b string) bool {
 
 func newTeamRemoveCommand(t *target) *cobra.Command {
 	o := api.Do.RemoveTeamMember.Spec
-	return newOperationCommand("remove", o, "Remove a user's manually assigned membership in a team", func(cmd *cobra.Command, args []string, _ any) error {
-		return t.sendAndReport(cmd, o, args, nil, "%s no longer has a manually assigned membership in team %s.", args[2], args[1])
-	})
+	return newOperationCommand("remove", o, "Remove a user's manually assigned membership in a team",
+		func(cmd *cobra.Command, args []string, _ any) error {
+			return t.sendAndReport(cmd, o, args, nil, "%s no longer has a manually assigned membership in team %s.",
+				args[2], args[1])
+		})
 }

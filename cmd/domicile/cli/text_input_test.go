@@ -72,15 +72,20 @@ func TestFlags_normalizeTextInput(t *testing.T) {
 // Arguments are normalized like flags, since they may be pasted from elsewhere.
 func TestArguments_normalizePastedText(t *testing.T) {
 	s := newShell(t)
-	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email", "Root <root@rep.example>")
+	s.run("org", "create", "rep", "--name", "Rep", "--domain", "https://Rep.example/, @bücher.example", "--root-email",
+		"Root <root@rep.example>")
 	var org api.Organization
-	if s.runJSON(&org, "org", "get", " Rep "); strings.Join(org.Domains, " ") != "rep.example xn--bcher-kva.example" || org.Root.Email != "root@rep.example" {
+	if s.runJSON(&org, "org", "get", " Rep "); strings.Join(org.Domains, " ") != "rep.example xn--bcher-kva.example" ||
+		org.Root.Email != "root@rep.example" {
 		t.Errorf("created %+v", org)
 	}
 	s.run("user", "invite", "rep", "kim@bücher.example", "--name", "Kim\u00a0Lee")
-	for _, name := range []string{"kim@bücher.example", "KIM@Bücher.example", "Kim <kim@xn--bcher-kva.example>", ` "kim@xn--bcher-kva.example" `} {
+	for _, name := range []string{
+		"kim@bücher.example", "KIM@Bücher.example", "Kim <kim@xn--bcher-kva.example>", ` "kim@xn--bcher-kva.example" `,
+	} {
 		var user api.UserWithGroups
-		if s.runJSON(&user, "user", "get", "rep", name); user.UserName != "kim@xn--bcher-kva.example" || user.DisplayName != "Kim Lee" {
+		if s.runJSON(&user, "user", "get", "rep", name); user.UserName != "kim@xn--bcher-kva.example" ||
+			user.DisplayName != "Kim Lee" {
 			t.Errorf("%s is %+v", name, user)
 		}
 	}
@@ -93,7 +98,8 @@ func TestArguments_normalizePastedText(t *testing.T) {
 		t.Errorf("the domain is\n%s", out)
 	}
 	s.run("webhook", "create", "--name", "Product", "--to", "Https://127.0.0.1:1/events", "--type", "user., team.")
-	if list := s.run("webhook", "list"); !strings.Contains(list, "https://127.0.0.1:1/events") || !strings.Contains(list, "user.,team.") {
+	if list := s.run("webhook", "list"); !strings.Contains(list, "https://127.0.0.1:1/events") ||
+		!strings.Contains(list, "user.,team.") {
 		t.Errorf("webhooks\n%s", list)
 	}
 	s.expectError(1, `"hopper" is not a domain name: write it like`, "org", "create", "bad", "--domain", "hopper")
@@ -110,7 +116,8 @@ func TestKey_needsOrganizationsReadToUseSlug(t *testing.T) {
 	s.runJSON(&own, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:read")
 	for name, key := range map[string]api.CreatedKey{"the region's": region, "acme's": own} {
 		file := writeFile(t, "key", string(key.Secret)+"\n")
-		if _, stderr, code := s.runRaw("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 1 || !strings.Contains(stderr, "organizations:read") {
+		if _, stderr, code := s.runRaw("", "user", "list", "acme", "--url", s.url, "--token-file", file); code != 1 ||
+			!strings.Contains(stderr, "organizations:read") {
 			t.Errorf("%s key, by slug: exit %d: %s", name, code, stderr)
 		}
 		if _, stderr, code := s.runRaw("", "user", "list", org.ID, "--url", s.url, "--token-file", file); code != 0 {

@@ -32,7 +32,8 @@ func newOrgMoveCommand(t *target) *cobra.Command {
 
 func newOrgCopyCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).copy, &cobra.Command{
-		Use: "copy ORGANIZATION", Short: "Copy an organization to a test region, omitting secrets, webhooks, logs, and users' names and email addresses",
+		Use:     "copy ORGANIZATION",
+		Short:   "Copy an organization to a test region, omitting secrets, webhooks, logs, and users' names and email addresses",
 		Example: "domicile org copy acme --to-url https://test.example.com --to-token-file test-token",
 	})
 }
@@ -42,7 +43,8 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
 	c, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
 	cmd.Flags().StringVar(&dst.url, "to-url", "", "URL of the destination cluster")
-	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "", "file that contains the operator token of the destination cluster")
+	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "",
+		"file that contains the operator token of the destination cluster")
 	cmd.Flags().StringVar(&dst.region, "to-region", "", "with --dev, the destination region")
 	cmd.Flags().StringVar(&c.slug, "slug", "", slugUsage)
 	cmd.Args = ValidateArgs(cobra.ExactArgs(1))

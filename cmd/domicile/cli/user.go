@@ -13,8 +13,11 @@ import (
 func newUserCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	n := resource[api.UserWithGroups]{
-		target: t, columns: "USER NAME user_name, DISPLAY NAME display_name, SOURCE source, ACTIVE active, INVITED invitation.sent_at, UNTIL invitation.expires_at, CREATED created_at, ID id",
-		emptyText: "No users.", firstRows: "id, user name, display name, emails, external id, active, source, groups", extraRows: userGroupsRow,
+		target:    t,
+		columns:   "USER NAME user_name, DISPLAY NAME display_name, SOURCE source, ACTIVE active, INVITED invitation.sent_at, UNTIL invitation.expires_at, CREATED created_at, ID id",
+		emptyText: "No users.",
+		firstRows: "id, user name, display name, emails, external id, active, source, groups",
+		extraRows: userGroupsRow,
 	}
 	deleted := resource[api.UserWithGroups]{
 		target: t, columns: "USER NAME user_name, SOURCE source, DELETED deleted.at, BY deleted.actor, ERASED deleted.expires_at, ID id", emptyText: "No deleted users.",
@@ -23,13 +26,15 @@ func newUserCommand() *cobra.Command {
 		newListCommand(n, "list", do.ListUsers, ""),
 		newShowCommand(n, "get", do.GetUser, "Show a user, even a deleted one"),
 		newUserInviteCommand(n),
-		newShowCommand(n, "update", do.UpdateUser, "", "domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
+		newShowCommand(n, "update", do.UpdateUser, "",
+			"domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
 		newShowCommand(n, "reinvite", do.SendInvitation, ""),
 		newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s."),
 		newUserConvertCommand(t), newUserRenameCommand(t),
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
 		newShowCommand(n, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
-		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t), newSetReferenceCommand(t, "user", "ada@acme.example"))
+		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
+		newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
 
 // userGroupsRow returns a table row with the names of a user's groups.
@@ -46,7 +51,9 @@ const userPlaceholder = "ID|NAME|EMAIL"
 
 func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "invite ORGANIZATION EMAIL", Short: "Invite a user who is not managed by the identity provider", Args: ValidateArgs(cobra.ExactArgs(2)),
+		Use:     "invite ORGANIZATION EMAIL",
+		Short:   "Invite a user who is not managed by the identity provider",
+		Args:    ValidateArgs(cobra.ExactArgs(2)),
 		Example: "domicile user invite acme ada@acme.example --team Payments --team-role administrator --expires 14d",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewUser]())
@@ -76,8 +83,9 @@ func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 func newUserConvertCommand(t *target) *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
-		Use: "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited", Short: "Convert invited users to users managed by the identity provider, or the reverse",
-		Args: ValidateArgs(cobra.MinimumNArgs(2)),
+		Use:   "convert ORGANIZATION ID|NAME|EMAIL… --to scim|invited",
+		Short: "Convert invited users to users managed by the identity provider, or the reverse",
+		Args:  ValidateArgs(cobra.MinimumNArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to != "scim" && to != "invited" {
 				return Usagef("--to must be scim or invited")
@@ -110,7 +118,10 @@ func newUserRenameCommand(t *target) *cobra.Command {
 
 // renameTable returns a table of the planned or completed renames, and of any conflicts.
 func renameTable(r *api.UserRenamingResult) table {
-	t := table{headers: []string{"USER", "FROM", "TO", "COLLIDES WITH"}, emptyText: "Every user name already matches the user's primary email address."}
+	t := table{
+		headers:   []string{"USER", "FROM", "TO", "COLLIDES WITH"},
+		emptyText: "Every user name already matches the user's primary email address.",
+	}
 	for _, step := range r.Renames {
 		t.rows = append(t.rows, []string{step.ID, step.From, step.To, "-"})
 	}

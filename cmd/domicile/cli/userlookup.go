@@ -36,7 +36,8 @@ func (c *client) resolveUser(ctx context.Context, path, name string, scope userS
 	}
 	var found []api.UserWithGroups
 	if scope != deletedUsers {
-		if found, err = listAll[api.UserWithGroups](ctx, c, path+"/users", "users", url.Values{"named": {name}}, 0); err != nil {
+		if found, err = listAll[api.UserWithGroups](ctx, c, path+"/users", "users", url.Values{"named": {name}},
+			0); err != nil {
 			return "", err
 		}
 	}

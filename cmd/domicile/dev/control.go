@@ -53,7 +53,8 @@ func sendControlRequest(ctx context.Context, dir, method, action, name, body str
 			return new(net.Dialer).DialContext(ctx, "unix", controlSocket(dir))
 		},
 	}}
-	request, err := http.NewRequestWithContext(ctx, method, "http://dev/"+action+"/"+url.PathEscape(name), strings.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, method, "http://dev/"+action+"/"+url.PathEscape(name),
+		strings.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -122,7 +123,8 @@ func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	defer cancel()
 	for i, r := range in.regions {
 		if slices.Contains(r.Nodes, node) {
-			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil) // fails harmlessly if the node was not removed
+			// fails harmlessly if the node was not removed
+			_ = in.admin(i).Do(ctx, http.MethodPost, "/members/"+node.Name+"/allow", nil, nil)
 		}
 	}
 }

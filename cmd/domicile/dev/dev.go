@@ -38,7 +38,8 @@ const portCount = 300
 // long for a socket.
 func (o *Options) Validate() error {
 	if o.BasePort < 1 || o.BasePort > 1<<16-portCount {
-		return fmt.Errorf("%d ports are needed, so the base port must be 1 to %d, not %d", portCount, 1<<16-portCount, o.BasePort)
+		return fmt.Errorf("%d ports are needed, so the base port must be 1 to %d, not %d", portCount, 1<<16-portCount,
+			o.BasePort)
 	}
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
@@ -182,16 +183,26 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 		cfg.Clients = append(cfg.Clients, oidctest.Client{ID: d.clientID(p.id), Secret: secret.Reveal()})
 		for i, person := range d.people {
 			cfg.Users = append(cfg.Users, oidctest.User{
-				Subject: p.id + "-" + person.login, Email: d.email(person), EmailVerified: true, Name: person.name, Password: demoPassword,
+				Subject:       p.id + "-" + person.login,
+				Email:         d.email(person),
+				EmailVerified: true,
+				Name:          person.name,
+				Password:      demoPassword,
 			})
 			in.manifest.IdP.Users = append(in.manifest.IdP.Users, LoginManifest{d.email(person), demoPassword, i == 0})
 		}
 	}
 	cfg.Clients = append(cfg.Clients, oidctest.Client{ID: spareClient, Secret: secret.Reveal()})
-	in.manifest.IdP.Spare = SpareManifest{ClientID: spareClient, ClientSecret: secret.Reveal(), SecretFile: in.secretFile(), Domain: spare.domain}
+	in.manifest.IdP.Spare = SpareManifest{
+		ClientID: spareClient, ClientSecret: secret.Reveal(), SecretFile: in.secretFile(), Domain: spare.domain,
+	}
 	for _, person := range spare.people {
 		cfg.Users = append(cfg.Users, oidctest.User{
-			Subject: spareClient + "-" + person.login, Email: spare.email(person), EmailVerified: true, Name: person.name, Password: demoPassword,
+			Subject:       spareClient + "-" + person.login,
+			Email:         spare.email(person),
+			EmailVerified: true,
+			Name:          person.name,
+			Password:      demoPassword,
 		})
 		in.manifest.IdP.Users = append(in.manifest.IdP.Users, LoginManifest{Email: spare.email(person), Password: demoPassword})
 	}
@@ -250,7 +261,8 @@ func (in *installation) node(name string) *region.Node {
 
 // onNodeExit reports on the terminal that a node has exited. The node is not restarted automatically.
 func (in *installation) onNodeExit(node *region.Node, err error) {
-	fmt.Fprintf(in.Out, "node %s exited (%v); restart it with: domicile dev restart %s --data %s\n", node.Name, err, node.Name, in.Dir)
+	fmt.Fprintf(in.Out, "node %s exited (%v); restart it with: domicile dev restart %s --data %s\n", node.Name, err,
+		node.Name, in.Dir)
 	in.fail(in.saveManifest())
 }
 

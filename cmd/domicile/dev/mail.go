@@ -59,7 +59,9 @@ func (in *installation) startMail() error {
 	pages := http.NewServeMux()
 	pages.Handle("/", sink.Handler())
 	pages.Handle("POST "+phonePath, phonetest.Receiver(secret.Reveal(), func(m phone.Message) {
-		sink.Add(mailtest.Message{Received: time.Now().UTC(), From: "Domicile", To: []string{m.To}, Subject: "Text message", Body: m.Text})
+		sink.Add(mailtest.Message{
+			Received: time.Now().UTC(), From: "Domicile", To: []string{m.To}, Subject: "Text message", Body: m.Text,
+		})
 	}))
 	in.serve(inbox, pages)
 	in.manifest.Mail = MailManifest{SMTP: smtpListener.Addr().String(), Inbox: "http://" + inbox.Addr().String()}

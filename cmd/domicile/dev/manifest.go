@@ -48,7 +48,8 @@ type OrganizationManifest struct {
 	Domains    []string           `json:"domains"`
 	SCIM       SCIMManifest       `json:"scim"`
 	Connection ConnectionManifest `json:"connection"`
-	Console    string             `json:"console"` // link that opens the console after the owner signs in at the demo identity provider
+	// link that opens the console after the owner signs in at the demo identity provider
+	Console string `json:"console"`
 }
 
 // SCIMManifest holds the base URL and the token that an IdP needs for provisioning.
@@ -199,5 +200,6 @@ func (m *Manifest) print(w io.Writer, dir string) {
 
   All of this, with secrets, is in %s. Ctrl-C stops everything and keeps the data.
 
-`, o.SCIM.Base, o.SCIM.Token, o.Slug, m.IdP.Users[0].Email, dir, dir, m.Regions[0].Nodes[0].PID, m.Regions[0].Nodes[0].ID, dir, manifestFile(dir))
+`, o.SCIM.Base, o.SCIM.Token, o.Slug, m.IdP.Users[0].Email, dir, dir, m.Regions[0].Nodes[0].PID,
+		m.Regions[0].Nodes[0].ID, dir, manifestFile(dir))
 }

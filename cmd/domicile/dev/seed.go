@@ -25,7 +25,8 @@ const administrators = "IT"
 
 var demos = map[string]demo{
 	"us": {"acme", "Acme", "acme.example", []person{
-		{"ada", "Ada Byron", []string{"Engineering", administrators}}, {"alan", "Alan Mathison", []string{"Engineering", "Payments"}},
+		{"ada", "Ada Byron", []string{"Engineering", administrators}},
+		{"alan", "Alan Mathison", []string{"Engineering", "Payments"}},
 		{"mallory", "Mallory (not provisioned)", nil},
 	}},
 	"eu": {"nordwind", "Nordwind", "nordwind.example", []person{
@@ -58,7 +59,9 @@ func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
 }
 
 // seed configures a region and creates its demo organization, unless it exists from an earlier run.
-func seed(ctx context.Context, p regionLayout, admin region.API, issuer, secret string, old Manifest) (OrganizationManifest, error) {
+func seed(
+	ctx context.Context, p regionLayout, admin region.API, issuer, secret string, old Manifest,
+) (OrganizationManifest, error) {
 	d := demos[p.id]
 	if err := admin.ApplyDevSettings(ctx); err != nil {
 		return OrganizationManifest{}, err
@@ -72,7 +75,8 @@ func seed(ctx context.Context, p regionLayout, admin region.API, issuer, secret 
 			if known.Connection.Issuer == issuer {
 				return known, nil
 			}
-			connection, err := saveConnection(ctx, admin, http.MethodPut, known.ID, "/"+known.Connection.ID, d.clientID(p.id), issuer, secret)
+			connection, err := saveConnection(ctx, admin, http.MethodPut, known.ID, "/"+known.Connection.ID,
+				d.clientID(p.id), issuer, secret)
 			known.Connection = connection
 			return known, err
 		}
@@ -81,7 +85,9 @@ func seed(ctx context.Context, p regionLayout, admin region.API, issuer, secret 
 }
 
 // createDemoOrganization creates the demo organization with a SCIM token, a connection and provisioned users.
-func createDemoOrganization(ctx context.Context, p regionLayout, admin region.API, d demo, issuer, secret string) (OrganizationManifest, error) {
+func createDemoOrganization(
+	ctx context.Context, p regionLayout, admin region.API, d demo, issuer, secret string,
+) (OrganizationManifest, error) {
 	var none OrganizationManifest
 	var org, token struct {
 		ID    string `json:"id"`
@@ -178,7 +184,9 @@ func mapAdministrators(ctx context.Context, admin region.API, path string) error
 	return admin.Do(ctx, http.MethodPut, path, mappings, nil)
 }
 
-func saveConnection(ctx context.Context, admin region.API, method, org, id, clientID, issuer, secret string) (ConnectionManifest, error) {
+func saveConnection(
+	ctx context.Context, admin region.API, method, org, id, clientID, issuer, secret string,
+) (ConnectionManifest, error) {
 	var connection ConnectionManifest
 	body := map[string]any{
 		"issuer": issuer, "client_id": clientID, "client_secret": secret, "auth_method": "client_secret_basic",

@@ -24,12 +24,19 @@ var (
 	matchID           = "id = current_setting('mirror.id')"
 
 	removePerson = []string{
-		roles.deleteSQL(matchOrganization + " AND person_" + matchID), memberships.deleteSQL(matchOrganization + " AND person_" + matchID),
+		roles.deleteSQL(matchOrganization + " AND person_" + matchID),
+		memberships.deleteSQL(matchOrganization + " AND person_" + matchID),
 		people.deleteSQL(matchOrganization + " AND " + matchID),
 	}
-	removeTeam         = []string{memberships.deleteSQL(matchOrganization + " AND team_" + matchID), teams.deleteSQL(matchOrganization + " AND " + matchID)}
+	removeTeam = []string{
+		memberships.deleteSQL(matchOrganization + " AND team_" + matchID),
+		teams.deleteSQL(matchOrganization + " AND " + matchID),
+	}
 	removeOrganization = []string{
-		roles.deleteSQL(matchOrganization), memberships.deleteSQL(matchOrganization), teams.deleteSQL(matchOrganization), people.deleteSQL(matchOrganization),
+		roles.deleteSQL(matchOrganization),
+		memberships.deleteSQL(matchOrganization),
+		teams.deleteSQL(matchOrganization),
+		people.deleteSQL(matchOrganization),
 		organizations.deleteSQL(matchID),
 	}
 )
@@ -80,9 +87,11 @@ func emitStatements(e *api.Event, run func(statement string, args ...any)) {
 	case "team.member.added", "team.member.changed":
 		run(putMembership, memberships.row(e)...)
 	case "team.member.removed":
-		run(memberships.deleteSQL("organization_id = $1 AND team_id = $2 AND person_id = $3"), e.Organization, e.Team.ID, e.User.ID)
+		run(memberships.deleteSQL("organization_id = $1 AND team_id = $2 AND person_id = $3"), e.Organization,
+			e.Team.ID, e.User.ID)
 	case "role.changed":
-		run(roles.deleteSQL("organization_id = $1 AND person_id = $2 AND role <> ALL ($3)"), e.Organization, e.User.ID, rolesOf(e))
+		run(roles.deleteSQL("organization_id = $1 AND person_id = $2 AND role <> ALL ($3)"), e.Organization, e.User.ID,
+			rolesOf(e))
 		run(putRoles, e.Organization, e.User.ID, rolesOf(e))
 	}
 }

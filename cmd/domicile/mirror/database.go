@@ -38,7 +38,8 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, fmt.Errorf("cannot read a file that the URL refers to: %w", pathErr)
 	} else if err != nil {
-		return nil, errors.New("the URL must have the form " + example + "?sslmode=verify-full: check its port and parameters, and percent-encode the password")
+		return nil, errors.New("the URL must have the form " + example +
+			"?sslmode=verify-full: check its port and parameters, and percent-encode the password")
 	}
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 10*time.Second)
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "domicile mirror")
@@ -86,7 +87,8 @@ func (d *Database) update(ctx context.Context, from *State, do func(*transaction
 		if err != nil {
 			return err
 		}
-		if current.version != from.version || current.Position != from.Position || !sameFeed(&current.EventSource, &from.EventSource) ||
+		if current.version != from.version || current.Position != from.Position ||
+			!sameFeed(&current.EventSource, &from.EventSource) ||
 			!slices.Equal(current.Attributes, from.Attributes) {
 			return errConcurrentUpdate
 		}
@@ -114,7 +116,9 @@ func (d *Database) transact(ctx context.Context, do func(*transaction) error) er
 		return err
 	}
 	// Retrying cannot fix a wrong password, an unknown database, or a missing permission or table.
-	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool { return strings.HasPrefix(pgErr.Code, class) }) {
+	if slices.ContainsFunc([]string{"28", "3D", "42"}, func(class string) bool {
+		return strings.HasPrefix(pgErr.Code, class)
+	}) {
 		return permanentErrorf("PostgreSQL, schema %s: %w", d.schema, pgErr)
 	}
 	return fmt.Errorf("PostgreSQL, schema %s: %w", d.schema, err)

@@ -142,7 +142,8 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, err
 	}
 	if m.state.Region != "" && !sameFeed(&m.state.EventSource, &m.source) {
-		return false, permanentErrorf("schema %s is a copy of %s, but this is %s; choose another --schema", m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
+		return false, permanentErrorf("schema %s is a copy of %s, but this is %s; choose another --schema",
+			m.Database.schema, Describe(&m.state.EventSource), Describe(&m.source))
 	}
 	switch same := slices.Equal(m.state.Attributes, m.source.Attributes); {
 	case m.source.Gone:
@@ -151,8 +152,10 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, m.loadSnapshot(ctx, "the schema has no snapshot yet")
 	case m.state.version < len(migrations):
 		return false, m.loadSnapshot(ctx, "the schema was created by an older release")
-	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes): // otherwise two mirrors would keep replacing each other's snapshot
-		return false, permanentErrorf("another mirror whose API key has different attributes has taken over schema %s", m.Database.schema)
+	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes):
+		// otherwise two mirrors would keep replacing each other's snapshot
+		return false, permanentErrorf("another mirror whose API key has different attributes has taken over schema %s",
+			m.Database.schema)
 	case !same:
 		return false, m.loadSnapshot(ctx, "the API key has different attributes")
 	case m.state.Position == m.missed:
@@ -239,7 +242,8 @@ func (m *Mirror) clearTables(ctx context.Context) error {
 	if m.source.MovedTo != "" {
 		outcome = "has moved to " + m.source.MovedTo
 	}
-	return permanentErrorf("organization %s %s; its rows have been removed from schema %s", m.source.Organization, outcome, m.Database.schema)
+	return permanentErrorf("organization %s %s; its rows have been removed from schema %s", m.source.Organization,
+		outcome, m.Database.schema)
 }
 
 func sameFeed(a, b *api.EventSource) bool {

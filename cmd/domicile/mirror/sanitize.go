@@ -44,7 +44,8 @@ func sanitizeValue(value any) any {
 	case string:
 		return sanitize(value)
 	case json.Number: // JSON numbers are unbounded, PostgreSQL's are not
-		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 || len(strings.TrimLeft(exponent, "+-")) > 3 {
+		if _, exponent, _ := strings.Cut(strings.ToLower(string(value)), "e"); len(value) > 1000 ||
+			len(strings.TrimLeft(exponent, "+-")) > 3 {
 			return string(value)
 		}
 	case []any:

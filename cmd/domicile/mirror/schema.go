@@ -104,7 +104,8 @@ type State struct {
 // state reads the stored state. It returns the zero State if no mirror has used the schema yet.
 func (t *transaction) state(ctx context.Context) (s State, err error) {
 	var exists bool
-	err = t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&exists)
+	err = t.QueryRow(ctx,
+		`SELECT EXISTS (SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'mirror_version')`, t.schema).Scan(&exists)
 	if err != nil || !exists {
 		return s, err
 	}
@@ -130,7 +131,8 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	}
 	// IF NOT EXISTS would require the permission to create schemas, even if the schema exists.
 	var exists bool
-	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`, t.schema).Scan(&exists); err != nil {
+	if err := t.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_namespace WHERE nspname = $1)`,
+		t.schema).Scan(&exists); err != nil {
 		return err
 	}
 	steps := migrations[from:]

@@ -77,7 +77,9 @@ func stagingTableName(t *table) string { return "snapshot_" + t.name }
 
 // replace makes the tables match the rows that fill stages. It creates and migrates the tables in the same transaction,
 // so that readers never see them empty.
-func (s *staging) replace(ctx context.Context, version int, source *api.EventSource, fill func() (position string, err error)) error {
+func (s *staging) replace(
+	ctx context.Context, version int, source *api.EventSource, fill func() (position string, err error),
+) error {
 	if err := s.migrate(ctx, version); err != nil {
 		return err
 	}
@@ -102,12 +104,16 @@ func (s *staging) replace(ctx context.Context, version int, source *api.EventSou
 		merge = append(merge, fmt.Sprintf("ANALYZE pg_temp.%s, domicile.%s", stagingTableName(t), t.name))
 	}
 	for _, t := range slices.Backward(tables) {
-		merge = append(merge, t.deleteSQL(fmt.Sprintf("NOT EXISTS (SELECT FROM pg_temp.%s s WHERE %s)", stagingTableName(t), joinColumns(t.key, "s.? = t.?", " AND "))))
+		merge = append(merge,
+			t.deleteSQL(fmt.Sprintf("NOT EXISTS (SELECT FROM pg_temp.%s s WHERE %s)", stagingTableName(t),
+				joinColumns(t.key, "s.? = t.?", " AND "))))
 	}
 	for _, t := range tables {
 		// ON CONFLICT alone would lock every row.
 		columns := joinColumns(t.columns(), "?", ", ")
-		merge = append(merge, t.upsertSQL(fmt.Sprintf("SELECT %[1]s FROM pg_temp.%[2]s EXCEPT SELECT %[1]s FROM domicile.%[3]s", columns, stagingTableName(t), t.name)))
+		merge = append(merge,
+			t.upsertSQL(fmt.Sprintf("SELECT %[1]s FROM pg_temp.%[2]s EXCEPT SELECT %[1]s FROM domicile.%[3]s", columns,
+				stagingTableName(t), t.name)))
 	}
 	for _, statement := range merge {
 		if err := s.run(ctx, statement); err != nil {

@@ -10,18 +10,25 @@ import (
 
 // table describes a mirrored table and how events map to its rows.
 type table struct {
-	name       string
-	key        []string
-	values     []string
-	row        func(*api.Event) []any // returns the key and value columns; nil if one event produces several rows
-	softDelete bool                   // if a foreign key blocks a deletion, clear the row instead; the last of values must be "deleted"
+	name   string
+	key    []string
+	values []string
+	row    func(*api.Event) []any // returns the key and value columns; nil if one event produces several rows
+	// if a foreign key blocks a deletion, clear the row instead; the last of values must be "deleted"
+	softDelete bool
 }
 
 var (
 	organizations = &table{
-		name: "organizations", key: []string{"id"}, values: strings.Fields("reference_id slug name domains suspended deleted"), softDelete: true,
+		name:       "organizations",
+		key:        []string{"id"},
+		values:     strings.Fields("reference_id slug name domains suspended deleted"),
+		softDelete: true,
 		row: func(e *api.Event) []any {
-			return []any{e.Organization, orNull(e.ReferenceID), orNull(e.Slug), sanitize(e.Name), sanitizeAll(e.Domains), e.Suspended, false}
+			return []any{
+				e.Organization, orNull(e.ReferenceID), orNull(e.Slug), sanitize(e.Name), sanitizeAll(e.Domains),
+				e.Suspended, false,
+			}
 		},
 	}
 	people = &table{
@@ -34,14 +41,18 @@ var (
 				email = u.Emails[0]
 			}
 			return []any{
-				e.Organization, u.ID, orNull(u.ReferenceID), sanitize(u.UserName), orNull(u.DisplayName), orNull(email), u.Verified != nil && *u.Verified,
+				e.Organization, u.ID, orNull(u.ReferenceID), sanitize(u.UserName), orNull(u.DisplayName), orNull(email),
+				u.Verified != nil && *u.Verified,
 				sanitizeAll(u.Emails), orNull(u.ExternalID), orNull(u.Phone), u.Confirmed, *u.Active, u.Source,
 				toJSONB(u.Attributes), u.Created, u.Modified, false,
 			}
 		},
 	}
 	teams = &table{
-		name: "teams", key: []string{"organization_id", "id"}, values: strings.Fields("reference_id name deleted"), softDelete: true,
+		name:       "teams",
+		key:        []string{"organization_id", "id"},
+		values:     strings.Fields("reference_id name deleted"),
+		softDelete: true,
 		row: func(e *api.Event) []any {
 			return []any{e.Organization, e.Team.ID, orNull(e.Team.ReferenceID), sanitize(e.Team.Name), false}
 		},
@@ -78,12 +89,14 @@ func joinColumns(columns []string, pattern, sep string) string {
 // upsertSQL returns a statement that inserts or updates the rows of a query. Unchanged rows are not written, and fire
 // no update trigger.
 func (t *table) upsertSQL(rows string) string {
-	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name, joinColumns(t.columns(), "?", ", "), rows, joinColumns(t.key, "?", ", "))
+	statement := fmt.Sprintf("INSERT INTO domicile.%s AS t (%s) %s ON CONFLICT (%s) DO ", t.name,
+		joinColumns(t.columns(), "?", ", "), rows, joinColumns(t.key, "?", ", "))
 	if len(t.values) == 0 {
 		return statement + "NOTHING"
 	}
 	return statement + fmt.Sprintf("UPDATE SET %s WHERE (%s) IS DISTINCT FROM (%s)",
-		joinColumns(t.values, "? = excluded.?", ", "), joinColumns(t.values, "t.?", ", "), joinColumns(t.values, "excluded.?", ", "))
+		joinColumns(t.values, "? = excluded.?", ", "), joinColumns(t.values, "t.?", ", "),
+		joinColumns(t.values, "excluded.?", ", "))
 }
 
 // upsertRowSQL returns a statement that inserts or updates one row from its arguments.
@@ -111,5 +124,6 @@ func (t *table) deleteSQL(condition string) string {
 		EXCEPTION WHEN integrity_constraint_violation THEN
 			UPDATE domicile.%[2]s SET %[6]s, deleted = true WHERE %[5]s AND NOT deleted;
 		END; END LOOP;
-	END $$`, all, t.name, condition, joinColumns(t.key, "?", ", "), joinColumns(t.key, "? = gone.?", " AND "), joinColumns(t.values[:len(t.values)-1], "? = DEFAULT", ", "))
+	END $$`, all, t.name, condition, joinColumns(t.key, "?", ", "), joinColumns(t.key, "? = gone.?", " AND "),
+		joinColumns(t.values[:len(t.values)-1], "? = DEFAULT", ", "))
 }

@@ -39,7 +39,9 @@ func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error
 
 // newJob connects the store to the ledger and returns the job that takes scheduled backups. It returns nil if backups
 // are disabled.
-func (b *backups) newJob(cfg config.Config, o *observability, node *cluster.Node, service *admin.Service) func(context.Context) error {
+func (b *backups) newJob(
+	cfg config.Config, o *observability, node *cluster.Node, service *admin.Service,
+) func(context.Context) error {
 	if b.store == nil {
 		return nil
 	}

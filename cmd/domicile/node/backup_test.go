@@ -33,7 +33,9 @@ func newNodeWithSharedVolume(t *testing.T) *testNode {
 
 func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 	// Outgoing connections to loopback are blocked outside dev mode, so no request may reach this server.
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the check called a blocked address") }))
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the check called a blocked address")
+	}))
 	defer server.Close()
 	replacer := strings.NewReplacer("SERVER", server.Listener.Addr().String())
 	const bucket = `backup: {to: "s3://backups", s3: {endpoint: "https://SERVER", access_key: a, secret_key_file: DIR/operator-token, allow_private: [127.0.0.0/8]}}`
@@ -42,8 +44,12 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 	for section, want := range map[string][]string{
 		"backup: {to: DIR/missing}": {"no such file or directory"},
 		"backup: {to: /proc/sys}":   {"backups will fail"},
-		bucket:                      {"backup.s3.allow_private: 127.0.0.0/8 opens nothing", "must be in backup.s3.allow_private"},
-		mail:                        {"mail.oauth.allow_private: 127.0.0.0/8 opens nothing", "must be in mail.oauth.allow_private"},
+		bucket: {
+			"backup.s3.allow_private: 127.0.0.0/8 opens nothing", "must be in backup.s3.allow_private",
+		},
+		mail: {
+			"mail.oauth.allow_private: 127.0.0.0/8 opens nothing", "must be in mail.oauth.allow_private",
+		},
 	} {
 		p := newTestNode(t)
 		p.replaceInFile("domicile.yaml", "log:", strings.ReplaceAll(replacer.Replace(section), "DIR", p.dir)+"\nlog:")
@@ -56,13 +62,15 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 
 func TestBackups_onTheDataVolumeWarnButWork(t *testing.T) {
 	p := newNodeWithSharedVolume(t)
-	if result, err := Check(t.Context(), p.configPath()); err != nil || !slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {
+	if result, err := Check(t.Context(), p.configPath()); err != nil ||
+		!slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 	n, log := p.serve()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
 		files, _ := filepath.Glob(filepath.Join(n.cfg.Backup.To, "*.backup"))
-		if len(files) > 0 && strings.Contains(log.String(), "same volume") && slices.Contains(n.backups.warnings(), api.BackupOnDataVolume) {
+		if len(files) > 0 && strings.Contains(log.String(), "same volume") &&
+			slices.Contains(n.backups.warnings(), api.BackupOnDataVolume) {
 			return
 		}
 		if time.Now().After(deadline) {
@@ -72,15 +80,21 @@ func TestBackups_onTheDataVolumeWarnButWork(t *testing.T) {
 }
 
 func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
-	for _, name := range []string{"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"} {
+	for _, name := range []string{
+		"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+	} {
 		t.Setenv(name, "")
 	}
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	n, _ := newTestNode(t).serve()
-	for want, s3 := range map[string]config.S3{"": {}, server.Listener.Addr().String(): {Role: backup.Instance, RoleEndpoint: server.URL}} {
+	for want, s3 := range map[string]config.S3{
+		"": {}, server.Listener.Addr().String(): {Role: backup.Instance, RoleEndpoint: server.URL},
+	} {
 		other := node{cluster: n.cluster, cfg: config.Config{Backup: config.Backup{S3: s3}}}
-		if rows := other.allowedDestinations(); !slices.ContainsFunc(rows, func(a api.Allowed) bool { return a.Kind == string(egress.ToCredentials) && a.To == want }) {
+		if rows := other.allowedDestinations(); !slices.ContainsFunc(rows, func(a api.Allowed) bool {
+			return a.Kind == string(egress.ToCredentials) && a.To == want
+		}) {
 			t.Errorf("no row for %q in %+v", want, rows)
 		}
 	}
@@ -90,7 +104,8 @@ func TestResidency_listsTheSourceOfRoleCredentials(t *testing.T) {
 func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 	manual := string(readFile(t, "../../../docs/backup.md"))
 	example := regexp.MustCompile(`(?m)^  to: (/\S+)`).FindStringSubmatch(manual)
-	paths := regexp.MustCompile(`(?m)^ReadWritePaths=(.*)`).FindStringSubmatch(string(readFile(t, "../../../deploy/domicile.service")))
+	paths := regexp.MustCompile(`(?m)^ReadWritePaths=(.*)`).FindStringSubmatch(string(readFile(t,
+		"../../../deploy/domicile.service")))
 	if example == nil || paths == nil || !slices.Contains(strings.Fields(paths[1]), "-"+example[1]) {
 		t.Errorf("the manual has %q, the unit %q", example, paths)
 	}
@@ -100,7 +115,8 @@ func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 // set a fixed one.
 func TestDeploy_manualExplainsFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
-	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t, "../../../docs/backup.md"))
+	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t,
+		"../../../docs/backup.md"))
 	if user == nil || advice == nil || string(advice[1]) != string(user[1]) {
 		t.Errorf("the package has %q, the manual %q", user, advice)
 	}

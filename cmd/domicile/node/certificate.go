@@ -28,9 +28,11 @@ func (l *liveSettings) certificateProblem(now time.Time) string {
 	case now.Before(pair.Leaf.NotBefore):
 		return "the public certificate is not valid before " + pair.Leaf.NotBefore.UTC().Format(time.RFC3339)
 	case left <= 0:
-		return fmt.Sprintf("the public certificate expired %d days ago, at %s", int(-left.Hours()/24), pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("the public certificate expired %d days ago, at %s", int(-left.Hours()/24),
+			pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	case left < min(certificateWarningPeriod, pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore)/4):
-		return fmt.Sprintf("the public certificate expires in %d days, at %s", int(left.Hours()/24), pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
+		return fmt.Sprintf("the public certificate expires in %d days, at %s", int(left.Hours()/24),
+			pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	return ""
 }

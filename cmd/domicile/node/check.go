@@ -61,7 +61,9 @@ func Check(ctx context.Context, file string) (CheckResult, error) {
 			errs = append(errs, fmt.Errorf("%s: cannot listen on %s: %w", listener.key, listener.address, err))
 		}
 	}
-	return CheckResult{identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx))}, errors.Join(errs...)
+	return CheckResult{
+		identity, slices.Concat(n.warnings(time.Now()), export.Warnings, n.serviceWarnings(ctx)),
+	}, errors.Join(errs...)
 }
 
 // allowList is a configuration key that allows private networks, together with its value.
@@ -73,14 +75,18 @@ type allowList struct {
 // checkAllowLists returns a message for each network in an allow_private list that remains blocked anyway. A node still
 // starts with such a list, for compatibility with earlier releases.
 func checkAllowLists(cfg config.Config) []string {
-	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{"applications.allow_private", cfg.Applications.AllowPrivate},
+	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{
+		"applications.allow_private", cfg.Applications.AllowPrivate,
+	},
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
 // checkServiceAllowLists is like checkAllowLists, but for the lists that Check only warns about. Earlier releases
 // accepted such entries, and since the check runs before every start, an error would stop existing nodes from starting.
 func checkServiceAllowLists(cfg config.Config) []string {
-	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate})
+	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{
+		"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate,
+	})
 }
 
 func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []string) {
@@ -90,7 +96,8 @@ func findBlockedNetworks(cfg config.Config, lists ...allowList) (problems []stri
 	for _, list := range lists {
 		for _, network := range list.networks {
 			if !egress.CanAllow(network) {
-				problems = append(problems, fmt.Sprintf("%s: %s has no effect, because loopback, link-local and other special-use addresses are always blocked; use the machine's private network address instead", list.key, network))
+				problems = append(problems,
+					fmt.Sprintf("%s: %s has no effect, because loopback, link-local and other special-use addresses are always blocked; use the machine's private network address instead", list.key, network))
 			}
 		}
 	}
@@ -156,13 +163,15 @@ func (n *node) warnings(now time.Time) []string {
 	// This is only a warning, because the node can still join. A region that has shrunk keeps its original
 	// bootstrap_expect.
 	if listed, wanted := len(peerAddresses(n.cfg.Peer)), n.cfg.Peer.BootstrapExpect; listed < wanted && !hasData(n.cfg) {
-		found = append(found, fmt.Sprintf("this node can join a region but cannot create one: peer.bootstrap_expect is %d, but peer.seeds and peer.advertise list only %d nodes", wanted, listed))
+		found = append(found,
+			fmt.Sprintf("this node can join a region but cannot create one: peer.bootstrap_expect is %d, but peer.seeds and peer.advertise list only %d nodes", wanted, listed))
 	}
 	region, _ := n.cfg.Directory()
 	if pair := n.keys.live.certificate.Load(); pair != nil {
 		for _, address := range []string{region.URL, region.LoginURL} {
 			if u, err := url.Parse(address); err == nil && pair.Leaf.VerifyHostname(u.Hostname()) != nil {
-				found = append(found, fmt.Sprintf("the public certificate is not valid for %s; browsers will reject it unless a proxy with a different certificate is in front of this node", u.Hostname()))
+				found = append(found,
+					fmt.Sprintf("the public certificate is not valid for %s; browsers will reject it unless a proxy with a different certificate is in front of this node", u.Hostname()))
 				break
 			}
 		}
@@ -189,7 +198,8 @@ func (n *node) serviceWarnings(ctx context.Context) []string {
 	}
 	checks.Go(func() { mail = mailOAuthWarning(ctx, n.cfg) })
 	checks.Wait()
-	return slices.DeleteFunc(append(checkServiceAllowLists(n.cfg), location, volume, mail), func(s string) bool { return s == "" })
+	return slices.DeleteFunc(append(checkServiceAllowLists(n.cfg), location, volume, mail),
+		func(s string) bool { return s == "" })
 }
 
 // mailOAuthWarning returns the reason why the node is not allowed to call mail.oauth.token_url, or "" if it is allowed.
@@ -200,7 +210,8 @@ func mailOAuthWarning(ctx context.Context, cfg config.Config) string {
 	if err != nil || oauth.TokenURL == "" {
 		return ""
 	}
-	switch err := egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).ValidateURL(ctx, oauth.TokenURL); {
+	switch err := egress.New(egressConfigForURL(cfg, egress.ToMail, address, oauth.AllowPrivate)).ValidateURL(ctx,
+		oauth.TokenURL); {
 	case errors.Is(err, egress.ErrRefusedAddress):
 		return fmt.Sprintf("sending email will fail: mail.oauth.token_url: %s: %v; a private network must be in mail.oauth.allow_private", address.Host, err)
 	case err != nil:

@@ -54,13 +54,20 @@ func useThrowawayKeys(cfg *config.Config, dir string) error {
 	}
 	cfg.Peer.CAFile, cfg.Peer.CertificateFile = write("ca.pem", ca), write("node.pem", certificate)
 	cfg.Peer.KeyFile = write("node.key", []byte(key.Reveal()))
-	cfg.KeyringFile, cfg.KeyringCommand = write("keyring.json", seal.GenerateKeyring().Encode()), nil
+	cfg.KeyringFile = write("keyring.json", seal.GenerateKeyring().Encode())
+	cfg.KeyringCommand = nil
 	secret := write("secret", []byte(strings.Repeat("A", 32))) // The phone webhook requires valid base64.
-	for _, file := range []*string{&cfg.Mail.PasswordFile, &cfg.Mail.OAuth.ClientSecretFile, &cfg.Backup.S3.SecretKeyFile, &cfg.Phone.SecretFile} {
+	for _, file := range []*string{
+		&cfg.Mail.PasswordFile, &cfg.Mail.OAuth.ClientSecretFile, &cfg.Backup.S3.SecretKeyFile, &cfg.Phone.SecretFile,
+	} {
 		if *file != "" {
 			*file = secret
 		}
 	}
-	cfg.OperatorTokenFile, cfg.TLSCertificateFile, cfg.TLSKeyFile, cfg.Brand.Logo, cfg.Traces.File = "", "", "", "", ""
+	cfg.OperatorTokenFile = ""
+	cfg.TLSCertificateFile = ""
+	cfg.TLSKeyFile = ""
+	cfg.Brand.Logo = ""
+	cfg.Traces.File = ""
 	return errors.Join(errs...)
 }

@@ -46,7 +46,8 @@ func TestCheckConfig_needsNoOtherFile(t *testing.T) {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
 	for key := range (config.Config{}).Values() {
-		if name := key[strings.LastIndex(key, ".")+1:]; strings.HasSuffix(name, "file") && !strings.Contains(missingFiles+other, name+": /missing/") {
+		if name := key[strings.LastIndex(key, ".")+1:]; strings.HasSuffix(name, "file") &&
+			!strings.Contains(missingFiles+other, name+": /missing/") {
 			t.Errorf("this test does not set %s", key)
 		}
 	}
@@ -54,9 +55,10 @@ func TestCheckConfig_needsNoOtherFile(t *testing.T) {
 
 func TestCheckConfig_findsErrorsInKeysValuesAndServices(t *testing.T) {
 	for want, change := range map[string][2]string{
-		"pasword_file":       {"password_file", "pasword_file"},
-		"backup.to":          {"s3://bucket", "bucket"},
-		"plain mail address": {"a@example.com", "Zoë@ä.example"}, // This error is detected only when the email sender is created.
+		"pasword_file": {"password_file", "pasword_file"},
+		"backup.to":    {"s3://bucket", "bucket"},
+		// This error is detected only when the email sender is created.
+		"plain mail address": {"a@example.com", "Zoë@ä.example"},
 	} {
 		err := CheckConfig(t.Context(), writeConfig(t, strings.Replace(missingFiles, change[0], change[1], 1)))
 		if err == nil || !strings.Contains(err.Error(), want) {

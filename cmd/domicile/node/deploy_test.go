@@ -44,7 +44,8 @@ func writeRegionKeys(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	for name, content := range map[string][]byte{
-		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()), "keyring.json": seal.GenerateKeyring().Encode(),
+		"ca.pem": ca, "us-1.pem": certificate, "us-1.key": []byte(key.Reveal()),
+		"keyring.json": seal.GenerateKeyring().Encode(),
 	} {
 		writeFile(t, filepath.Join(dir, name), content)
 	}
@@ -65,7 +66,10 @@ func exportedMetrics(t *testing.T) map[string][]string {
 // and parses their string form, because they expose their name and labels in no other way.
 func metricLabels(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
-	go func() { registry.Describe(descriptions); close(descriptions) }()
+	go func() {
+		registry.Describe(descriptions)
+		close(descriptions)
+	}()
 	form := regexp.MustCompile(`fqName: "(\w+)".*constLabels: \{(.*)\}, variableLabels: \{([^}]*)`)
 	value := regexp.MustCompile(`="[^"]*"`)
 	known := make(map[string][]string)
@@ -126,7 +130,8 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 			continue
 		}
 		alerts = append(alerts, rule.Alert)
-		if severity := rule.Labels["severity"]; severity != "page" && severity != "ticket" || rule.Annotations["summary"] == "" {
+		if severity := rule.Labels["severity"]; severity != "page" && severity != "ticket" ||
+			rule.Annotations["summary"] == "" {
 			t.Errorf("%s has severity %q and the summary %q", rule.Alert, severity, rule.Annotations["summary"])
 		}
 	}
@@ -146,7 +151,9 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 	// The Prometheus Operator renames any label that it also sets itself. The chart and the dashboard undo this only
 	// for the label "endpoint".
 	for name, labels := range known {
-		for _, reserved := range []string{"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region"} {
+		for _, reserved := range []string{
+			"cluster", "domicile_cluster", "namespace", "service", "pod", "container", "job", "instance", "region",
+		} {
 			if slices.Contains(labels, reserved) {
 				t.Errorf("%s has the label %s, which scrape jobs set", name, reserved)
 			}
@@ -159,7 +166,8 @@ func TestDeploy_prometheusAndGrafana(t *testing.T) {
 func checkAlertsDocumented(t *testing.T, alerts []string) {
 	t.Helper()
 	var explained []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `(Domicile\\w+)` \\|(.*)\\|$").FindAllStringSubmatch(string(readFile(t, "../../../docs/monitoring.md")), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(Domicile\\w+)` \\|(.*)\\|$").FindAllStringSubmatch(
+		string(readFile(t, "../../../docs/monitoring.md")), -1) {
 		explained = append(explained, row[1])
 		if meaning, action, _ := strings.Cut(row[2], "|"); strings.TrimSpace(meaning) == "" || strings.TrimSpace(action) == "" {
 			t.Errorf("docs/monitoring.md does not say what %s means and what to do", row[1])

@@ -30,7 +30,9 @@ func providerPorts(node state.Viewer) []uint16 {
 }
 
 // newServices creates the services on top of the cluster, and the HTTP handler in front of them.
-func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node, backups *backup.Store) (*services.Services, http.Handler, error) {
+func newServices(
+	cfg config.Config, k keys, o *observability, node *cluster.Node, backups *backup.Store,
+) (*services.Services, http.Handler, error) {
 	region, regions := cfg.Directory()
 	agent := "Domicile (+" + region.URL + ")"
 	resolver, err := egress.NewResolver(egress.DNSConfig{Servers: cfg.DNS.Servers})
@@ -42,14 +44,34 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 		return nil, nil, err
 	}
 	parts := services.Parts{
-		Ledger: node, Operator: node, Keyring: k.keyring, Identity: k.credentials.Identity(), Region: region, Regions: regions,
+		Ledger:   node,
+		Operator: node,
+		Keyring:  k.keyring,
+		Identity: k.credentials.Identity(),
+		Region:   region,
+		Regions:  regions,
 		Providers: egress.New(egress.Config{
-			Kind: egress.ToProvider, AllowPrivate: cfg.IdP.AllowPrivate, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev, UserAgent: agent,
-			Ports: func() []uint16 { return providerPorts(node) },
+			Kind:          egress.ToProvider,
+			AllowPrivate:  cfg.IdP.AllowPrivate,
+			AllowLoopback: cfg.Dev,
+			AllowHTTP:     cfg.Dev,
+			UserAgent:     agent,
+			Ports:         func() []uint16 { return providerPorts(node) },
 		}),
-		Applications: blockClientWhileQuiet(node, egress.New(applicationEgressConfig(cfg, agent)).HTTP()), DNS: resolver,
-		OperatorToken: k.live.operatorHash, TrustedProxies: cfg.TrustedProxies, ClientHeader: cfg.ClientHeader, Ready: node.Ready, Dev: cfg.Dev,
-		Language: defaultEmailLanguage(cfg), Backups: backups, Brand: k.live.brand.Load, Now: time.Now, Logger: o.logger, Registry: o.registry, Tracing: o.tracing,
+		Applications:         blockClientWhileQuiet(node, egress.New(applicationEgressConfig(cfg, agent)).HTTP()),
+		DNS:                  resolver,
+		OperatorToken:        k.live.operatorHash,
+		TrustedProxies:       cfg.TrustedProxies,
+		ClientHeader:         cfg.ClientHeader,
+		Ready:                node.Ready,
+		Dev:                  cfg.Dev,
+		Language:             defaultEmailLanguage(cfg),
+		Backups:              backups,
+		Brand:                k.live.brand.Load,
+		Now:                  time.Now,
+		Logger:               o.logger,
+		Registry:             o.registry,
+		Tracing:              o.tracing,
 		TrustForwardedTraces: cfg.Traces.TrustForwarded,
 	}
 	if sender != nil {
@@ -74,8 +96,14 @@ func newServices(cfg config.Config, k keys, o *observability, node *cluster.Node
 // request waits for a logout call, so only the job's timeout applies.
 func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
-		AllowPrivate: cfg.Applications.AllowPrivate, AllowPorts: cfg.Applications.AllowPorts, AllowLoopback: cfg.Dev, AllowHTTP: cfg.Dev,
-		Kind: egress.ToApplication, HeaderTimeout: jobs.LogoutTimeout, TotalTimeout: jobs.LogoutTimeout, UserAgent: agent,
+		AllowPrivate:  cfg.Applications.AllowPrivate,
+		AllowPorts:    cfg.Applications.AllowPorts,
+		AllowLoopback: cfg.Dev,
+		AllowHTTP:     cfg.Dev,
+		Kind:          egress.ToApplication,
+		HeaderTimeout: jobs.LogoutTimeout,
+		TotalTimeout:  jobs.LogoutTimeout,
+		UserAgent:     agent,
 	}
 }
 
@@ -87,7 +115,8 @@ func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, erro
 		return nil, err
 	}
 	clientConfig := egressConfigForURL(cfg, egress.ToPhone, address, cfg.Phone.AllowPrivate)
-	clientConfig.TotalTimeout, clientConfig.UserAgent = 4*time.Second, agent
+	clientConfig.TotalTimeout = 4 * time.Second
+	clientConfig.UserAgent = agent
 	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(clientConfig), time.Now)
 }
 

@@ -12,6 +12,7 @@ import (
 func TestApplicationEgressConfig_usesLogoutTimeout(t *testing.T) {
 	cfg := applicationEgressConfig(config.Config{}, "")
 	if cfg.HeaderTimeout < jobs.LogoutTimeout || cfg.TotalTimeout < jobs.LogoutTimeout {
-		t.Errorf("header timeout = %s, total timeout = %s, want at least %s", cfg.HeaderTimeout, cfg.TotalTimeout, jobs.LogoutTimeout)
+		t.Errorf("header timeout = %s, total timeout = %s, want at least %s", cfg.HeaderTimeout, cfg.TotalTimeout,
+			jobs.LogoutTimeout)
 	}
 }

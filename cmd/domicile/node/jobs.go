@@ -60,7 +60,9 @@ func defaultEmailLanguage(cfg config.Config) *ui.Language {
 }
 
 // newScheduler creates the scheduler for the leader's background jobs. The caller must run it.
-func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services, backups *backups) (*jobs.Scheduler, error) {
+func newScheduler(
+	cfg config.Config, k keys, o *observability, node *cluster.Node, s *services.Services, backups *backups,
+) (*jobs.Scheduler, error) {
 	sender, err := newEmailSender(cfg, k, node)
 	if err != nil {
 		return nil, err
@@ -70,11 +72,22 @@ func newScheduler(cfg config.Config, k keys, o *observability, node *cluster.Nod
 	clusterIdentity := state.Identity{Region: identity.Region, Cluster: identity.Cluster}
 	o.registry.MustRegister(jobs.NewGauges(node, time.Now))
 	return jobs.New(jobs.Deps{
-		Viewer: node, Proposer: node, IsLeader: func() bool { return isLeader(node) }, Quiet: node.Quiet, Mailer: sender, Operators: cfg.Mail.Operators,
-		Region: region, Language: defaultEmailLanguage(cfg), Now: time.Now, Logger: o.logger, Metrics: jobs.NewMetrics(o.registry),
-		Logout: s.Apps.DeliverLogout,
+		Viewer:    node,
+		Proposer:  node,
+		IsLeader:  func() bool { return isLeader(node) },
+		Quiet:     node.Quiet,
+		Mailer:    sender,
+		Operators: cfg.Mail.Operators,
+		Region:    region,
+		Language:  defaultEmailLanguage(cfg),
+		Now:       time.Now,
+		Logger:    o.logger,
+		Metrics:   jobs.NewMetrics(o.registry),
+		Logout:    s.Apps.DeliverLogout,
 		Setup: func(ctx context.Context, organization directory.OrganizationID, address string) error {
-			_, err := s.Local.MailSetup(ctx, api.Call{Caller: api.Caller{Actor: "jobs"}, Organization: string(organization)}, api.SetupMail{Email: address})
+			_, err := s.Local.MailSetup(ctx, api.Call{
+				Caller: api.Caller{Actor: "jobs"}, Organization: string(organization),
+			}, api.SetupMail{Email: address})
 			return err
 		},
 		Moved:    s.Local.SendAddressChangeNotice,

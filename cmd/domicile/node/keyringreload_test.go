@@ -22,7 +22,10 @@ func (p *testNode) serveWithReload() (*node, *logBuffer, func()) {
 		defer close(done)
 		n.reloadOnSignal(ctx, signals, p.configPath())
 	}()
-	p.t.Cleanup(func() { cancel(); <-done })
+	p.t.Cleanup(func() {
+		cancel()
+		<-done
+	})
 	return n, log, func() { signals <- syscall.SIGHUP }
 }
 
@@ -69,7 +72,8 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 func TestKeyringReload_hangingCommandDoesNotBlockOtherReloads(t *testing.T) {
 	p := newTestNode(t)
 	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", p.path("hang"), p.path("keyring.json"))
-	p.replaceInFile("domicile.yaml", "keyring_file: "+p.path("keyring.json"), fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
+	p.replaceInFile("domicile.yaml", "keyring_file: "+p.path("keyring.json"),
+		fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
 	_, log, hangUp := p.serveWithReload()
 	writeFile(t, p.path("hang"), nil)
 	hangUp()

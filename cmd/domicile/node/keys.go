@@ -45,7 +45,8 @@ func loadKeys(ctx context.Context, cfg config.Config) (keys, error) {
 		return k, err
 	}
 	if region := k.credentials.Identity().Region; region != cfg.Region {
-		return k, fmt.Errorf("the node certificate is for region %q, but the configuration is for region %q", region, cfg.Region)
+		return k, fmt.Errorf("the node certificate is for region %q, but the configuration is for region %q", region,
+			cfg.Region)
 	}
 	if k.keyring, err = loadKeyring(ctx, cfg); err != nil {
 		return k, err
@@ -83,7 +84,8 @@ func (l *liveSettings) loadOperatorToken(cfg config.Config) error {
 			return err
 		}
 		if len(token.Reveal()) < minOperatorToken {
-			return fmt.Errorf("the operator token in %s is too easy to guess; it must be at least %d characters long", cfg.OperatorTokenFile, minOperatorToken)
+			return fmt.Errorf("the operator token in %s is too easy to guess; it must be at least %d characters long",
+				cfg.OperatorTokenFile, minOperatorToken)
 		}
 		hash = seal.HashToken(token.Reveal())
 	}

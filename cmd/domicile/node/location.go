@@ -40,7 +40,9 @@ func OpenBackups(ctx context.Context, cfg config.Config) (*backup.Store, *seal.K
 	return store, keyring, err
 }
 
-func newBackupStore(cfg config.Config, identity seal.Identity, keyring *seal.Keyring, secret seal.Secret) (*backup.Store, error) {
+func newBackupStore(
+	cfg config.Config, identity seal.Identity, keyring *seal.Keyring, secret seal.Secret,
+) (*backup.Store, error) {
 	location, err := newBackupLocation(cfg, secret)
 	if err != nil {
 		return nil, fmt.Errorf("backup: %w", err)
@@ -66,10 +68,18 @@ func newBackupLocation(cfg config.Config, secret seal.Secret) (backup.Location, 
 		return nil, err
 	}
 	client := egressConfigForURL(cfg, egress.ToBackup, address, s3.AllowPrivate)
-	client.HeaderTimeout, client.TotalTimeout, client.MaxBody = time.Minute, time.Hour, math.MaxInt64-1 // A whole backup is downloaded in one response.
+	client.HeaderTimeout = time.Minute
+	client.TotalTimeout = time.Hour
+	client.MaxBody = math.MaxInt64 - 1 // A whole backup is downloaded in one response.
 	return backup.NewBucket(backup.BucketConfig{
-		Endpoint: s3.Endpoint, Name: name, Prefix: prefix, Region: s3.Location, AccessKey: s3.AccessKey, SecretKey: secret.Reveal(),
-		Role: bucketRole(s3), Transport: egress.New(client).HTTP().Transport,
+		Endpoint:  s3.Endpoint,
+		Name:      name,
+		Prefix:    prefix,
+		Region:    s3.Location,
+		AccessKey: s3.AccessKey,
+		SecretKey: secret.Reveal(),
+		Role:      bucketRole(s3),
+		Transport: egress.New(client).HTTP().Transport,
 	})
 }
 

@@ -81,7 +81,8 @@ func TestMetrics_includeClusterIDInOneSeriesOnly(t *testing.T) {
 	n, _ := p.serve()
 	id := n.keys.credentials.Identity().Cluster
 	status, metrics := p.probe("/metrics")
-	if status != http.StatusOK || !strings.Contains(metrics, `domicile_cluster_info{cluster_id="`+id+`"} 1`) || strings.Count(metrics, id) != 1 {
+	if status != http.StatusOK || !strings.Contains(metrics, `domicile_cluster_info{cluster_id="`+id+`"} 1`) ||
+		strings.Count(metrics, id) != 1 {
 		t.Errorf("status %d, and the cluster ID occurs %d times", status, strings.Count(metrics, id))
 	}
 }
@@ -93,7 +94,8 @@ func TestRules_neverAggregateAcrossClusters(t *testing.T) {
 			continue // These rules map nodes to clusters.
 		}
 		for _, by := range grouping.FindAllString(rule.Expr, -1) {
-			if !strings.Contains(by, "instance") && (!strings.Contains(by, "domicile_cluster") || !strings.Contains(rule.Expr, "domicile:node")) {
+			if !strings.Contains(by, "instance") &&
+				(!strings.Contains(by, "domicile_cluster") || !strings.Contains(rule.Expr, "domicile:node")) {
 				t.Errorf("%s%s aggregates %s", rule.Alert, rule.Record, by)
 			}
 		}
@@ -107,7 +109,9 @@ func TestRules_linkToASectionOfTheManual(t *testing.T) {
 			continue
 		}
 		parts := link.FindStringSubmatch(rule.Annotations["runbook_url"])
-		if parts == nil || !regexp.MustCompile(`(?mi)^#+ `+strings.ReplaceAll(parts[2], "-", " ")+`$`).Match(readFile(t, "../../../"+parts[1])) {
+		if parts == nil ||
+			!regexp.MustCompile(`(?mi)^#+ `+strings.ReplaceAll(parts[2], "-", " ")+`$`).Match(readFile(t,
+				"../../../"+parts[1])) {
 			t.Errorf("%s links to %q", rule.Alert, rule.Annotations["runbook_url"])
 		}
 	}
@@ -144,7 +148,8 @@ func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
 	want := func(samples int, query, region, cluster string) {
 		query = strings.NewReplacer("$region", region, "$domicile_cluster", cluster, "$__rate_interval", "5m").Replace(query)
 		queries = append(queries, object{
-			"expr": "clamp_max(count(" + query + "), 1) or vector(0)", "eval_time": "5m", "exp_samples": []object{{"labels": "{}", "value": samples}},
+			"expr": "clamp_max(count(" + query + "), 1) or vector(0)", "eval_time": "5m",
+			"exp_samples": []object{{"labels": "{}", "value": samples}},
 		})
 	}
 	seen := map[string]bool{"domicile_cluster_info": true, "domicile_cluster": true}
@@ -154,7 +159,8 @@ func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
 			want(0, target.Expr, "us", "a")
 			want(1, target.Expr, "old", "")
 			if strings.Contains(target.Expr, "endpoint") {
-				want(0, "("+target.Expr+`) unless on (endpoint) label_replace(vector(1), "endpoint", "token", "", "")`, "us", "b")
+				want(0, "("+target.Expr+`) unless on (endpoint) label_replace(vector(1), "endpoint", "token", "", "")`,
+					"us", "b")
 			}
 			for _, name := range metricName.FindAllString(target.Expr, -1) {
 				if seen[name] {
@@ -168,7 +174,9 @@ func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
 			}
 		}
 	}
-	cases, err := yaml.Marshal(object{"tests": []object{{"interval": "1m", "input_series": series, "promql_expr_test": queries}}})
+	cases, err := yaml.Marshal(object{
+		"tests": []object{{"interval": "1m", "input_series": series, "promql_expr_test": queries}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -67,7 +67,10 @@ func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings)
 	clusterCfg := clusterConfig(cfg, n.keys)
 	clusterCfg.BootstrapCheck = n.backups.bootstrap
 	clusterCfg.Logger, clusterCfg.Tracer, clusterCfg.Describe = n.logger, n.tracing.Tracer("cluster"), n.residencyReport
-	clusterCfg.Exit = func(code int) { _ = n.output.Close(); os.Exit(code) }
+	clusterCfg.Exit = func(code int) {
+		_ = n.output.Close()
+		os.Exit(code)
+	}
 	if n.cluster, err = cluster.New(clusterCfg); err != nil {
 		return nil, err
 	}
@@ -130,11 +133,13 @@ func (n *node) open(ctx context.Context) error {
 	n.registry.MustRegister(n.cluster.Metrics()...)
 	n.ops, err = telemetry.NewOps(telemetry.OpsConfig{
 		Addr: n.cfg.OpsListen, Registry: n.registry, Level: n.level,
-		Live:     []telemetry.Check{{Name: "node", Probe: n.cluster.Live}},
-		Ready:    []telemetry.Check{{Name: "node", Probe: n.ready}},
-		Warnings: []telemetry.Check{{Name: "certificate", Probe: n.keys.live.checkCertificate}, {Name: "disk", Probe: n.cluster.DiskWarning}},
-		Status:   func() any { return n.status() },
-		Digest:   func() any { return currentDigest(n.cluster) },
+		Live:  []telemetry.Check{{Name: "node", Probe: n.cluster.Live}},
+		Ready: []telemetry.Check{{Name: "node", Probe: n.ready}},
+		Warnings: []telemetry.Check{
+			{Name: "certificate", Probe: n.keys.live.checkCertificate}, {Name: "disk", Probe: n.cluster.DiskWarning},
+		},
+		Status: func() any { return n.status() },
+		Digest: func() any { return currentDigest(n.cluster) },
 	})
 	if err == nil {
 		err = n.exportMetrics(ctx)

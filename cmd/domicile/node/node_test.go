@@ -52,7 +52,8 @@ func newTestNode(t *testing.T) *testNode {
 	writeRegionKeys(t, p.dir)
 	writeFile(t, p.path("operator-token"), []byte(operatorToken+"\n"))
 	p.writeCertificate("public", time.Now().Add(90*24*time.Hour))
-	writeFile(t, p.path("domicile.yaml"), []byte(strings.NewReplacer("DIR", p.dir, "PUBLIC", ports[0], "OPS", ports[1], "PEER", ports[2]).Replace(`region: us
+	writeFile(t, p.path("domicile.yaml"),
+		[]byte(strings.NewReplacer("DIR", p.dir, "PUBLIC", ports[0], "OPS", ports[1], "PEER", ports[2]).Replace(`region: us
 regions: [{id: us, name: US, url: "https://127.0.0.1"}]
 data_dir: DIR/data
 listen: PUBLIC
@@ -99,8 +100,9 @@ func (p *testNode) writeCertificate(name string, until time.Time) {
 		p.t.Fatal(err)
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(until.Unix()), Subject: pkix.Name{CommonName: name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		NotBefore: until.Add(-90 * 24 * time.Hour), NotAfter: until,
+		SerialNumber: big.NewInt(until.Unix()), Subject: pkix.Name{CommonName: name},
+		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+		NotBefore:   until.Add(-90 * 24 * time.Hour), NotAfter: until,
 	}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
@@ -175,7 +177,8 @@ func (p *testNode) callAPI(token string) (int, *x509.Certificate) {
 // get sends a request to the public listener. The request is not canceled when the test ends.
 func (p *testNode) get(path, token, accept string) (*http.Response, error) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
-	request, err := http.NewRequestWithContext(context.WithoutCancel(p.t.Context()), http.MethodGet, "https://"+p.public+path, nil)
+	request, err := http.NewRequestWithContext(context.WithoutCancel(p.t.Context()), http.MethodGet,
+		"https://"+p.public+path, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -201,11 +204,13 @@ func (p *testNode) probe(path string) (int, string) {
 // Check must accept a valid configuration, and reject the same invalid ones as Serve.
 func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	for name, corrupt := range map[string]func(*testNode){
-		"unknown log level":      func(p *testNode) { p.replaceInFile("domicile.yaml", "level: error", "level: warning") },
-		"seed without port":      func(p *testNode) { p.replaceInFile("domicile.yaml", "seeds: [", "seeds: [us-2, ") },
-		"advertise without port": func(p *testNode) { p.replaceInFile("domicile.yaml", "advertise: "+p.peer, "advertise: us-1") },
-		"token too short":        func(p *testNode) { writeFile(p.t, p.path("operator-token"), []byte("abc\n")) },
-		"second document":        func(p *testNode) { p.replaceInFile("domicile.yaml", "drain_delay", "---\ndrain_delay") },
+		"unknown log level": func(p *testNode) { p.replaceInFile("domicile.yaml", "level: error", "level: warning") },
+		"seed without port": func(p *testNode) { p.replaceInFile("domicile.yaml", "seeds: [", "seeds: [us-2, ") },
+		"advertise without port": func(p *testNode) {
+			p.replaceInFile("domicile.yaml", "advertise: "+p.peer, "advertise: us-1")
+		},
+		"token too short": func(p *testNode) { writeFile(p.t, p.path("operator-token"), []byte("abc\n")) },
+		"second document": func(p *testNode) { p.replaceInFile("domicile.yaml", "drain_delay", "---\ndrain_delay") },
 		"region URL without host": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", `url: "https://127.0.0.1"`, `url: "https://:8443"`)
 		},
@@ -222,18 +227,27 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 		"invalid sender address": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", "log:", "mail: {smtp: \"m:25\", from: Zoë@ä.example}\nlog:")
 		},
-		"address of another host":     func(p *testNode) { p.replaceInFile("domicile.yaml", "ops_listen: 127.0.0.1", "ops_listen: 192.0.2.1") },
-		"data directory is a file":    func(p *testNode) { writeFile(p.t, p.path("data"), []byte("x")) },
-		"data directory not writable": func(p *testNode) { p.replaceInFile("domicile.yaml", "data_dir: ", "data_dir: /proc/domicile #") },
-		"data on an unmounted disk":   func(p *testNode) { _ = os.Symlink(p.path("unmounted"), p.path("data")) },
+		"address of another host": func(p *testNode) {
+			p.replaceInFile("domicile.yaml", "ops_listen: 127.0.0.1", "ops_listen: 192.0.2.1")
+		},
+		"data directory is a file": func(p *testNode) { writeFile(p.t, p.path("data"), []byte("x")) },
+		"data directory not writable": func(p *testNode) {
+			p.replaceInFile("domicile.yaml", "data_dir: ", "data_dir: /proc/domicile #")
+		},
+		"data on an unmounted disk": func(p *testNode) { _ = os.Symlink(p.path("unmounted"), p.path("data")) },
 		"trace file in missing directory": func(p *testNode) {
 			p.replaceInFile("domicile.yaml", "log:", "traces: {file: "+p.path("none/spans")+"}\nlog:")
 		},
-		"too few seeds to bootstrap": func(p *testNode) { p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2") },
-		"no seeds to join":           func(p *testNode) { p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0") },
+		"too few seeds to bootstrap": func(p *testNode) {
+			p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2")
+		},
+		"no seeds to join": func(p *testNode) {
+			p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0")
+		},
 		"data of another node": func(p *testNode) {
 			_ = os.Mkdir(p.path("data"), 0o700)
-			writeFile(p.t, p.path("data/node.json"), []byte(`{"format":1,"region":"us","cluster":"x","node":"us-2","incarnation":"a"}`))
+			writeFile(p.t, p.path("data/node.json"),
+				[]byte(`{"format":1,"region":"us","cluster":"x","node":"us-2","incarnation":"a"}`))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -260,9 +274,11 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 // A region that has shrunk keeps its bootstrap_expect, and a node with a new disk must still be able to rejoin it.
 func TestCheck_warnsIfFewerSeedsThanBootstrapExpect(t *testing.T) {
 	p := newTestNode(t)
-	p.replaceInFile("domicile.yaml", "seeds: ["+p.peer+"], bootstrap_expect: 1", `seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
+	p.replaceInFile("domicile.yaml", "seeds: ["+p.peer+"], bootstrap_expect: 1",
+		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
 	result, err := Check(t.Context(), p.configPath())
-	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "bootstrap_expect is 4, but peer.seeds and peer.advertise name 3 nodes") {
+	if err != nil || len(result.Warnings) != 1 ||
+		!strings.Contains(result.Warnings[0], "bootstrap_expect is 4, but peer.seeds and peer.advertise name 3 nodes") {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
 }
@@ -349,7 +365,9 @@ func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 		for status := 0; status != http.StatusOK; time.Sleep(10 * time.Millisecond) {
 			status, _ = p.probe("/readyz")
 		}
-		for path, accept := range map[string]string{"/api/v1/events?after=latest&wait=30": "", "/api/v1/events?after=latest": "text/event-stream"} {
+		for path, accept := range map[string]string{
+			"/api/v1/events?after=latest&wait=30": "", "/api/v1/events?after=latest": "text/event-stream",
+		} {
 			go func() {
 				resp, err := p.get(path, operatorToken, accept)
 				if err == nil {
@@ -427,12 +445,14 @@ func TestReload(t *testing.T) {
 	p.replaceInFile("domicile.yaml", "log:", "brand: {name: Harbour, logo: "+p.path("logo.svg")+"}\nlog:")
 	n.reload(p.configPath())
 	brand := n.keys.live.brand.Load()
-	if got := lastReloadLogEntry(t, log); !slices.Equal(got.Changed, []string{"brand.name", "brand.logo"}) || brand.Name != "Harbour" || brand.Mark == "" {
+	if got := lastReloadLogEntry(t, log); !slices.Equal(got.Changed, []string{"brand.name", "brand.logo"}) ||
+		brand.Name != "Harbour" || brand.Mark == "" {
 		t.Errorf("reported %+v, the brand is %+v", got, brand)
 	}
 	writeFile(t, p.path("logo.svg"), []byte("broken"))
 	n.reload(p.configPath())
-	if got := lastReloadLogEntry(t, log); !strings.Contains(got.Error, "not a PNG, JPEG or SVG") || n.keys.live.brand.Load() != brand {
+	if got := lastReloadLogEntry(t, log); !strings.Contains(got.Error, "not a PNG, JPEG or SVG") ||
+		n.keys.live.brand.Load() != brand {
 		t.Errorf("with a broken logo: %+v", got)
 	}
 	writeFile(t, p.path("logo.svg"), []byte(logo))
@@ -453,7 +473,8 @@ func TestReload(t *testing.T) {
 	writeFile(t, p.configPath(), []byte("region: [\n"))
 	p.writeCertificate("public", time.Now().Add(70*24*time.Hour))
 	n.reload(p.configPath())
-	if got := lastReloadLogEntry(t, log); got.Level != "ERROR" || !slices.Contains(got.Changed, "tls_certificate_file") || !slices.Equal(got.Restart, []string{"drain_delay"}) {
+	if got := lastReloadLogEntry(t, log); got.Level != "ERROR" ||
+		!slices.Contains(got.Changed, "tls_certificate_file") || !slices.Equal(got.Restart, []string{"drain_delay"}) {
 		t.Errorf("with a broken configuration: %+v", got)
 	}
 }
@@ -485,7 +506,9 @@ func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	expiry := n.keys.live.certificate.Load().Leaf.NotAfter
-	for left, want := range map[time.Duration]string{15 * 24 * time.Hour: "", 13*24*time.Hour + time.Minute: "in 13 days", -49 * time.Hour: "2 days ago"} {
+	for left, want := range map[time.Duration]string{
+		15 * 24 * time.Hour: "", 13*24*time.Hour + time.Minute: "in 13 days", -49 * time.Hour: "2 days ago",
+	} {
 		if got := n.keys.live.certificateProblem(expiry.Add(-left)); want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("%s before expiry: %q", left, got)
 		}
@@ -507,7 +530,9 @@ func TestFiles_acceptEditorEncodings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newTestNode(t)
-			for _, file := range []string{"domicile.yaml", "operator-token", "keyring.json", "ca.pem", "us-1.pem", "us-1.key", "public.pem", "public.key"} {
+			for _, file := range []string{
+				"domicile.yaml", "operator-token", "keyring.json", "ca.pem", "us-1.pem", "us-1.key", "public.pem", "public.key",
+			} {
 				writeFile(t, p.path(file), save(readFile(t, p.path(file))))
 			}
 			p.serve()
@@ -535,7 +560,8 @@ func TestStatus_keepsReleasedFields(t *testing.T) {
 func TestVersion_isShown(t *testing.T) {
 	p := newTestNode(t)
 	_, log := p.serve()
-	if first, _, _ := strings.Cut(log.String(), "\n"); !strings.Contains(first, fmt.Sprintf(`"version":%q`, release.Version())) {
+	if first, _, _ := strings.Cut(log.String(), "\n"); !strings.Contains(first,
+		fmt.Sprintf(`"version":%q`, release.Version())) {
 		t.Errorf("the log begins with %s", first)
 	}
 	for path, want := range map[string]string{

@@ -29,7 +29,9 @@ type observability struct {
 	stopExporters []func(context.Context) error // each flushes and stops an exporter
 }
 
-func newObservability(ctx context.Context, cfg config.Config, export telemetry.Settings, identity seal.Identity) (*observability, error) {
+func newObservability(
+	ctx context.Context, cfg config.Config, export telemetry.Settings, identity seal.Identity,
+) (*observability, error) {
 	o := &observability{level: new(slog.LevelVar), registry: telemetry.NewRegistry(), export: export}
 	if err := o.level.UnmarshalText([]byte(cfg.Log.Level)); err != nil {
 		return nil, fmt.Errorf("log.level: %w", err)
@@ -39,10 +41,16 @@ func newObservability(ctx context.Context, cfg config.Config, export telemetry.S
 	o.logger = telemetry.NewLogger(o.output, o.level, cfg.Log.Format).With("region", identity.Region, "node", identity.Node)
 	local := o.logger
 	o.source = telemetry.Source{
-		Service: export.Service, Version: release.Version(), Region: identity.Region, Cluster: identity.Cluster, Node: identity.Node,
+		Service: export.Service,
+		Version: release.Version(),
+		Region:  identity.Region,
+		Cluster: identity.Cluster,
+		Node:    identity.Node,
 	}
 	if export.Logs != "" {
-		logger, stop, err := telemetry.ExportLog(ctx, telemetry.ExportConfig{Endpoint: export.Logs, Source: o.source, Log: local}, o.level)
+		logger, stop, err := telemetry.ExportLog(ctx, telemetry.ExportConfig{
+			Endpoint: export.Logs, Source: o.source, Log: local,
+		}, o.level)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("log.endpoint: %w", err), o.output.Close())
 		}
@@ -50,7 +58,12 @@ func newObservability(ctx context.Context, cfg config.Config, export telemetry.S
 	}
 	var err error
 	o.tracing, err = telemetry.NewTracing(ctx, telemetry.TraceConfig{
-		Endpoint: export.Traces, File: cfg.Traces.File, Sample: export.Sample, ParentBased: export.ParentBased, Source: o.source, Log: local,
+		Endpoint:    export.Traces,
+		File:        cfg.Traces.File,
+		Sample:      export.Sample,
+		ParentBased: export.ParentBased,
+		Source:      o.source,
+		Log:         local,
 	})
 	if err != nil {
 		return nil, errors.Join(err, o.output.Close())
@@ -87,7 +100,9 @@ func (o *observability) exportMetrics(ctx context.Context) error {
 	if o.export.Metrics == "" {
 		return nil
 	}
-	stop, err := telemetry.ExportMetrics(ctx, telemetry.ExportConfig{Endpoint: o.export.Metrics, Source: o.source, Log: o.logger}, o.registry)
+	stop, err := telemetry.ExportMetrics(ctx, telemetry.ExportConfig{
+		Endpoint: o.export.Metrics, Source: o.source, Log: o.logger,
+	}, o.registry)
 	if err != nil {
 		return fmt.Errorf("metrics.endpoint: %w", err)
 	}

@@ -107,7 +107,8 @@ func TestOTelVariables_invalidValuesCauseWarnings(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "127.0.0.1")
 	p := newTestNode(t)
 	p.replaceInFile("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
-	if result, err := Check(t.Context(), p.configPath()); err != nil || !strings.Contains(strings.Join(result.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
+	if result, err := Check(t.Context(), p.configPath()); err != nil ||
+		!strings.Contains(strings.Join(result.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
 		t.Errorf("got %+v, %v", result, err)
 	}
 }
@@ -134,9 +135,10 @@ func TestTraces_continueFromProxiesThatReplaceTheHeader(t *testing.T) {
 	c := newCollector(t)
 	// The trace and span IDs are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the
 	// protocol buffer.
-	runAndExport(t, "trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
-		"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},
-	})
+	runAndExport(t,
+		"trusted_proxies: [127.0.0.0/8]\ntraces: {sample: 1e-15, trust_forwarded: true, endpoint: "+c.URL+"}", http.Header{
+			"Traceparent": {"00-74726163652d6f662d612d70726f7879-6974732d7370616e-01"}, "X-Forwarded-For": {"203.0.113.7"},
+		})
 	if !strings.Contains(c.bodies["/v1/traces"], "trace-of-a-proxy") {
 		t.Error("the proxy's trace was not continued")
 	}

@@ -21,13 +21,16 @@ func TestAlerts_passPromtoolTests(t *testing.T) {
 // Check rejects a network in allow_private that would remain blocked, and explains why.
 func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 	for network, wantErr := range map[string]bool{
-		"127.0.0.1/32": true, "127.0.0.0/8": true, "::1/128": true, "169.254.169.254/32": true, "100.100.100.200/32": true, "fe80::/10": true,
-		"10.1.0.0/16": false, "10.1.2.3/32": false, "100.64.0.0/10": false, "fd00::/8": false, "0.0.0.0/0": false, "192.168.1.0/24": false,
+		"127.0.0.1/32": true, "127.0.0.0/8": true, "::1/128": true, "169.254.169.254/32": true,
+		"100.100.100.200/32": true, "fe80::/10": true,
+		"10.1.0.0/16": false, "10.1.2.3/32": false, "100.64.0.0/10": false, "fd00::/8": false, "0.0.0.0/0": false,
+		"192.168.1.0/24": false,
 	} {
 		p := newTestNode(t)
 		p.replaceInFile("domicile.yaml", "log: ", `applications: {allow_private: ["`+network+`"]}`+"\nlog: ")
 		_, err := Check(t.Context(), p.configPath())
-		if got := err != nil && strings.Contains(err.Error(), "applications.allow_private: "+network+" opens nothing, because"); got != wantErr {
+		if got := err != nil &&
+			strings.Contains(err.Error(), "applications.allow_private: "+network+" opens nothing, because"); got != wantErr {
 			t.Errorf("%s: %v", network, err)
 		}
 	}

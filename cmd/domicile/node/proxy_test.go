@@ -21,7 +21,9 @@ func TestProxyProtocol_acceptsHeaderOnlyFromTrustedPeers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		server := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.RemoteAddr) })}
+		server := http.Server{
+			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.RemoteAddr) }),
+		}
 		go func() {
 			_ = server.Serve(newProxyProtocolListener(listener, []netip.Prefix{netip.MustParsePrefix(trusted)}))
 		}()
@@ -47,8 +49,10 @@ func TestProxyProtocol_acceptsHeaderOnlyFromTrustedPeers(t *testing.T) {
 	}
 	const headerV1, trusted, others = "PROXY TCP4 203.0.113.7 192.0.2.1 51234 443\r\n", "127.0.0.0/8", "10.0.0.0/8"
 	for name, c := range map[string]struct{ trusted, header, want string }{
-		"version 1": {trusted, headerV1, "200 203.0.113.7:51234"}, "version 2": {trusted, string(headerV2), "200 203.0.113.7:51234"},
-		"load balancer without header": {trusted, "", "nothing"}, "client with header": {others, headerV1, "400 "}, "a client": {others, "", "200 127.0.0.1:"},
+		"version 1":                    {trusted, headerV1, "200 203.0.113.7:51234"},
+		"version 2":                    {trusted, string(headerV2), "200 203.0.113.7:51234"},
+		"load balancer without header": {trusted, "", "nothing"}, "client with header": {others, headerV1, "400 "},
+		"a client": {others, "", "200 127.0.0.1:"},
 	} {
 		if got := send(c.trusted, c.header); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

@@ -17,7 +17,9 @@ import (
 var errQuiet = directory.Errorf(directory.KindConflict, "",
 	"this region was restored and is in quiet mode, so it sends nothing; to confirm that it is the live region, an operator must run: domicile quiet end")
 
-func blockEmailWhileQuiet(node *cluster.Node, send func(context.Context, mail.Message) error) func(context.Context, mail.Message) error {
+func blockEmailWhileQuiet(
+	node *cluster.Node, send func(context.Context, mail.Message) error,
+) func(context.Context, mail.Message) error {
 	return func(ctx context.Context, email mail.Message) error {
 		if node.Quiet() {
 			return errQuiet

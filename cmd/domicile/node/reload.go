@@ -74,7 +74,10 @@ var reloadable = []struct {
 }{
 	{[]string{levelKey}, (*node).applyLogLevel},
 	{[]string{"operator_token_file"}, func(n *node, fresh config.Config) error { return n.keys.live.loadOperatorToken(fresh) }},
-	{[]string{"brand.name", logoKey, "brand.color", "brand.support_url"}, func(n *node, fresh config.Config) error { return n.keys.live.loadBrand(fresh) }},
+	{
+		[]string{"brand.name", logoKey, "brand.color", "brand.support_url"},
+		func(n *node, fresh config.Config) error { return n.keys.live.loadBrand(fresh) },
+	},
 	{[]string{"tls_certificate_file", "tls_key_file"}, (*node).applyCertificate},
 	{[]string{"peer.certificate_file", "peer.key_file", "peer.ca_file"}, (*node).applyPeerCredentials},
 }
@@ -105,7 +108,8 @@ func (n *node) reload(file string) {
 	var errs []error
 	fresh, err := config.Load(file)
 	if err != nil {
-		errs, fresh = append(errs, err), n.latest // the files that the last valid configuration refers to may still have changed
+		// the files that the last valid configuration refers to may still have changed
+		errs, fresh = append(errs, err), n.latest
 	}
 	n.latest = fresh
 	n.active[levelKey] = n.level.Level().String() // /debug/loglevel may have changed it
@@ -118,7 +122,9 @@ func (n *node) reload(file string) {
 	}
 	remaining := next.changedKeys(n.active)
 	for _, group := range reloadable {
-		groupChanges := slices.DeleteFunc(slices.Clone(group.keys), func(key string) bool { return !slices.Contains(remaining, key) })
+		groupChanges := slices.DeleteFunc(slices.Clone(group.keys), func(key string) bool {
+			return !slices.Contains(remaining, key)
+		})
 		remaining = slices.DeleteFunc(remaining, func(key string) bool { return slices.Contains(groupChanges, key) })
 		if len(groupChanges) == 0 {
 			continue
@@ -136,7 +142,8 @@ func (n *node) reload(file string) {
 	needsRestart = append(needsRestart, remaining...)
 	level, message := slog.LevelInfo, "reloaded the configuration"
 	if len(errs) > 0 {
-		level, message = slog.LevelError, "reloaded the configuration with errors; invalid settings keep their previous values"
+		level = slog.LevelError
+		message = "reloaded the configuration with errors; invalid settings keep their previous values"
 	}
 	attributes := []slog.Attr{slog.Any("changed", nonNil(changed)), slog.Any("needs_restart", nonNil(needsRestart))}
 	if err := errors.Join(errs...); err != nil {

@@ -48,7 +48,11 @@ func (n *node) residencyReport(from int) ([]byte, error) {
 func (n *node) allowedDestinations() []api.Allowed {
 	cfg := &n.cfg
 	row := func(kind egress.Kind, gets string, to ...string) api.Allowed {
-		return api.Allowed{Kind: string(kind), Gets: gets, To: strings.Join(slices.DeleteFunc(to, func(s string) bool { return s == "" }), ", ")}
+		return api.Allowed{
+			Kind: string(kind),
+			Gets: gets,
+			To:   strings.Join(slices.DeleteFunc(to, func(s string) bool { return s == "" }), ", "),
+		}
 	}
 	describeRange := func(ports []uint16, private []netip.Prefix) string {
 		to := fmt.Sprint("public addresses at ports ", append([]uint16{443}, ports...))
@@ -64,8 +68,10 @@ func (n *node) allowedDestinations() []api.Allowed {
 		row(egress.ToPeer, "all data", "nodes with a certificate of this cluster"),
 		row(egress.ToBackup, "all data, encrypted", cfg.Backup.To, hostOf(cfg.Backup.S3.Endpoint)),
 		row(egress.ToCredentials, "the node's identity token, if it has one", roleHost(cfg.Backup.S3)),
-		row(egress.ToProvider, "sign-in codes, client credentials", describeRange(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
-		row(egress.ToApplication, "events about people, logs, logouts", describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
+		row(egress.ToProvider, "sign-in codes, client credentials",
+			describeRange(providerPorts(n.cluster), cfg.IdP.AllowPrivate)),
+		row(egress.ToApplication, "events about people, logs, logouts",
+			describeRange(cfg.Applications.AllowPorts, cfg.Applications.AllowPrivate)),
 		row(egress.ToMail, "mails, with names and addresses", cfg.Mail.SMTP, hostOf(cfg.Mail.OAuth.TokenURL)),
 		row(egress.ToPhone, "telephone numbers, codes", hostOf(cfg.Phone.Webhook)),
 		row(egress.ToTelemetry, "logs, metrics, traces", collectorNames(exportSettings(n.cfg))...),
@@ -91,7 +97,8 @@ func describeVolume(dir, mounts string) string {
 	}
 	volume, longest := dir, 0
 	for line := range strings.Lines(mounts) {
-		if f := strings.Fields(line); len(f) > 2 && len(f[1]) >= longest && strings.HasPrefix(dir+"/", strings.TrimSuffix(f[1], "/")+"/") {
+		if f := strings.Fields(line); len(f) > 2 && len(f[1]) >= longest &&
+			strings.HasPrefix(dir+"/", strings.TrimSuffix(f[1], "/")+"/") {
 			volume, longest = fmt.Sprintf("%s on %s (%s)", dir, f[0], f[2]), len(f[1])
 		}
 	}
@@ -105,7 +112,8 @@ type savedCalls struct {
 }
 
 func (n *node) callsFile() (string, *seal.Box) {
-	return filepath.Join(n.cfg.DataDir, "destinations"), n.keys.keyring.Box("destinations", n.keys.credentials.Identity().String())
+	return filepath.Join(n.cfg.DataDir, "destinations"), n.keys.keyring.Box("destinations",
+		n.keys.credentials.Identity().String())
 }
 
 // loadCalls restores the saved outbound call counts. If there are none, the report shows that counting started now.

@@ -12,7 +12,9 @@ import (
 )
 
 // Restore creates the configured node's data directory from a backup. Errors about the backup are prefixed with name.
-func Restore(ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger) (storage.BackupSummary, error) {
+func Restore(
+	ctx context.Context, cfg config.Config, name string, backup io.ReadSeeker, logger *slog.Logger,
+) (storage.BackupSummary, error) {
 	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err
@@ -26,7 +28,9 @@ func Restore(ctx context.Context, cfg config.Config, name string, backup io.Read
 
 // RestoreData creates the configured node's data directory from the data directory of a surviving node. See
 // cluster.RestoreData.
-func RestoreData(ctx context.Context, cfg config.Config, dir string, confirm func(storage.BackupSummary) error, logger *slog.Logger) (storage.BackupSummary, error) {
+func RestoreData(
+	ctx context.Context, cfg config.Config, dir string, confirm func(storage.BackupSummary) error, logger *slog.Logger,
+) (storage.BackupSummary, error) {
 	clusterCfg, err := loadClusterConfig(ctx, cfg, logger)
 	if err != nil {
 		return storage.BackupSummary{}, err

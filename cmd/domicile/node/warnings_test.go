@@ -8,7 +8,8 @@ import (
 func TestCheck_warnsAboutAuthorityKey(t *testing.T) {
 	p := newTestNode(t)
 	writeFile(t, p.path("ca.key"), nil)
-	if result, err := Check(t.Context(), p.configPath()); err != nil || !strings.Contains(strings.Join(result.Warnings, "\n"), p.path("ca.key")) {
+	if result, err := Check(t.Context(), p.configPath()); err != nil ||
+		!strings.Contains(strings.Join(result.Warnings, "\n"), p.path("ca.key")) {
 		t.Errorf("got %+v, %v", result, err)
 	}
 }

@@ -76,7 +76,12 @@ func (a *app) startSession(w http.ResponseWriter, r *http.Request, s session) {
 	id := rand.Text()
 	a.sessions.Store(id, s)
 	http.SetCookie(w, &http.Cookie{
-		Name: cookieSession, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: strings.HasPrefix(a.url, "https://"),
+		Name:     cookieSession,
+		Value:    id,
+		Path:     "/",
+		HttpOnly: true,
+		SameSite: http.SameSiteLaxMode,
+		Secure:   strings.HasPrefix(a.url, "https://"),
 	})
 	http.Redirect(w, r, "/", http.StatusSeeOther)
 }

@@ -27,7 +27,8 @@ func (m *mirror) apply(event json.RawMessage) {
 	dot := strings.LastIndex(e.Type, ".")
 	row := strings.Join([]string{e.Organization, e.Type[:dot], e.Group.ID + e.Team.ID + e.Connection.ID, e.User.ID}, "/")
 	switch {
-	case e.Type == "organization.deleted", e.Type == "organization.moved": // a moved organization continues in the new cluster's feed
+	case e.Type == "organization.deleted", e.Type == "organization.moved":
+		// a moved organization continues in the new cluster's feed
 		maps.DeleteFunc(m.Rows, func(row string, _ json.RawMessage) bool { return strings.HasPrefix(row, e.Organization+"/") })
 	case strings.Contains(".deleted.erased.removed.ended.end", e.Type[dot:]), e.Type == "role.changed" && e.Role == "":
 		delete(m.Rows, row)

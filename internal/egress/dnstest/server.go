@@ -52,7 +52,9 @@ type host struct {
 func (h *host) next(kind dnsmessage.Type) []netip.Addr {
 	turn := min(h.queries[kind], len(h.answers)-1)
 	h.queries[kind]++
-	return slices.DeleteFunc(slices.Clone(h.answers[turn]), func(a netip.Addr) bool { return a.Is4() != (kind == dnsmessage.TypeA) })
+	return slices.DeleteFunc(slices.Clone(h.answers[turn]), func(a netip.Addr) bool {
+		return a.Is4() != (kind == dnsmessage.TypeA)
+	})
 }
 
 // TB is the subset of testing.TB that New uses.
@@ -238,7 +240,11 @@ func (s *Server) buildResponse(header dnsmessage.Header, question dnsmessage.Que
 	records, hasTXT := s.records[name]
 	host, hasAddresses := s.hosts[name]
 	respHeader := dnsmessage.Header{
-		ID: header.ID, Response: true, RecursionDesired: header.RecursionDesired, RecursionAvailable: true, Truncated: truncated,
+		ID:                 header.ID,
+		Response:           true,
+		RecursionDesired:   header.RecursionDesired,
+		RecursionAvailable: true,
+		Truncated:          truncated,
 	}
 	switch {
 	case s.mode == Failing:
@@ -252,12 +258,15 @@ func (s *Server) buildResponse(header dnsmessage.Header, question dnsmessage.Que
 	if respHeader.RCode == dnsmessage.RCodeSuccess && question.Type == dnsmessage.TypeTXT && !truncated {
 		for _, texts := range records {
 			message.Answers = append(message.Answers, dnsmessage.Resource{
-				Header: dnsmessage.ResourceHeader{Name: question.Name, Type: dnsmessage.TypeTXT, Class: dnsmessage.ClassINET, TTL: 60},
-				Body:   &dnsmessage.TXTResource{TXT: texts},
+				Header: dnsmessage.ResourceHeader{
+					Name: question.Name, Type: dnsmessage.TypeTXT, Class: dnsmessage.ClassINET, TTL: 60,
+				},
+				Body: &dnsmessage.TXTResource{TXT: texts},
 			})
 		}
 	}
-	if respHeader.RCode == dnsmessage.RCodeSuccess && hasAddresses && (question.Type == dnsmessage.TypeA || question.Type == dnsmessage.TypeAAAA) {
+	if respHeader.RCode == dnsmessage.RCodeSuccess && hasAddresses &&
+		(question.Type == dnsmessage.TypeA || question.Type == dnsmessage.TypeAAAA) {
 		for _, address := range host.next(question.Type) {
 			message.Answers = append(message.Answers, newAddressRecord(question.Name, address))
 		}

@@ -92,7 +92,8 @@ func (a *Authenticator) Get(options []byte) ([]byte, error) {
 		return nil, errors.New("no passkeys")
 	}
 	newest := a.passkeys[len(a.passkeys)-1]
-	data, client := a.authenticatorData(0), a.clientData("webauthn.get", opts.Challenge)
+	data := a.authenticatorData(0)
+	client := a.clientData("webauthn.get", opts.Challenge)
 	clientHash := sha256.Sum256(client)
 	digest := sha256.Sum256(append(append([]byte{}, data...), clientHash[:]...))
 	signature, err := ecdsa.SignASN1(rand.Reader, newest.key, digest[:])
@@ -116,7 +117,9 @@ func (a *Authenticator) authenticatorData(flags byte) []byte {
 }
 
 func (a *Authenticator) clientData(ceremony, challenge string) []byte {
-	client, _ := json.Marshal(map[string]any{"type": ceremony, "challenge": challenge, "origin": a.Origin, "crossOrigin": false})
+	client, _ := json.Marshal(map[string]any{
+		"type": ceremony, "challenge": challenge, "origin": a.Origin, "crossOrigin": false,
+	})
 	return client
 }
 

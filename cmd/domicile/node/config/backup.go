@@ -12,7 +12,8 @@ import (
 
 // Backup configures where the leader stores backups, and for how long. It must be the same on every node.
 type Backup struct {
-	To    string        `yaml:"to"`    // directory that every node mounts, or s3://bucket/prefix; if empty, scheduled backups are disabled
+	// directory that every node mounts, or s3://bucket/prefix; if empty, scheduled backups are disabled
+	To    string        `yaml:"to"`
 	Every time.Duration `yaml:"every"` // defaults to 1h
 	Keep  Keep          `yaml:"keep"`
 	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
@@ -28,13 +29,16 @@ type Keep struct {
 
 // S3 configures the S3-compatible service that hosts the bucket.
 type S3 struct {
-	Endpoint      string         `yaml:"endpoint"`                // HTTPS URL; required
-	Location      string         `yaml:"location"`                // the service's region name; detected if empty
-	AccessKey     string         `yaml:"access_key"`              // required unless Role is set
-	SecretKeyFile string         `yaml:"secret_key_file"`         // required unless Role is set
-	Role          string         `yaml:"role,omitempty"`          // source of temporary credentials: web_identity, container or instance; if empty, static keys are used
-	RoleEndpoint  string         `yaml:"role_endpoint,omitempty"` // URL of the credential source, without a path; defaults to Amazon's
-	AllowPrivate  []netip.Prefix `yaml:"allow_private"`           // private networks of the service; if empty, only public addresses are allowed
+	Endpoint      string `yaml:"endpoint"`        // HTTPS URL; required
+	Location      string `yaml:"location"`        // the service's region name; detected if empty
+	AccessKey     string `yaml:"access_key"`      // required unless Role is set
+	SecretKeyFile string `yaml:"secret_key_file"` // required unless Role is set
+	// source of temporary credentials: web_identity, container or instance; if empty, static keys are used
+	Role string `yaml:"role,omitempty"`
+	// URL of the credential source, without a path; defaults to Amazon's
+	RoleEndpoint string `yaml:"role_endpoint,omitempty"`
+	// private networks of the service; if empty, only public addresses are allowed
+	AllowPrivate []netip.Prefix `yaml:"allow_private"`
 }
 
 // Bucket returns the bucket name and the object key prefix. If backups go to a directory, ok is false.
@@ -87,8 +91,10 @@ func (b *Backup) validate(dev bool, errorf func(format string, args ...any)) {
 	case name == "":
 		errorf("backup.to %q must name a bucket: s3://bucket/prefix", b.To)
 	}
-	if u, err := url.Parse(b.S3.Endpoint); err != nil || u.Host == "" || strings.Trim(u.Path, "/") != "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
-		errorf("backup.s3.endpoint %q must be an https URL without a path, like https://s3.eu-central-1.amazonaws.com", b.S3.Endpoint)
+	if u, err := url.Parse(b.S3.Endpoint); err != nil || u.Host == "" || strings.Trim(u.Path, "/") != "" ||
+		u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
+		errorf("backup.s3.endpoint %q must be an https URL without a path, like https://s3.eu-central-1.amazonaws.com",
+			b.S3.Endpoint)
 	}
 	b.S3.validateCredentials(dev, errorf)
 }

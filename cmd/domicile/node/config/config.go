@@ -109,13 +109,14 @@ type Region struct {
 
 // Peer configures the mutually authenticated connections between the nodes of a region.
 type Peer struct {
-	Listen          string   `yaml:"listen"`           // defaults to "0.0.0.0:7946"
-	Advertise       string   `yaml:"advertise"`        // host:port that the other nodes dial; required
-	Seeds           []string `yaml:"seeds"`            // host:port of some nodes of the region; may include this node
-	BootstrapExpect int      `yaml:"bootstrap_expect"` // number of nodes that create a new region together; if 0, the node only joins
-	CertificateFile string   `yaml:"certificate_file"` // created by "domicile pki node"; required
-	KeyFile         string   `yaml:"key_file"`         // required
-	CAFile          string   `yaml:"ca_file"`          // the region's CA certificate; required
+	Listen    string   `yaml:"listen"`    // defaults to "0.0.0.0:7946"
+	Advertise string   `yaml:"advertise"` // host:port that the other nodes dial; required
+	Seeds     []string `yaml:"seeds"`     // host:port of some nodes of the region; may include this node
+	// number of nodes that create a new region together; if 0, the node only joins
+	BootstrapExpect int    `yaml:"bootstrap_expect"`
+	CertificateFile string `yaml:"certificate_file"` // created by "domicile pki node"; required
+	KeyFile         string `yaml:"key_file"`         // required
+	CAFile          string `yaml:"ca_file"`          // the region's CA certificate; required
 }
 
 // IdP restricts requests to identity providers. Private networks are blocked unless they are listed.
@@ -158,7 +159,8 @@ type Mail struct {
 	Username     string    `yaml:"username"`      // if empty, no authentication is used
 	PasswordFile string    `yaml:"password_file"` // required if Username is set, unless OAuth is configured
 	OAuth        MailOAuth `yaml:"oauth,omitempty"`
-	Language     string    `yaml:"language,omitempty"` // language of emails that are not triggered from a browser: en (default) or de
+	// language of emails that are not triggered from a browser: en (default) or de
+	Language string `yaml:"language,omitempty"`
 	// Operators lists up to 20 email addresses that are notified of each connection request that needs review. If it is
 	// empty, these emails are not sent.
 	Operators []string `yaml:"operators,omitempty"`
@@ -169,11 +171,12 @@ const maxOperators = 20
 // MailOAuth configures the OAuth client credentials that are used instead of a password to authenticate to the mail
 // server.
 type MailOAuth struct {
-	TokenURL         string         `yaml:"token_url"`          // HTTPS URL; if empty, OAuth is not used
-	ClientID         string         `yaml:"client_id"`          // required if TokenURL is set
-	ClientSecretFile string         `yaml:"client_secret_file"` // required if TokenURL is set
-	Scope            string         `yaml:"scope"`              // if empty, no scope is requested
-	AllowPrivate     []netip.Prefix `yaml:"allow_private"`      // private networks that TokenURL may resolve to; if empty, only public addresses are allowed
+	TokenURL         string `yaml:"token_url"`          // HTTPS URL; if empty, OAuth is not used
+	ClientID         string `yaml:"client_id"`          // required if TokenURL is set
+	ClientSecretFile string `yaml:"client_secret_file"` // required if TokenURL is set
+	Scope            string `yaml:"scope"`              // if empty, no scope is requested
+	// private networks that TokenURL may resolve to; if empty, only public addresses are allowed
+	AllowPrivate []netip.Prefix `yaml:"allow_private"`
 }
 
 // Brand sets the product name, logo and color. It must be the same on every node.
@@ -193,8 +196,9 @@ func (b *Brand) Choices() ui.BrandSettings {
 // Phone configures the operator's text message service, which receives a POST request for each code. It must be the
 // same on every node.
 type Phone struct {
-	Webhook      string         `yaml:"webhook"`       // HTTPS URL; if empty, no codes are sent
-	SecretFile   string         `yaml:"secret_file"`   // path of the base64 secret that signs requests; required if Webhook is set
+	Webhook string `yaml:"webhook"` // HTTPS URL; if empty, no codes are sent
+	// path of the base64 secret that signs requests; required if Webhook is set
+	SecretFile   string         `yaml:"secret_file"`
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service; none by default
 }
 
@@ -205,7 +209,8 @@ func (p *Phone) validate(dev bool, errorf func(format string, args ...any)) {
 		}
 		return
 	}
-	if u, err := url.Parse(p.Webhook); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
+	if u, err := url.Parse(p.Webhook); err != nil || u.Host == "" || u.User != nil ||
+		u.Scheme != "https" && (u.Scheme != "http" || !dev) {
 		errorf("phone.webhook must be an https URL without a user name or password")
 	}
 	if p.SecretFile == "" {
@@ -223,9 +228,10 @@ type Log struct {
 
 // Traces configures OpenTelemetry tracing.
 type Traces struct {
-	Endpoint string   `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/traces; if empty, no traces leave the node
-	Sample   *float64 `yaml:"sample"`   // fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
-	File     string   `yaml:"file"`     // optional file to which spans are appended as JSON lines, for development
+	Endpoint string `yaml:"endpoint"` // OTLP/HTTP collector, with or without /v1/traces; if empty, no traces leave the node
+	// fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
+	Sample *float64 `yaml:"sample"`
+	File   string   `yaml:"file"` // optional file to which spans are appended as JSON lines, for development
 	// TrustForwarded continues the traces of all requests from trusted proxies. The proxies must then replace any
 	// traceparent header that their clients send.
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
@@ -355,7 +361,8 @@ func (c *Config) validate() error {
 	for _, collector := range []struct{ key, address string }{
 		{"traces.endpoint", c.Traces.Endpoint}, {"metrics.endpoint", c.Metrics.Endpoint}, {"log.endpoint", c.Log.Endpoint},
 	} {
-		if u, err := url.Parse(collector.address); collector.address != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
+		if u, err := url.Parse(collector.address); collector.address != "" &&
+			(err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
 			errorf("%s %q must be the http(s) URL of a collector", collector.key, collector.address)
 		}
 	}
@@ -404,7 +411,9 @@ func (c *Config) validateAddresses(errorf func(format string, args ...any)) {
 	for i, seed := range c.Peer.Seeds {
 		checkDialAddress(fmt.Sprintf("peer.seeds[%d]", i), seed)
 	}
-	listeners := []struct{ key, address string }{{"listen", c.Listen}, {"ops_listen", c.OpsListen}, {"peer.listen", c.Peer.Listen}}
+	listeners := []struct{ key, address string }{
+		{"listen", c.Listen}, {"ops_listen", c.OpsListen}, {"peer.listen", c.Peer.Listen},
+	}
 	for i, one := range listeners {
 		for _, other := range listeners[i+1:] {
 			if addressesConflict(one.address, other.address) {
@@ -423,7 +432,8 @@ func isPort(port string) bool {
 // addressesConflict reports whether two listen addresses would conflict.
 func addressesConflict(one, other string) bool {
 	a, b := parseListenAddress(one), parseListenAddress(other)
-	return a.Port() == b.Port() && a.Port() != 0 && (a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
+	return a.Port() == b.Port() && a.Port() != 0 &&
+		(a.Addr() == b.Addr() || a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
 }
 
 // parseListenAddress returns the address that a listener would bind. An empty host means all addresses. It resolves
@@ -469,7 +479,8 @@ func (m *Mail) validate(dev bool, errorf func(format string, args ...any)) {
 	}
 	for i, operator := range m.Operators {
 		if _, err := mail.ParseAddress(operator); err != nil {
-			errorf("mail.operators[%d] %q must be an email address without a display name, such as review@example.com", i, operator)
+			errorf("mail.operators[%d] %q must be an email address without a display name, such as review@example.com",
+				i, operator)
 		}
 	}
 }
@@ -481,7 +492,8 @@ func (o *MailOAuth) validate(m *Mail, dev bool, errorf func(format string, args 
 		}
 		return
 	}
-	if u, err := url.Parse(o.TokenURL); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || !dev) {
+	if u, err := url.Parse(o.TokenURL); err != nil || u.Host == "" || u.User != nil ||
+		u.Scheme != "https" && (u.Scheme != "http" || !dev) {
 		errorf("mail.oauth.token_url must be an https URL without a user name or password")
 	}
 	if o.ClientID == "" || o.ClientSecretFile == "" {

@@ -53,65 +53,108 @@ func TestLoad_acceptsExampleFile(t *testing.T) {
 func TestLoad_reportsInvalidSettings(t *testing.T) {
 	const bucket = `backup: {to: "s3://b", s3: {endpoint: "https://127.0.0.1", `
 	for name, tc := range map[string]struct{ change, want string }{
-		"unknown key":             {"colour: blue\n", "colour"},
-		"wrong type":              {"drain_delay: soon\n", "soon"},
-		"region not listed":       {strings.Replace(minimalConfig, "region: us", "region: eu", 1), `must list region "eu"`},
-		"url with a path":         {strings.Replace(minimalConfig, "us.example.com\"", "us.example.com/x\"", 1), "must be http(s)://host"},
-		"listen is a name":        {"listen: localhost:80\n", "IP address"},
-		"dev beyond loopback":     {"dev: true\nlisten: 0.0.0.0:80\n", "loopback only"},
-		"unknown log level":       {"log: {level: warning}\n", "log.level"},
-		"second document":         {"---\nlisten: 127.0.0.1:1\n", "second document"},
-		"broken document":         {"---\n}\n", "yaml"},
-		"traces without scheme":   {"traces: {endpoint: \"collector:4318\"}\n", "traces.endpoint"},
-		"same port twice":         {"listen: 0.0.0.0:9080\n", "listen and ops_listen are the same"},
-		"one port, no host":       {strings.Replace(minimalConfig, "advertise:", `listen: ":8080", advertise:`, 1), "listen and peer.listen are the same"},
-		"two regions, one id":     {strings.Replace(minimalConfig, "regions: [", `regions: [{id: us, url: "https://eu.example.com"}, `, 1), `regions[1].id "us"`},
-		"seed without port":       {strings.Replace(minimalConfig, "advertise:", "seeds: [us-2], advertise:", 1), "peer.seeds[0]"},
-		"advertise a name":        {strings.Replace(minimalConfig, "us-1:7946", "us-1", 1), "peer.advertise"},
-		"port out of range":       {strings.Replace(minimalConfig, "us-1:7946", "us-1:79460", 1), "peer.advertise"},
-		"peers without port":      {strings.Replace(minimalConfig, "advertise:", "listen: 0.0.0.0, advertise:", 1), "peer.listen"},
-		"half a key pair":         {"tls_key_file: k\n", "go together"},
-		"sample too large":        {"traces: {sample: 2}\n", "between 0 and 1"},
-		"DNS without port":        {"dns: {servers: [192.0.2.53]}\n", "dns.servers[0]"},
-		"many DNS servers":        {"dns: {servers: [" + strings.Repeat("\"a:53\", ", 9) + "]}\n", "at most 8"},
-		"mail without server":     {"mail: {from: a@example.com}\n", "without mail.smtp"},
-		"mail without port":       {"mail: {smtp: mail.example.com, from: a@example.com}\n", "host:port"},
-		"mail without sender":     {"mail: {smtp: \"mail.example.com:587\"}\n", "mail.from"},
-		"operator with name":      {"mail: {smtp: \"m:25\", from: a@example.com, operators: [\"Rosa <rosa@example.com>\"]}\n", "mail.operators[0]"},
-		"too many operators":      {"mail: {smtp: \"m:25\", from: a@example.com, operators: [" + strings.Repeat("a@example.com, ", 21) + "]}\n", "more than 20"},
-		"operators alone":         {"mail: {operators: [a@example.com]}\n", "without mail.smtp"},
-		"unknown TLS mode":        {"mail: {smtp: \"m:25\", from: a@example.com, tls: ssl}\n", "mail.tls must be"},
-		"missing password":        {"mail: {smtp: \"m:25\", from: a@example.com, username: u}\n", "go together"},
-		"password in clear":       {"mail: {smtp: \"m:25\", from: a@example.com, tls: none, username: u, password_file: p}\n", "in clear"},
-		"password and OAuth":      {"mail: {smtp: \"m:25\", from: a@example.com, username: u, password_file: p, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "one of them is enough"},
-		"OAuth without username":  {"mail: {smtp: \"m:25\", from: a@example.com, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "go together"},
-		"OAuth over HTTP":         {"mail: {smtp: \"m:25\", from: a@example.com, username: u, oauth: {token_url: \"http://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "mail.oauth.token_url must be an https URL"},
-		"OAuth without token URL": {"mail: {smtp: \"m:25\", from: a@example.com, username: u, password_file: p, oauth: {client_id: c}}\n", "without mail.oauth.token_url"},
-		"OAuth without client":    {"mail: {smtp: \"m:25\", from: a@example.com, username: u, oauth: {token_url: \"https://login.example.com/token\"}}\n", "client_secret_file are required"},
-		"metrics without scheme":  {"metrics: {endpoint: \"collector:4318\"}\n", "metrics.endpoint"},
-		"log without scheme":      {"log: {endpoint: \"collector:4318\"}\n", "log.endpoint"},
-		"PROXY without proxies":   {"proxy_protocol: true\n", "without trusted_proxies"},
-		"traces without proxies":  {"traces: {trust_forwarded: true}\n", "without trusted_proxies"},
-		"header with a colon":     {"client_header: \"X-Real-IP:\"\n", "client_header"},
-		"language unknown":        {"mail: {smtp: \"m:25\", from: a@example.com, language: tlh}\n", "mail.language"},
-		"invalid color":           {"brand: {color: \"#ffcc0\"}\n", "must be like #1f6153"},
-		"JavaScript support URL":  {"brand: {support_url: \"javascript:x\"}\n", "brand.support_url"},
-		"phone over HTTP":         {"phone: {webhook: \"http://sms.example.com\", secret_file: s}\n", "phone.webhook must be an https URL"},
+		"unknown key":       {"colour: blue\n", "colour"},
+		"wrong type":        {"drain_delay: soon\n", "soon"},
+		"region not listed": {strings.Replace(minimalConfig, "region: us", "region: eu", 1), `must list region "eu"`},
+		"url with a path": {
+			strings.Replace(minimalConfig, "us.example.com\"", "us.example.com/x\"", 1), "must be http(s)://host",
+		},
+		"listen is a name":      {"listen: localhost:80\n", "IP address"},
+		"dev beyond loopback":   {"dev: true\nlisten: 0.0.0.0:80\n", "loopback only"},
+		"unknown log level":     {"log: {level: warning}\n", "log.level"},
+		"second document":       {"---\nlisten: 127.0.0.1:1\n", "second document"},
+		"broken document":       {"---\n}\n", "yaml"},
+		"traces without scheme": {"traces: {endpoint: \"collector:4318\"}\n", "traces.endpoint"},
+		"same port twice":       {"listen: 0.0.0.0:9080\n", "listen and ops_listen are the same"},
+		"one port, no host": {
+			strings.Replace(minimalConfig, "advertise:", `listen: ":8080", advertise:`, 1),
+			"listen and peer.listen are the same",
+		},
+		"two regions, one id": {
+			strings.Replace(minimalConfig, "regions: [", `regions: [{id: us, url: "https://eu.example.com"}, `, 1),
+			`regions[1].id "us"`,
+		},
+		"seed without port": {
+			strings.Replace(minimalConfig, "advertise:", "seeds: [us-2], advertise:", 1), "peer.seeds[0]",
+		},
+		"advertise a name":  {strings.Replace(minimalConfig, "us-1:7946", "us-1", 1), "peer.advertise"},
+		"port out of range": {strings.Replace(minimalConfig, "us-1:7946", "us-1:79460", 1), "peer.advertise"},
+		"peers without port": {
+			strings.Replace(minimalConfig, "advertise:", "listen: 0.0.0.0, advertise:", 1), "peer.listen",
+		},
+		"half a key pair":     {"tls_key_file: k\n", "go together"},
+		"sample too large":    {"traces: {sample: 2}\n", "between 0 and 1"},
+		"DNS without port":    {"dns: {servers: [192.0.2.53]}\n", "dns.servers[0]"},
+		"many DNS servers":    {"dns: {servers: [" + strings.Repeat("\"a:53\", ", 9) + "]}\n", "at most 8"},
+		"mail without server": {"mail: {from: a@example.com}\n", "without mail.smtp"},
+		"mail without port":   {"mail: {smtp: mail.example.com, from: a@example.com}\n", "host:port"},
+		"mail without sender": {"mail: {smtp: \"mail.example.com:587\"}\n", "mail.from"},
+		"operator with name": {
+			"mail: {smtp: \"m:25\", from: a@example.com, operators: [\"Rosa <rosa@example.com>\"]}\n", "mail.operators[0]",
+		},
+		"too many operators": {
+			"mail: {smtp: \"m:25\", from: a@example.com, operators: [" + strings.Repeat("a@example.com, ", 21) + "]}\n",
+			"more than 20",
+		},
+		"operators alone":  {"mail: {operators: [a@example.com]}\n", "without mail.smtp"},
+		"unknown TLS mode": {"mail: {smtp: \"m:25\", from: a@example.com, tls: ssl}\n", "mail.tls must be"},
+		"missing password": {"mail: {smtp: \"m:25\", from: a@example.com, username: u}\n", "go together"},
+		"password in clear": {
+			"mail: {smtp: \"m:25\", from: a@example.com, tls: none, username: u, password_file: p}\n", "in clear",
+		},
+		"password and OAuth": {
+			"mail: {smtp: \"m:25\", from: a@example.com, username: u, password_file: p, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "one of them is enough",
+		},
+		"OAuth without username": {
+			"mail: {smtp: \"m:25\", from: a@example.com, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "go together",
+		},
+		"OAuth over HTTP": {
+			"mail: {smtp: \"m:25\", from: a@example.com, username: u, oauth: {token_url: \"http://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "mail.oauth.token_url must be an https URL",
+		},
+		"OAuth without token URL": {
+			"mail: {smtp: \"m:25\", from: a@example.com, username: u, password_file: p, oauth: {client_id: c}}\n",
+			"without mail.oauth.token_url",
+		},
+		"OAuth without client": {
+			"mail: {smtp: \"m:25\", from: a@example.com, username: u, oauth: {token_url: \"https://login.example.com/token\"}}\n", "client_secret_file are required",
+		},
+		"metrics without scheme": {"metrics: {endpoint: \"collector:4318\"}\n", "metrics.endpoint"},
+		"log without scheme":     {"log: {endpoint: \"collector:4318\"}\n", "log.endpoint"},
+		"PROXY without proxies":  {"proxy_protocol: true\n", "without trusted_proxies"},
+		"traces without proxies": {"traces: {trust_forwarded: true}\n", "without trusted_proxies"},
+		"header with a colon":    {"client_header: \"X-Real-IP:\"\n", "client_header"},
+		"language unknown":       {"mail: {smtp: \"m:25\", from: a@example.com, language: tlh}\n", "mail.language"},
+		"invalid color":          {"brand: {color: \"#ffcc0\"}\n", "must be like #1f6153"},
+		"JavaScript support URL": {"brand: {support_url: \"javascript:x\"}\n", "brand.support_url"},
+		"phone over HTTP": {
+			"phone: {webhook: \"http://sms.example.com\", secret_file: s}\n", "phone.webhook must be an https URL",
+		},
 		"phone without secret":    {"phone: {webhook: \"https://sms.example.com\"}\n", "phone.secret_file is required"},
 		"phone without webhook":   {"phone: {secret_file: s}\n", "without phone.webhook"},
 		"relative backup path":    {"backup: {to: backups}\n", "backup.to"},
 		"backup without location": {"backup: {every: 2h}\n", "without backup.to"},
 		"backups too frequent":    {"backup: {to: /mnt/b, every: 1s}\n", "at least 1m"},
 		"directory with S3 keys":  {"backup: {to: /mnt/b, s3: {access_key: a}}\n", "backup.to is a directory"},
-		"bucket without name":     {"backup: {to: \"s3:///x\", s3: {endpoint: \"https://s3.example.com\", access_key: a, secret_key_file: s}}\n", "must name a bucket"},
-		"bucket over HTTP":        {"backup: {to: \"s3://b\", s3: {endpoint: \"http://s3.example.com\", access_key: a, secret_key_file: s}}\n", "backup.s3.endpoint"},
-		"unknown role":            {bucket + "role: aws}}\n", "must be web_identity, container or instance"},
-		"role and keys":           {bucket + "role: instance, access_key: a}}\n", "backup.s3.role excludes"},
-		"endpoint without role":   {bucket + "access_key: a, secret_key_file: s, role_endpoint: \"https://127.0.0.1\"}}\n", "without backup.s3.role"},
-		"endpoint with a path":    {bucket + "role: container, role_endpoint: \"http://127.0.0.1/x\"}}\n", "with no path"},
-		"web identity over HTTP":  {bucket + "role: web_identity, role_endpoint: \"http://127.0.0.1\"}}\n", "must be an https URL"},
-		"bucket without keys":     {"backup: {to: \"s3://b\", s3: {endpoint: \"https://s3.example.com\"}}\n", "secret_key_file are required"},
-		"nothing at all":          {"region: \"\"\n", "data_dir is required"},
+		"bucket without name": {
+			"backup: {to: \"s3:///x\", s3: {endpoint: \"https://s3.example.com\", access_key: a, secret_key_file: s}}\n", "must name a bucket",
+		},
+		"bucket over HTTP": {
+			"backup: {to: \"s3://b\", s3: {endpoint: \"http://s3.example.com\", access_key: a, secret_key_file: s}}\n",
+			"backup.s3.endpoint",
+		},
+		"unknown role":  {bucket + "role: aws}}\n", "must be web_identity, container or instance"},
+		"role and keys": {bucket + "role: instance, access_key: a}}\n", "backup.s3.role excludes"},
+		"endpoint without role": {
+			bucket + "access_key: a, secret_key_file: s, role_endpoint: \"https://127.0.0.1\"}}\n", "without backup.s3.role",
+		},
+		"endpoint with a path": {bucket + "role: container, role_endpoint: \"http://127.0.0.1/x\"}}\n", "with no path"},
+		"web identity over HTTP": {
+			bucket + "role: web_identity, role_endpoint: \"http://127.0.0.1\"}}\n", "must be an https URL",
+		},
+		"bucket without keys": {
+			"backup: {to: \"s3://b\", s3: {endpoint: \"https://s3.example.com\"}}\n", "secret_key_file are required",
+		},
+		"nothing at all": {"region: \"\"\n", "data_dir is required"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := tc.change
@@ -158,7 +201,9 @@ func TestValues(t *testing.T) {
 
 // With OAuth, no password is required.
 func TestLoad_acceptsMailOAuth(t *testing.T) {
-	c, err := load(t, minimalConfig+`mail: {smtp: "m:587", from: a@example.com, username: a@example.com, oauth: {token_url: "https://login.example.com/token", client_id: c, client_secret_file: s}}`)
+	c, err := load(t,
+		minimalConfig+
+			`mail: {smtp: "m:587", from: a@example.com, username: a@example.com, oauth: {token_url: "https://login.example.com/token", client_id: c, client_secret_file: s}}`)
 	if err != nil || c.Mail.OAuth.ClientID != "c" {
 		t.Errorf("%+v, %v", c.Mail, err)
 	}

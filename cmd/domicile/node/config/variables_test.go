@@ -31,7 +31,8 @@ func TestVariables_unlistedAreNotReplaced(t *testing.T) {
 	t.Setenv("OTHER", "x")
 	const written = "/${OTHER}/$NODE/$$/${"
 	for _, listed := range []string{"", "variables: [NODE]\n"} {
-		if c, err := load(t, minimalConfig+listed+"operator_token_file: "+written); err != nil || c.OperatorTokenFile != written {
+		if c, err := load(t, minimalConfig+listed+"operator_token_file: "+written); err != nil ||
+			c.OperatorTokenFile != written {
 			t.Errorf("with %q: read %q, %v", listed, c.OperatorTokenFile, err)
 		}
 	}

@@ -56,10 +56,11 @@ type Parts struct {
 	DNS          *egress.Resolver                          // if nil, the system's resolvers are used
 	Mail         func(context.Context, mail.Message) error // nil if the region sends no email
 	Brand        func() *ui.Brand                          // if nil, the Domicile brand is used
-	Language     *ui.Language                              // language of emails that are not triggered from a browser; English if nil
-	Phone        phone.Sender                              // nil if the region sends no text messages
-	Try          ledger.Try                                // performs dry runs for the admin service; fsm.DryRun if nil
-	Backups      *backup.Store                             // nil if backups are disabled
+	// language of emails that are not triggered from a browser; English if nil
+	Language *ui.Language
+	Phone    phone.Sender  // nil if the region sends no text messages
+	Try      ledger.Try    // performs dry runs for the admin service; fsm.DryRun if nil
+	Backups  *backup.Store // nil if backups are disabled
 
 	OperatorToken  func() [32]byte // returns the hash of the operator token; if nil, no token is valid
 	TrustedProxies []netip.Prefix
@@ -90,33 +91,82 @@ func New(p Parts) (*Services, error) {
 	identity := state.Identity{Region: p.Identity.Region, Cluster: p.Identity.Cluster}
 	s := &Services{Recorder: synclog.NewRecorder(p.Ledger, p.Now, p.Registry)}
 	s.SignIn = oidc.New(oidc.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Region: p.Region, HTTP: cmp.Or(p.SignIn, p.Providers.HTTP()), Now: p.Now,
-		Dev: p.Dev, Identity: identity, Logger: p.Logger, Metrics: oidc.NewMetrics(p.Registry),
+		Proposer: p.Ledger,
+		Viewer:   p.Ledger,
+		Keyring:  p.Keyring,
+		Region:   p.Region,
+		HTTP:     cmp.Or(p.SignIn, p.Providers.HTTP()),
+		Now:      p.Now,
+		Dev:      p.Dev,
+		Identity: identity,
+		Logger:   p.Logger,
+		Metrics:  oidc.NewMetrics(p.Registry),
 	})
 	var err error
 	s.Local, err = local.New(local.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, SessionPrefix: s.SignIn.SessionPrefix(),
-		Mail: p.Mail, Language: p.Language, Now: p.Now, Logger: p.Logger, Metrics: local.NewMetrics(p.Registry), Dev: p.Dev, Record: s.SignIn.Record,
+		Proposer:      p.Ledger,
+		Viewer:        p.Ledger,
+		Keyring:       p.Keyring,
+		Identity:      identity,
+		Region:        p.Region,
+		SessionPrefix: s.SignIn.SessionPrefix(),
+		Mail:          p.Mail,
+		Language:      p.Language,
+		Now:           p.Now,
+		Logger:        p.Logger,
+		Metrics:       local.NewMetrics(p.Registry),
+		Dev:           p.Dev,
+		Record:        s.SignIn.Record,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start the local sign-in service: %w", err)
 	}
 	engine := scim.New(scim.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Recorder: s.Recorder, Try: fsm.DryRun, Region: p.Region, Regions: p.Regions,
-		NewID: seal.NewID, Now: p.Now, Cursors: p.Keyring.Box("scim-cursor", identity.Region, identity.Cluster), Metrics: scim.NewMetrics(p.Registry),
+		Proposer: p.Ledger,
+		Viewer:   p.Ledger,
+		Recorder: s.Recorder,
+		Try:      fsm.DryRun,
+		Region:   p.Region,
+		Regions:  p.Regions,
+		NewID:    seal.NewID,
+		Now:      p.Now,
+		Cursors:  p.Keyring.Box("scim-cursor", identity.Region, identity.Cluster),
+		Metrics:  scim.NewMetrics(p.Registry),
 	})
 	tokens := oauth.New(oauth.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, NewID: seal.NewID, Now: p.Now,
+		Proposer: p.Ledger,
+		Viewer:   p.Ledger,
+		Keyring:  p.Keyring,
+		Identity: identity,
+		Region:   p.Region,
+		NewID:    seal.NewID,
+		Now:      p.Now,
 		Registry: p.Registry,
 	})
 	if p.Try == nil {
 		p.Try = fsm.DryRun
 	}
 	s.Console, err = admin.New(admin.Deps{
-		Proposer: p.Ledger, Viewer: p.Ledger, Operator: p.Operator, Keyring: p.Keyring, Identity: p.Identity, Region: p.Region,
-		Egress: p.Providers, DNS: p.DNS, NewID: seal.NewID, Now: p.Now, Try: p.Try, RejectsSecrets: s.SignIn.RejectsSecrets, OnKeyUse: s.Recorder.RecordUse, Webhooks: p.Applications, Dev: p.Dev, Backups: p.Backups,
-		Others: slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()), Resources: engine, LocksOut: oidc.LocksOut,
-		Logger: p.Logger,
+		Proposer:       p.Ledger,
+		Viewer:         p.Ledger,
+		Operator:       p.Operator,
+		Keyring:        p.Keyring,
+		Identity:       p.Identity,
+		Region:         p.Region,
+		Egress:         p.Providers,
+		DNS:            p.DNS,
+		NewID:          seal.NewID,
+		Now:            p.Now,
+		Try:            p.Try,
+		RejectsSecrets: s.SignIn.RejectsSecrets,
+		OnKeyUse:       s.Recorder.RecordUse,
+		Webhooks:       p.Applications,
+		Dev:            p.Dev,
+		Backups:        p.Backups,
+		Others:         slices.Concat(engine.Operations(), tokens.Operations(), s.Local.Operations()),
+		Resources:      engine,
+		LocksOut:       oidc.LocksOut,
+		Logger:         p.Logger,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start the administration API: %w", err)
@@ -126,14 +176,36 @@ func New(p Parts) (*Services, error) {
 		Resolve: newSessionResolver(s.SignIn), Touch: s.SignIn.Touch, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
 	})
 	s.HTTP = httpapi.Deps{
-		SCIM: engine, OAuth: tokens, SignIn: s.SignIn, Console: s.Console, Apps: s.Apps, Local: s.Local,
+		SCIM:    engine,
+		OAuth:   tokens,
+		SignIn:  s.SignIn,
+		Console: s.Console,
+		Apps:    s.Apps,
+		Local:   s.Local,
 		Phone: phone.New(phone.Deps{
-			Ledger: ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try}, Keyring: p.Keyring, Identity: identity, Region: p.Region,
-			Sender: p.Phone, Now: p.Now, Logger: p.Logger, Registry: p.Registry,
+			Ledger:   ledger.Ledger{Proposer: p.Ledger, Viewer: p.Ledger, Try: p.Try},
+			Keyring:  p.Keyring,
+			Identity: identity,
+			Region:   p.Region,
+			Sender:   p.Phone,
+			Now:      p.Now,
+			Logger:   p.Logger,
+			Registry: p.Registry,
 		}),
-		Limiter: limit.New(p.Now, p.Registry), Region: p.Region, Regions: p.Regions, Brand: p.Brand,
-		OperatorTokenHash: p.OperatorToken, TrustedProxies: p.TrustedProxies, ClientHeader: p.ClientHeader, Dev: p.Dev, Ready: p.Ready,
-		Logger: p.Logger, Metrics: telemetry.NewHTTPMetrics(p.Registry), Tracing: p.Tracing, TrustForwardedTraces: p.TrustForwardedTraces, Now: p.Now,
+		Limiter:              limit.New(p.Now, p.Registry),
+		Region:               p.Region,
+		Regions:              p.Regions,
+		Brand:                p.Brand,
+		OperatorTokenHash:    p.OperatorToken,
+		TrustedProxies:       p.TrustedProxies,
+		ClientHeader:         p.ClientHeader,
+		Dev:                  p.Dev,
+		Ready:                p.Ready,
+		Logger:               p.Logger,
+		Metrics:              telemetry.NewHTTPMetrics(p.Registry),
+		Tracing:              p.Tracing,
+		TrustForwardedTraces: p.TrustForwardedTraces,
+		Now:                  p.Now,
 	}
 	return s, nil
 }

@@ -38,10 +38,20 @@ func Parts(t testing.TB, ledger *fsmtest.Ledger, dns *dnstest.Server) services.P
 	}
 	regions := Regions()
 	return services.Parts{
-		Ledger: ledger, Operator: admintest.NewFakeCluster("us-1", "us-2", "us-3"), Keyring: seal.GenerateKeyring(), Identity: admintest.Identity,
-		Region: regions[0], Regions: regions, DNS: resolver,
-		Providers:     egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.LoopbackOnly(t)}),
+		Ledger:   ledger,
+		Operator: admintest.NewFakeCluster("us-1", "us-2", "us-3"),
+		Keyring:  seal.GenerateKeyring(),
+		Identity: admintest.Identity,
+		Region:   regions[0],
+		Regions:  regions,
+		DNS:      resolver,
+		Providers: egress.New(egress.Config{
+			AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.LoopbackOnly(t),
+		}),
 		OperatorToken: func() [32]byte { return seal.HashToken(OperatorToken) },
-		Now:           ledger.Now, Logger: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry(), Tracing: new(telemetry.Tracing),
+		Now:           ledger.Now,
+		Logger:        slog.New(slog.DiscardHandler),
+		Registry:      prometheus.NewRegistry(),
+		Tracing:       new(telemetry.Tracing),
 	}
 }
