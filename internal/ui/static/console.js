@@ -1,11 +1,11 @@
-// What the console's pages do besides links and forms. Every page and every form works without it.
+// Progressive enhancements for the console. Every page and form works without this script.
 "use strict";
 
-// Times are in people's own zone, with UTC to see.
+// Times are shown in the browser's time zone, with UTC in the tooltip.
 const numbers = new Intl.NumberFormat(document.documentElement.lang, { maximumFractionDigits: 0 });
 const zoned = new Intl.DateTimeFormat(document.documentElement.lang, { dateStyle: "medium", timeStyle: "short" });
 
-// A figure with data-plot="N" draws how fast N grows, while the page updates by itself.
+// A figure with data-plot="N" plots the growth rate of N as the page refreshes.
 const counts = [];
 
 const plot = (figure) => {
@@ -20,7 +20,7 @@ const plot = (figure) => {
 	figure.hidden = false;
 };
 
-// What takes something away asks first, unless the page itself is the question, or has a number to type.
+// Destructive actions ask for confirmation, unless the page is a confirmation page or requires the user to enter a number.
 document.addEventListener("submit", (event) => {
 	const { submitter: button, target: form } = event;
 	if (form.elements.sure || form.elements.losing || !button?.matches('.danger, [value^="revoke"], [value^="delete"], [value="take"]')) return;
@@ -48,7 +48,7 @@ const enhance = (root) => {
 	}
 };
 
-// An element with data-live="5" and an id is fetched again every 5 seconds, while somebody looks and nobody types in it.
+// An element with an ID and data-live="5" is refreshed every 5 seconds, while the page is visible and the element has no focus.
 const keepLive = (id, seconds) =>
 	setTimeout(async () => {
 		const element = document.getElementById(id);
@@ -58,7 +58,7 @@ const keepLive = (id, seconds) =>
 				const answer = await fetch(location.href, { headers: { Accept: "text/html" } });
 				fresh = answer.ok && new DOMParser().parseFromString(await answer.text(), "text/html").getElementById(id);
 			} catch {
-				// The node may be away for a moment; the next one answers.
+				// The node may be briefly unavailable. The next refresh retries.
 			}
 			document.getElementById("stale").hidden = Boolean(fresh);
 			if (fresh) {
@@ -74,7 +74,7 @@ enhance(document);
 document.querySelector(".menu [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
 for (const element of document.querySelectorAll("[data-live]")) keepLive(element.id, Number(element.dataset.live));
 
-// All that a browser finds wrong stands at its fields at once, as what the server refuses does.
+// The browser's validation errors are all shown next to their fields, like those from the server.
 const faultId = (field) => `wrong-${[...document.forms].indexOf(field.form)}-${field.name}`;
 
 const forgive = (field) => {
@@ -98,7 +98,7 @@ document.addEventListener("input", ({ target: field }) => {
 	if (field.form && document.getElementById(faultId(field)) && field.validity.valid) forgive(field);
 });
 
-// What is typed in the other forms of a page is still there after one of them was sent. Secrets are kept nowhere.
+// Submitting a form preserves the input in the page's other forms. Secrets are never stored.
 const place = `typed ${location.pathname}`;
 const forms = () => [...document.querySelectorAll('main form[method="post"]')];
 const fields = (form) => [...form.elements].filter((field) => field.name && !/^(hidden|password|submit|button)$/.test(field.type));
@@ -107,7 +107,7 @@ const isFirst = (field) => {
 	return field.value === field.defaultValue && field.checked === field.defaultChecked;
 };
 
-// A form is the same one again if it is about the same thing and has the same fields.
+// A form is identified by the names of its fields and the values of its hidden fields.
 const nameOf = (form) =>
 	[...form.elements].map((field) => (field.type !== "hidden" ? field.name : field.name.startsWith("_") ? "" : `${field.name}=${field.value}`)).join();
 
@@ -130,7 +130,7 @@ for (const [name, rows] of JSON.parse(sessionStorage.getItem(place) ?? "[]")) {
 }
 sessionStorage.removeItem(place);
 
-// A list of suggestions with data-find="teams" has the first ones; others are found on that page while somebody types.
+// A datalist with data-find="teams" holds only the first options. More are fetched from that page as the user types.
 const find = async (list, typed) => {
 	try {
 		const answer = await fetch(`${list.dataset.find}?search=${encodeURIComponent(typed)}`);
@@ -141,7 +141,7 @@ const find = async (list, typed) => {
 			if (wanted && !known.has(row.dataset.choice)) list.append(new Option(row.querySelector("a, strong").textContent, row.dataset.choice));
 		}
 	} catch {
-		// People who know the name can type it whole.
+		// The user can still type the full name.
 	}
 };
 

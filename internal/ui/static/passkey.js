@@ -1,5 +1,5 @@
-// Forms with data-passkey answer with a passkey: "get" signs in with one, "create" makes one (Web Authentication Level 3).
-// The options come from the page, the browser's answer goes into the form's field, and the form goes the way of all forms.
+// Handles forms with data-passkey: "get" signs in with a passkey, and "create" registers one (Web Authentication Level 3).
+// The options come from the page. The credential is written to the form's response field, and the form is submitted as usual.
 "use strict";
 
 const decode = (text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
@@ -25,7 +25,7 @@ const answerOf = (credential) => {
 	return JSON.stringify({ id, rawId: id, type: credential.type, response, clientExtensionResults: {} });
 };
 
-// Which of the page's texts says what went wrong.
+// Maps the name of an error to the data attribute that holds its message.
 const faults = { NotAllowedError: "notUsed", InvalidStateError: "thereAlready", SecurityError: "wrongHost" };
 
 for (const form of document.querySelectorAll("form[data-passkey]")) {
