@@ -1,15 +1,15 @@
-# Everything a newcomer needs: `make run` and `make test`. `make help` lists the rest.
+# Start with `make run` and `make test`. `make help` lists the other targets.
 SHELL := /bin/bash
 GO ?= go
 BIN := bin/domicile
-# The go command is not asked for the commit: as root, as in `sudo make install`, it refuses another user's clone.
+# The commit comes from git directly, because go build rejects another user's clone when run as root, as in `sudo make install`.
 COMMIT := $(shell test -e .git && git -c safe.directory='*' rev-parse HEAD 2>/dev/null)
-# One kind of build for tests, installation and packages, so that the build cache serves all: without C libraries, and without
-# the path of this directory, on which a package must not depend. nomsgpack leaves out a format of gin that no route speaks.
+# Tests, installation and packages use the same flags, so that they share the build cache. The build uses no cgo, and omits the source path
+# to keep packages reproducible. nomsgpack removes a gin format that no route uses.
 export CGO_ENABLED := 0
 export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -tags=nomsgpack
 LDFLAGS := -X domicile/internal/release.commit=$(COMMIT)
-# Where `make install` puts things, and below which directory a package is put together.
+# PREFIX is where `make install` installs. DESTDIR is the staging directory for packages.
 PREFIX ?= /usr/local
 DESTDIR ?=
 STATICCHECK := $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -29,7 +29,7 @@ install: ## install the binary, its systemd unit and the manual: PREFIX=/usr/loc
 	  else test -x $(BIN) || { echo "there is no $(GO) in PATH: run make build first"; exit 1; }; fi
 	@$(MAKE) --no-print-directory install-files
 
-# The manual keeps its place beside deploy, where it links to. Keys in deploy/etc stay here.
+# The manual is installed next to deploy, because it links there. Keys in deploy/etc are not installed.
 .PHONY: install-files
 install-files:
 	install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin lib/systemd/system lib/sysusers.d share/domicile share/doc/domicile/deploy)
@@ -44,107 +44,107 @@ install-files:
 	chmod -R u=rwX,go=rX $(DESTDIR)$(PREFIX)/share/doc/domicile
 
 .PHONY: package
-package: ## make a .deb and an archive in bin/ (needs dpkg-deb and jq); the same commit gives the same bytes
+package: ## build a reproducible .deb and archive in bin/ (needs dpkg-deb and jq)
 	@mkdir -p bin
 	$(GO) build -ldflags "-s -w $(LDFLAGS)" -o bin/package/domicile ./cmd/domicile
 	@GO=$(GO) ARCH=$$($(GO) env GOARCH) BIN=bin/package/domicile OUT=bin deploy/package/build.sh
 
 .PHONY: package-check
-package-check: package ## install, upgrade and remove the .deb in a scratch root, and run what it installed
+package-check: package ## install, upgrade and remove the .deb in a temporary root, and run the installed binary
 	deploy/package/check.sh
 
 .PHONY: run
-run: build ## run two regions, a demo identity provider and a mail sink here (domicile dev)
+run: build ## run two regions, a demo identity provider and a mail sink locally (domicile dev)
 	$(BIN) dev $(ARGS)
 
 .PHONY: test
-# Suites over real processes mostly wait, so they start first, beside the others. lint has run vet.
+# Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
 test: export GOGC := 300
-test: browser strace jq promtool postgresql build lint ## all tests: units, rules of the tree, SCIM conversations and sign-in over real processes (about 5 minutes)
+test: browser strace jq promtool postgresql build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes (about 5 minutes)
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -count=1 -timeout 20m -vet=off -p 4 ./test/e2e ./test/dev ./cluster ./...
 
 .PHONY: race
 race: export CGO_ENABLED := 1
-# raft 1.8.0 reads a member's entry without its lock while the member's address changes (updateLastAppended); make test runs that test.
-# The random simulation would take minutes here; its scripted tests run.
-race: ## the concurrent packages under the race detector
+# raft 1.8.0 reads a node's entry without locking while its address changes (updateLastAppended), so only make test runs that test.
+# The random simulation would take minutes here, so only its scripted tests run.
+race: ## test the concurrent packages with the race detector
 	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
 	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
-lint: ## formatting, vet and staticcheck, of every module
+lint: ## run gofmt, vet and staticcheck on every module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod deploy/examples/*/go.mod)); do \
 	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet ./...; $(STATICCHECK) ./...); done
 
 .PHONY: browser
-browser: ## install Debian's Chromium where it is missing (the browser tests need it)
+browser: ## install Debian's Chromium if missing (for the browser tests)
 	@command -v chromium >/dev/null || { apt-get update -qq && apt-get install -y -qq chromium; }
 
 .PHONY: strace
-strace: ## install Debian's strace where it is missing (it makes disks fail in tests)
+strace: ## install Debian's strace if missing (to inject disk errors in tests)
 	@command -v strace >/dev/null || { apt-get update -qq && apt-get install -y -qq strace; }
 
 .PHONY: jq
-jq: ## install Debian's jq where it is missing (a test runs a script of the manual with it)
+jq: ## install Debian's jq if missing (to test a script from the manual)
 	@command -v jq >/dev/null || { apt-get update -qq && apt-get install -y -qq jq; }
 
-# Debian 12 has it only in the package of the server, which would be started: so that one is only unpacked.
+# Debian 12 ships promtool only in the prometheus package. Installing that would start the server, so it is only unpacked.
 .PHONY: promtool
-promtool: ## install Debian's promtool where it is missing (it tests the alerts)
+promtool: ## install Debian's promtool if missing (to test the alerts)
 	@command -v promtool >/dev/null || { set -e; apt-get update -qq; \
 	  if apt-cache show promtool 2>/dev/null | grep -q .; then apt-get install -y -qq promtool; else \
 	  dir=$$(mktemp -d); trap 'rm -rf "$$dir"' EXIT; chown _apt "$$dir"; cd "$$dir"; apt-get download -qq prometheus; \
 	  dpkg-deb -x prometheus_*.deb files; install files/usr/bin/promtool /usr/local/bin/; fi; }
 
-# The package would make a database and start its server. Tests start their own.
+# By default, the package creates a database and starts a server. Tests start their own.
 .PHONY: postgresql
-postgresql: ## install Debian's PostgreSQL where it is missing (domicile mirror is tested with it)
+postgresql: ## install Debian's PostgreSQL if missing (to test domicile mirror)
 	@command -v initdb >/dev/null || ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || { set -e; \
 	  conf=/etc/postgresql-common/createcluster.d/domicile.conf; trap 'rm -f "$$conf"' EXIT; \
 	  mkdir -p "$${conf%/*}"; echo 'create_main_cluster = off' >"$$conf"; \
 	  apt-get update -qq; DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends postgresql; }
 
 .PHONY: screenshots
-screenshots: build browser ## a picture of each page of the region that make run runs, in bin/screens
+screenshots: build browser ## save a screenshot of every page to bin/screens (needs a running make run)
 	$(GO) run ./test/screens $(ARGS)
 
 .PHONY: accessibility
-accessibility: build browser ## what axe-core says of every page of the region that make run runs, in each look (needs Node.js and npm)
+accessibility: build browser ## check every page with axe-core, in each appearance (needs a running make run, Node.js and npm)
 	cd test/screens/node && npm ci --ignore-scripts --no-audit --no-fund --silent
 	$(GO) run ./test/screens -axe test/screens/node/node_modules/axe-core/axe.min.js $(ARGS)
 
 .PHONY: fuzz
-fuzz: ## every fuzz target in turn for FUZZTIME (default 30s); FUZZFLAGS=-parallel=1 leaves the machine usable
+fuzz: ## run each fuzz target for FUZZTIME (default 30s); FUZZFLAGS=-parallel=1 keeps the machine usable
 	@set -e; for pkg in $$($(GO) list ./...); do \
 	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
 	    echo "== $$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(or $(FUZZTIME),30s) $(FUZZFLAGS) $$pkg; done; done
 
 .PHONY: conformance
-conformance: ## the SCIM conversations, or those of CONVERSATIONS=directory, against a follower, as tables per provider and RFC section
+conformance: ## replay the SCIM conversations (or CONVERSATIONS=directory) against a follower, and report by provider and RFC section
 	$(GO) test -count=1 -v -run TestConversations ./test/conformance $(if $(CONVERSATIONS),-conversations $(abspath $(CONVERSATIONS)))
 
 .PHONY: attacks
-attacks: browser ## the table of known attacks and of the OpenID Foundation's modules, each with its tests
+attacks: browser ## list known attacks and the OpenID Foundation's test modules, each with its tests
 	$(GO) run ./test/attacks
 
 .PHONY: chaos
-chaos: build strace postgresql ## two regions under load while leaders are killed, paused, partitioned, their disks fail and fill
+chaos: build strace postgresql ## run two regions under load while killing, pausing and partitioning leaders, and failing and filling their disks
 	$(GO) run ./test/chaos -binary $(BIN) $(ARGS)
 	$(if $(ARGS),,$(MAKE) --no-print-directory message-order chart)
 
 .PHONY: guarantees
-guarantees: ## the access guarantees under random sequences of operations, with new seeds, for DURATION (default 30m)
+guarantees: ## test the access guarantees with random operations and new seeds for DURATION (default 30m)
 	$(GO) test -count=1 -v -timeout 0 ./test/guarantees -first $(or $(FIRST),$(shell date +%s)) -duration $(or $(DURATION),30m)
 
 .PHONY: message-order
 # Each process runs 100 seeds, because raft leaves goroutines behind that keep their node in memory.
-message-order: ## the cluster under random message order, on a fake clock, for SEEDS seeds (default 2000, about 25 minutes)
+message-order: ## test the cluster with random message order on a fake clock, for SEEDS seeds (default 2000, about 25 minutes)
 	$(GO) test -c -o bin/cluster.test ./cluster
 	@seq 1 100 $(or $(SEEDS),2000) | GOMAXPROCS=2 xargs -P "$$(nproc)" -I FIRST sh -c \
 	  'bin/cluster.test -test.run TestSimulation_randomFaults -first-seed FIRST -seeds 100 && echo "100 seeds from FIRST passed"'
 
-# What the targets helm and kubernetes install comes after what the machine has.
+# Tools that the helm and kubernetes targets install come last in PATH, so that the system's take precedence.
 chart chart-check helm kubernetes: export PATH := $(PATH):$(CURDIR)/bin/helm/bin:$(CURDIR)/bin/kubernetes/bin
 
 .PHONY: chart-check
@@ -161,22 +161,22 @@ chart: build helm kubernetes etcd ## install the chart on a real API server, run
 	$(GO) run ./test/chart -binary $(BIN)
 
 .PHONY: helm
-helm: ## install Helm into bin/ where it is missing; without micromamba it is built, which takes minutes
+helm: ## install Helm into bin/ if missing; without micromamba it is built from source, which takes minutes
 	@command -v helm >/dev/null || micromamba create -y -q -p $(CURDIR)/bin/helm -c conda-forge kubernetes-helm=4 || \
 	  GOBIN=$(CURDIR)/bin/helm/bin $(GO) install helm.sh/helm/v4/cmd/helm@v4.2.0
 
 .PHONY: kubernetes
-kubernetes: ## install Kubernetes' API server, controllers and kubectl into bin/ where they are missing (needs micromamba)
+kubernetes: ## install the Kubernetes API server, controllers and kubectl into bin/ if missing (needs micromamba)
 	@{ command -v kube-apiserver && command -v kube-controller-manager && command -v kubectl; } >/dev/null || \
 	  micromamba create -y -q -p $(CURDIR)/bin/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 || \
 	  { echo "put kube-apiserver, kube-controller-manager and kubectl, or micromamba, into PATH"; exit 1; }
 
 .PHONY: simulate
-simulate: build ## each provider's dialect with 10,000 users and 500 groups while leaders are killed (about 7 minutes)
+simulate: build ## simulate each identity provider with 10,000 users and 500 groups while killing leaders (about 7 minutes)
 	$(GO) run ./test/simulate -binary $(BIN) $(ARGS)
 
 .PHONY: interop
-interop: build postgresql ## with a certified provider, stock clients, the recipes, an S3 server and Vault (needs Node.js, npm and micromamba)
+interop: build postgresql ## test with a certified provider, standard clients, the recipes, an S3 server and Vault (needs Node.js, npm and micromamba)
 	@command -v vault >/dev/null || test -x bin/vault/bin/vault || micromamba create -y -q -p $(CURDIR)/bin/vault -c conda-forge vault
 	@test -x bin/python/bin/python3 || micromamba create -y -q -p $(CURDIR)/bin/python -c conda-forge python=3.12 'authlib>=1.6' flask psycopg
 	set -e; for dir in test/interop/node $(dir $(wildcard deploy/examples/*/package.json)); do \
@@ -187,24 +187,24 @@ interop: build postgresql ## with a certified provider, stock clients, the recip
 	  $(GO) -C test/interop test -count=1 -v $(ARGS) ./...
 
 .PHONY: openapi
-openapi: ## what Redocly and Spectral say of the API's description (needs Node.js and npm)
+openapi: ## lint the OpenAPI description with Redocly and Spectral (needs Node.js and npm)
 	cd test/openapi && npm ci --ignore-scripts --no-audit --no-fund --silent
 	$(GO) test -count=1 ./httpapi -run TestOpenAPI -openapi $(CURDIR)/test/openapi/openapi.json
 	cd test/openapi && REDOCLY_TELEMETRY=off npx redocly lint openapi.json && npx spectral lint openapi.json
 
 .PHONY: upgrade
-upgrade: build ## every released commit taken to the present one, node by node, under load (needs the history)
+upgrade: build ## test a rolling upgrade under load from every release to the current commit (needs the Git history)
 	$(GO) run ./test/chaos -upgrade -binary $(BIN) $(ARGS)
 
 .PHONY: bench
-bench: build etcd ## teams and roles of 100,000 people; load on a 3-node region beside bare gin, bare raft and etcd, interleaved
+bench: build etcd ## benchmark teams and roles for 100,000 users, and a 3-node region interleaved with plain gin, plain raft and etcd
 	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 
 .PHONY: etcd
-etcd: ## install Debian's etcd-server where it is missing (the yardstick of make bench)
+etcd: ## install Debian's etcd-server if missing (the baseline for make bench)
 	@command -v etcd >/dev/null || { apt-get update -qq && apt-get install -y -qq etcd-server; }
 
 .PHONY: clean
-clean: ## remove what the targets above made here
+clean: ## remove bin/ and .dev/
 	rm -rf bin .dev

@@ -1,7 +1,8 @@
-# Both regions on one machine, three nodes each, on two networks that do not reach each other. Before the first start make
-# the keys and a configuration per node (see docs/operations.md): etc/us-1 … etc/us-3, etc/eu-1 … etc/eu-3, and give them to the
-# containers' user: sudo chown -R 65532:65532 etc. Git and the image's build leave that folder out. Here the
-# operations port is published to nobody, so that ops_listen may be 0.0.0.0:9080, for a Prometheus on the region's network.
+# Two regions of three nodes each on one machine, on separate networks. Before the first start, create the keys and a configuration for each
+# node in etc/us-1 … etc/us-3 and etc/eu-1 … etc/eu-3 (see docs/operations.md). Then make the containers' user their owner:
+# sudo chown -R 65532:65532 etc
+# Git and the image build ignore that directory. The operations port is not published, so ops_listen can be 0.0.0.0:9080 for a Prometheus on
+# the region's network.
 x-node: &node
   build:
     context: ..

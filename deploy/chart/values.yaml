@@ -1,4 +1,4 @@
-# One release is one region; docs/kubernetes.md is the manual. The nodes are named after the release: us-0, us-1 and so on.
+# One release is one region; see docs/kubernetes.md. The nodes are named after the release: us-0, us-1 and so on.
 
 # Required: your build of deploy/Containerfile, with a tag or a digest.
 image: ""
@@ -11,23 +11,23 @@ replicas: 3
 # data_dir, peer and the paths of keys. ${NODE} is the pod's name. A change restarts the pods one at a time.
 config: {}
 
-# What a hook checks with the new image before any pod changes. config: the configuration. files: also every file that it names,
-# with the mounts, service account and init containers of a node, which must all exist before the release. none: no hook.
+# What a hook validates with the new image before any pod changes. config: the configuration. files: also every file that it refers to,
+# using a node's mounts, service account and init containers, which must all exist before the release. none: no hook.
 check: config
 
 # Set one of these, with replicas: 0, to restore the region. Follow the steps in docs/kubernetes.md.
 restore:
   from: ""                          # a backup in config.backup.to: its name, a time, or latest
   file: ""                          # the path of a backup in extraVolumeMounts
-  survivor: ""                      # the pod whose volume is left, such as us-1
+  survivor: ""                      # the pod whose volume survived, such as us-1
 
 # Your Secret with ca.pem, keyring.json, operator-token, and NODE.pem and NODE.key of seven nodes. Default: RELEASE-keys.
 keysSecret: ""
 
-# Your Secret with the public certificate (tls.crt, tls.key). Without it the nodes speak plain HTTP, for an ingress that ends TLS.
+# Your Secret with the public certificate (tls.crt, tls.key). Without it the nodes serve plain HTTP, for an ingress that terminates TLS.
 tlsSecret: ""
 
-# Node certificates from cert-manager, in place of those in keysSecret.
+# Node certificates from cert-manager, instead of those in keysSecret.
 certManager:
   enabled: false
   clusterID: ""                     # from ca.pem: domicile://CLUSTER-ID/REGION/ca
@@ -35,7 +35,7 @@ certManager:
 
 service:
   type: ClusterIP
-  externalTrafficPolicy: ""         # Local keeps the addresses of clients, for a LoadBalancer
+  externalTrafficPolicy: ""         # Local preserves client addresses with a LoadBalancer
   annotations: {}
 
 # Each node's volume. Kubernetes does not let an upgrade change these.
@@ -48,7 +48,7 @@ resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 4Gi}
 
-# The label of machines over whose values the pods are spread evenly. In a cluster without zones: kubernetes.io/hostname.
+# The topology key across which pods are spread evenly. In a cluster without zones, use kubernetes.io/hostname.
 spreadOver: topology.kubernetes.io/zone
 nodeSelector: {}
 tolerations: []
@@ -57,11 +57,11 @@ priorityClassName: ""
 podLabels: {}
 podAnnotations: {}
 serviceAccountName: ""
-automountServiceAccountToken: false # for a keyring_command that signs in with it
+automountServiceAccountToken: false # for a keyring_command that authenticates with it
 initContainers: []                  # complete containers; they can mount extraVolumes
 
-# Of all pods, and of the chart's own containers. Your fields are merged over these. "" removes a field, and null does not: OpenShift
-# assigns runAsUser, runAsGroup and fsGroup itself. Keys are readable only through fsGroup.
+# The security contexts of all pods and of the chart's own containers. Your fields are merged over these. To remove a field, set it to "",
+# not null: OpenShift, for example, assigns runAsUser, runAsGroup and fsGroup itself. Keys are readable only through fsGroup.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -74,15 +74,15 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 
-# For what config refers to: variables, a mail password, a logo, a directory for backups. Secrets need defaultMode: 0440.
+# For anything that config refers to: variables, an SMTP password, a logo, a directory for backups. Secrets need defaultMode: 0440.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
 networkPolicy:
   enabled: true
-  publicFrom: []                    # who reaches the public port. Empty: everybody
-  opsFrom:                          # who reaches the operations port, which has no authentication. Empty: nobody
+  publicFrom: []                    # peers allowed on the public port; empty allows all
+  opsFrom:                          # peers allowed on the unauthenticated operations port; empty allows none
     - namespaceSelector:
         matchLabels: {kubernetes.io/metadata.name: monitoring}
 
@@ -90,6 +90,6 @@ monitoring:
   serviceMonitor: false             # these two need the Prometheus Operator
   rules: false
   dashboard: false                  # a ConfigMap for Grafana's sidecar
-  labels: {}                        # by which your Prometheus selects them
-  clusterName: ""                   # names this cluster in alerts, in place of its id
-  manualURL: ""                     # where you publish the folder docs, for the alerts' runbook links
+  labels: {}                        # the labels that your Prometheus selects on
+  clusterName: ""                   # names this cluster in alerts, instead of its ID
+  manualURL: ""                     # where you publish the docs directory, for the alerts' runbook links

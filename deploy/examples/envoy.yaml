@@ -1,5 +1,5 @@
-# Forward-auth with Envoy (ext_authz over HTTP): what is below /app/ is for people who are signed in, all else on this host is the
-# region's own. README.md says what the headers hold. TLS is left to the listener in front.
+# Forward auth with Envoy (ext_authz over HTTP). Paths under /app/ require sign-in, and all other paths on this host go to Domicile.
+# README.md describes the headers. TLS must be terminated in front of this listener.
 static_resources:
   listeners:
     - name: public
@@ -10,14 +10,14 @@ static_resources:
               typed_config:
                 "@type": type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager
                 stat_prefix: public
-                # Envoy adds who is connected to X-Forwarded-For; else a client would choose its own address. The region believes it from
-                # addresses under trusted_proxies.
+                # Append the peer's address to X-Forwarded-For, so that a client cannot spoof its address. Domicile trusts this header only
+                # from trusted_proxies.
                 use_remote_address: true
                 # X_Auth_User from a client would look like X-Auth-User to the application.
                 common_http_protocol_options: {headers_with_underscores_action: REJECT_REQUEST}
                 http_filters:
-                  # What a client claims goes before anybody looks. It cannot be done at the route, which comes after ext_authz and
-                  # would remove our headers too.
+                  # Remove identity headers sent by the client first. Doing this in the route would also remove Domicile's headers, because
+                  # routing comes after ext_authz.
                   - name: envoy.filters.http.header_mutation
                     typed_config:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.header_mutation.v3.HeaderMutation
@@ -37,13 +37,13 @@ static_resources:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthz
                       transport_api_version: V3
                       failure_mode_allow: false
-                      # A node that cannot know is no refusal: 503, where Envoy would say 403.
+                      # If Domicile cannot check the session, respond with 503 instead of Envoy's default 403.
                       status_on_error: {code: ServiceUnavailable}
-                      # The cookie decides alone, so nothing else is sent.
+                      # Only the cookie is needed, so no other header is sent.
                       allowed_headers: {patterns: [{exact: cookie}]}
                       http_service:
                         server_uri: {uri: "http://127.0.0.1:8080", cluster: domicile, timeout: 2s}
-                        # The path of the request comes behind ours; it only says where to go back to after signing in.
+                        # Envoy appends the request's path to this prefix. It is used only as the return URL after sign-in.
                         path_prefix: /auth/verify
                         authorization_response:
                           allowed_upstream_headers:
@@ -67,7 +67,7 @@ static_resources:
                         - match: {prefix: /app/}
                           route: {cluster: app}
                         - match: {prefix: /}
-                          route: {cluster: domicile, timeout: 0s} # none: the region has its own, and by default event streams and snapshots would be cut after 15 s
+                          route: {cluster: domicile, timeout: 0s} # Domicile has its own timeouts; the default of 15 s would cut off event streams and snapshots
                           typed_per_filter_config:
                             envoy.filters.http.ext_authz:
                               "@type": type.googleapis.com/envoy.extensions.filters.http.ext_authz.v3.ExtAuthzPerRoute
@@ -75,7 +75,7 @@ static_resources:
   clusters:
     - name: domicile
       type: STATIC
-      # Envoy has to end idle connections before the region does, after eleven minutes; by default it would keep them for an hour.
+      # Envoy must close idle connections before Domicile does, which is after eleven minutes. Envoy's default is one hour.
       typed_extension_protocol_options:
         envoy.extensions.upstreams.http.v3.HttpProtocolOptions:
           "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions

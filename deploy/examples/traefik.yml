@@ -1,5 +1,5 @@
-# Forward-auth with Traefik 3.4 or later, as a dynamic configuration file: what is below /app/ is for people who are signed in,
-# all else on this host is the region's own. README.md says what the headers hold.
+# Forward auth with Traefik 3.4 or later, as a dynamic configuration file. Paths under /app/ require sign-in, and all other paths on this
+# host go to Domicile. README.md describes the headers.
 http:
   routers:
     domicile:
@@ -9,12 +9,12 @@ http:
     app:
       rule: Host(`us.example.com`) && PathPrefix(`/app/`)
       service: app
-      middlewares: [no-identity, sign-in, verify] # in this order: what a client claims goes before anybody looks
+      middlewares: [no-identity, sign-in, verify] # keep this order, so that the client's identity headers are removed first
       tls: {}
 
   middlewares:
-    # An empty value removes a header. Traefik hands headers with underscores on, and many frameworks read X_Auth_User as
-    # X-Auth-User; so both spellings go.
+    # An empty value removes a header. Both spellings are removed, because Traefik forwards headers with underscores, and many frameworks
+    # read X_Auth_User as X-Auth-User.
     no-identity:
       headers:
         customRequestHeaders:
@@ -37,7 +37,7 @@ http:
           X_Auth_Phone: ""
           X_Auth_Phone_Verified: ""
 
-    # Nobody is signed in: the answer of /auth/start, a redirect, in place of the 401.
+    # If the user is not signed in, replace the 401 with the redirect from /auth/start.
     sign-in:
       errors:
         status: ["401"]

@@ -1,22 +1,22 @@
-"""Prints the events that a webhook brings: WEBHOOK_SECRET=whsec_… python3 webhook.py 9000"""
+"""Prints the events that a webhook delivers: WEBHOOK_SECRET=whsec_… python3 webhook.py 9000"""
 import base64, hashlib, hmac, http.server, json, os, sys, time
-from datetime import datetime  # of Python 3.11 or later, which reads the times of events
+from datetime import datetime  # parsing event times requires Python 3.11 or later
 
 KEY = base64.b64decode(os.environ["WEBHOOK_SECRET"].removeprefix("whsec_"))
-taken = set()  # webhook-ids; keep those of the last days, with what the events changed
-newest = {}  # by person: the time of the newest event with their record
+taken = set()  # webhook IDs; in production, store those of the last few days with the changes they caused
+newest = {}  # the time of the newest event for each user ID
 
 
 def genuine(headers, body):
-    """The signature is over the bytes of the body, as they came: JSON that was read and written again has others."""
+    """Verifies the signature. It covers the raw body, so do not parse and re-encode the JSON first."""
     id, at = headers.get("webhook-id", ""), headers.get("webhook-timestamp", "")
     right = base64.b64encode(hmac.digest(KEY, f"{id}.{at}.".encode() + body, hashlib.sha256)).decode()
-    given = headers.get("webhook-signature", "").split()  # two while a secret is rotated
+    given = headers.get("webhook-signature", "").split()  # two during secret rotation
     return any(hmac.compare_digest("v1," + right, one) for one in given) and abs(time.time() - int(at)) < 300
 
 
 def outdated(event):
-    """Whether a newer record of the person is here already: what ends somebody's access may come before its turn."""
+    """Reports whether a newer event for the user has arrived. Events that revoke access can be delivered early."""
     if not event["type"].startswith("user."):
         return False
     person, at = event["user"]["id"], datetime.fromisoformat(event["time"])

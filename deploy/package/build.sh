@@ -1,6 +1,7 @@
 #!/bin/bash
-# Makes a Debian package and an archive of the binary, the unit, its user, the example configuration, the manual and the licences.
-# The same commit and the same Go release give the same bytes. Called by `make package`, which says ARCH (as Go names it), BIN and OUT.
+# Builds a Debian package and an archive with the binary, the systemd unit and its user, the example configuration, the manual and the
+# licenses. The output is reproducible for a given commit and Go release. `make package` calls this script, and sets ARCH (a GOARCH value),
+# BIN and OUT.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ -n "${SOURCE_DATE_EPOCH:-}" ] || SOURCE_DATE_EPOCH=$(test -e .git && git -c safe.directory='*' log -1 --format=%ct || stat -c %Y internal/release/release.go)
@@ -11,7 +12,7 @@ umask 022
 
 version=$(sed -n 's/^const number = "v\(.*\)"$/\1/p' internal/release/release.go)
 deploy/package/parts.sh ./cmd/domicile "$BIN" "v$version" "$stage/parts"
-# What precedes a release sorts before it, by the time of the commit.
+# Development versions sort before their release, in order of commit time.
 [ "$version" = "${version%-dev}" ] || version=${version%-dev}~dev$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
 
 tree() {
@@ -41,8 +42,8 @@ Depends: adduser, ca-certificates
 Section: net
 Priority: optional
 Description: directory sync (SCIM 2.0) and enterprise sign-in (OpenID Connect)
- One node of a hosting region: a Raft cluster of equal nodes, without a database
- beside it. Installing starts nothing: a node needs its region's keys first, see
+ One node of a hosting region, which is a Raft cluster that needs no external
+ database. Installing does not start the node, which first needs its keys. See
  /usr/share/doc/domicile/docs/operations.md.
 CONTROL
 dpkg-deb --root-owner-group -Zgzip --build "$deb" "$OUT/domicile_${version}_$ARCH.deb" >/dev/null

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Installs, upgrades and removes the package of `make package` in a scratch root, and runs the installed binary away from the
-# source. Root or not: dpkg only sees the scratch root, and the package's scripts touch no user and no service there.
+# Installs, upgrades and removes the package from `make package` in a temporary root, and runs the installed binary outside the source tree.
+# It is safe to run as root: dpkg sees only the temporary root, where the package's scripts change no user or service.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ "$(id -u)" = 0 ] || exec unshare --map-root-user "$0" "$@"
@@ -14,16 +14,16 @@ touch "$root/var/lib/dpkg/status"
 fail() { echo "package: $*" >&2; exit 1; }
 dpkg_in() { dpkg --root="$root" --force-script-chrootless --force-depends --log=/dev/null "$@" >"$root/said" 2>&1 || { cat "$root/said"; fail "dpkg $*"; }; }
 commit=$(git -c safe.directory='*' rev-parse HEAD)
-runs() { (cd / && env -i "$1" --version | grep -q "^domicile version v.*(commit $commit") || fail "$1 does not run, or does not tell its commit"; }
+runs() { (cd / && env -i "$1" --version | grep -q "^domicile version v.*(commit $commit") || fail "$1 does not run, or does not report its commit"; }
 
-# credits PREFIX: every module that the binary itself names is in the list of parts, in the index, and has its licence.
+# credits PREFIX checks that every module in the binary is in the SBOM and the copyright file, and has its license text.
 credits() {
     local doc=$1/share/doc/domicile modules module file
     modules=$(go version -m "$1/bin/domicile" | awk '$1 == "dep" { print $2 "@" $3 }' | sort)
     jq -r '.components[] | select(.type == "library" and .name != "std") | "\(.name)@\(.version)"' "$doc/sbom.cdx.json" | sort |
-        diff - <(echo "$modules") || fail "the list of parts in $doc is not the binary's"
+        diff - <(echo "$modules") || fail "the SBOM in $doc does not match the binary"
     for module in $modules; do
-        grep -qF "$module: " "$doc/copyright" && compgen -G "$doc/licenses/${module%@*}/[LC]*" >/dev/null || fail "$doc has no licence of $module"
+        grep -qF "$module: " "$doc/copyright" && compgen -G "$doc/licenses/${module%@*}/[LC]*" >/dev/null || fail "$doc has no license for $module"
     done
     for file in std/{LICENSE,PATENTS} data/{unicode,public-suffix-list}.txt github.com/{coreos/go-oidc/v3/NOTICE,go-jose/go-jose/v4/json/LICENSE}; do
         [ -s "$doc/licenses/$file" ] || fail "$doc has no licenses/$file"
@@ -31,28 +31,28 @@ credits() {
     [[ $modules != *ugorji* ]] || fail "the binary was built without the tag nomsgpack"
 }
 
-git -c safe.directory='*' archive HEAD internal/release/archive.txt | tar -xO | grep -q "^$commit" || fail "an archive of the source does not tell its commit"
+git -c safe.directory='*' archive HEAD internal/release/archive.txt | tar -xO | grep -q "^$commit" || fail "an archive of the source does not report its commit"
 
 before=$(sha256sum "$deb" "$archive")
 make --silent package >/dev/null
-[ "$before" = "$(sha256sum "$deb" "$archive")" ] || fail "built again, the bytes differ"
+[ "$before" = "$(sha256sum "$deb" "$archive")" ] || fail "the build is not reproducible"
 
 dpkg_in --install "$deb"
 runs "$root/usr/bin/domicile"
 credits "$root/usr"
 for path in etc/domicile/domicile.yaml usr/lib/systemd/system/domicile.service usr/lib/sysusers.d/domicile.conf usr/share/doc/domicile/docs/operations.md; do
-    [ -f "$root/$path" ] || fail "there is no /$path"
+    [ -f "$root/$path" ] || fail "/$path is missing"
 done
-! find "$root/usr" -name '*.key' -o -name keyring.json | grep . || fail "it holds keys"
+! find "$root/usr" -name '*.key' -o -name keyring.json | grep . || fail "the package contains keys"
 echo "# mine" >>"$root/etc/domicile/domicile.yaml"
 touch "$root/etc/domicile/keyring.json"
 dpkg_in --install "$deb"
 grep -q "^# mine" "$root/etc/domicile/domicile.yaml" || fail "the upgrade replaced the configuration"
 dpkg_in --remove domicile
-[ ! -e "$root/usr/bin/domicile" ] || fail "the binary stays when the package is removed"
-grep -q "^# mine" "$root/etc/domicile/domicile.yaml" || fail "removing took the configuration away"
+[ ! -e "$root/usr/bin/domicile" ] || fail "removing the package left the binary"
+grep -q "^# mine" "$root/etc/domicile/domicile.yaml" || fail "removing the package deleted the configuration"
 dpkg_in --purge domicile
-[ -e "$root/etc/domicile/keyring.json" ] || fail "purging took the keys away"
+[ -e "$root/etc/domicile/keyring.json" ] || fail "purging deleted the keys"
 [ ! -e "$root/etc/domicile/domicile.yaml" ] || fail "purging left the configuration"
 
 mkdir "$root/local"
@@ -61,7 +61,7 @@ runs "$root/local/bin/domicile"
 credits "$root/local"
 grep -q "^ExecStart=/usr/local/bin/domicile " "$root/local/lib/systemd/system/domicile.service" || fail "the archive's unit starts another binary"
 
-# A program of made-up modules, from a module proxy that is a directory: only the one with an open licence passes.
+# Build a program from fake modules, served by a file-based module proxy. Only the module with an open source license may pass.
 parts=$PWD/deploy/package/parts.sh
 PATH=$(go env GOROOT)/bin:$PATH
 export GOPROXY=file://$root/proxy GOMODCACHE=$root/modules GOSUMDB=off GOFLAGS="${GOFLAGS:-} -modcacherw"
@@ -86,9 +86,9 @@ for name in open bare closed; do
 done
 cd program
 said=$(go build -mod=mod 2>&1) || fail "$said"
-! "$parts" . program v1.0.0 out 2>"$root/said" || fail "modules without a licence pass"
-diff - <(grep '^parts: ' "$root/said") <<SAID || fail "other modules are refused than those without a licence: $(cat "$root/said")"
-parts: example.test/bare has no licence file
-parts: example.test/closed has a licence that is not accepted: unknown
+! "$parts" . program v1.0.0 out 2>"$root/said" || fail "modules without a license were accepted"
+diff - <(grep '^parts: ' "$root/said") <<SAID || fail "the wrong modules were rejected: $(cat "$root/said")"
+parts: example.test/bare has no license file
+parts: example.test/closed has a license that is not accepted: unknown
 SAID
-echo "package: installs, upgrades and removes cleanly, and carries its licences"
+echo "package: installs, upgrades and removes cleanly, and includes its licenses"

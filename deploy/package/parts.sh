@@ -1,6 +1,6 @@
 #!/bin/bash
-# parts.sh PACKAGE BINARY VERSION OUT writes what a binary is built from into the directory OUT: sbom.cdx.json lists the parts,
-# licenses/ has their licences and notices, and copyright is the index. It fails for a module without an accepted licence.
+# parts.sh PACKAGE BINARY VERSION OUT writes a binary's bill of materials to the directory OUT: sbom.cdx.json lists the components,
+# licenses/ has their licenses and notices, and copyright is the index. It fails if a module has no accepted license.
 # Run it where PACKAGE was built, with the same GOFLAGS and GOARCH.
 set -euo pipefail
 export LC_ALL=C
@@ -9,7 +9,7 @@ package=$1 binary=$2 version=$3 out=$4
 here=$(cd "$(dirname "$0")" && pwd)
 go=${GO:-go}
 
-# What these ask for is met by shipping their text and saying where the source is. Read another one before you add it.
+# These licenses only require shipping their text and saying where the source is. Read any other license before you add it.
 accepted='["Apache-2.0", "BSD-2-Clause", "BSD-3-Clause", "ISC", "MIT", "MPL-2.0"]'
 
 release=v1.10.0
@@ -21,12 +21,12 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 goroot=$("$go" env GOROOT)
 
-# Its warnings are only shown if it fails: it always warns that it cannot download our own module.
+# The tool's warnings are shown only if it fails, because it always warns that it cannot download our own module.
 PATH=$goroot/bin:$PATH "$tools/cyclonedx-gomod" bin -json -std -licenses -assert-licenses -noserial -notimestamp \
     -version "$version" -output "$work/found.json" "$binary" 2>"$work/said" || { cat "$work/said" >&2; exit 1; }
 
-# The tool names licences, but copies none. Code that a module took from others has its licence further down, so every directory
-# counts from a package that is built in up to its module.
+# The tool identifies licenses, but does not copy them. Third-party code inside a module has its license in a subdirectory, so search every
+# directory from each linked package up to its module root.
 "$go" list -deps -f "{{if .Standard}}std|$goroot|{{.Dir}}{{else if not .Module.Main}}{{.Module.Path}}|{{.Module.Dir}}|{{.Dir}}{{end}}" "$package" |
     while IFS='|' read -r module top dir; do
         while [[ $dir == "$top"* ]]; do
@@ -42,7 +42,7 @@ while IFS='|' read -r module top dir; do
 done <"$work/directories"
 install -D -m 644 -t "$out/licenses/data" "$here"/data/*.txt
 
-# The tool does not know the data inside of modules. Its own hashes depend on the machine that builds.
+# Add the data sets inside modules, which the tool does not detect. Remove the tool's own hashes, which depend on the build machine.
 (cd "$out/licenses" && find . -type f -exec sha256sum {} +) | sort |
     awk 'NR == FNR { ids[$1] = $2; next } $1 in ids { gsub(/^\.\/|\/[^\/]*$/, "", $2); printf "{\"%s\": \"%s\"}\n", $2, ids[$1] }' \
         "$here/corrections.txt" - >"$work/corrected"
@@ -57,16 +57,16 @@ jq -r --argjson accepted "$accepted" '.components[] | select(.type == "library")
 while read -r module others; do
     texts=("$out/licenses/$module"/*@(licen[cs]e|copying)*)
     if [ ${#texts[@]} = 0 ]; then
-        echo "parts: $module has no licence file"
+        echo "parts: $module has no license file"
     elif [ -n "$others" ]; then
-        echo "parts: $module has a licence that is not accepted: $others"
+        echo "parts: $module has a license that is not accepted: $others"
     fi
 done <"$work/modules" >"$work/refused"
 [ ! -s "$work/refused" ] || { cat "$work/said" "$work/refused" >&2; exit 1; }
 
 cat >"$out/copyright" <<TEXT
-Domicile $version contains these works of others. "std" is Go's runtime and standard library.
-Their licences and notices are in licenses/. sbom.cdx.json lists them in the CycloneDX format.
+Domicile $version contains the following third-party software. "std" is Go's runtime and standard library.
+Their licenses and notices are in licenses/. sbom.cdx.json lists them in the CycloneDX format.
 To get the source of a module, run: go mod download -json MODULE@VERSION
 
 TEXT

@@ -1,4 +1,4 @@
-# Several clusters in one region. Cluster a is healthy, and must neither hide the trouble of b nor raise an alert.
+# Several clusters in one region. Cluster a is healthy, and must neither hide the problems of b nor raise an alert.
 rule_files: [rules.yaml]
 evaluation_interval: 1m
 tests:
@@ -24,10 +24,10 @@ tests:
       - {series: 'domicile_cluster_info{region="us", instance="b-2", cluster_id="b"}', values: "1 1 stale"}
     alert_rule_test:
       - {eval_time: 3m, alertname: DomicileNoLeader, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: b},
-          exp_annotations: {summary: "Region us (cluster b) has no leader, so it takes no writes.",
+          exp_annotations: {summary: "Region us (cluster b) has no leader, so it cannot accept writes.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#no-leader"}}]}
       - {eval_time: 3m, alertname: DomicileMajorityNotReady, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: b},
-          exp_annotations: {summary: "Most nodes of region us (cluster b) serve nobody.",
+          exp_annotations: {summary: "Most nodes of region us (cluster b) are not ready to serve requests.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready"}}]}
       - {eval_time: 15m, alertname: DomicileNodeLags}
       - {eval_time: 15m, alertname: DomicileVoterMissing}
@@ -47,7 +47,7 @@ tests:
       - {series: 'domicile_cluster_has_leader{region="us", instance="us-0", cluster="other", namespace="b"}', values: "1x3"}
     alert_rule_test:
       - {eval_time: 2m, alertname: DomicileNoLeader, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: b},
-          exp_annotations: {summary: "Region us (cluster b) has no leader, so it takes no writes.",
+          exp_annotations: {summary: "Region us (cluster b) has no leader, so it cannot accept writes.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#no-leader"}}]}
 
   - name: a cluster can no longer be scraped
@@ -60,7 +60,7 @@ tests:
     alert_rule_test:
       - {eval_time: 6m, alertname: DomicileNothingScraped}
       - {eval_time: 20m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: b},
-          exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: the targets of a cluster are gone
@@ -75,7 +75,7 @@ tests:
     alert_rule_test:
       - {eval_time: 6m, alertname: DomicileNothingScraped}
       - {eval_time: 20m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: b},
-          exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: three targets whose nodes have not started raise tickets, and no page
@@ -96,7 +96,7 @@ tests:
         expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="DomicileNodeDown", severity="ticket"}', value: 3}]
 
-  - name: a cluster that is too old to report its id goes down beside a healthy one
+  - name: a cluster that is too old to report its ID goes down beside a healthy one
     interval: 1m
     input_series:
       - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x12"}
@@ -108,7 +108,7 @@ tests:
       - {series: 'up{job="domicile", region="us", instance="b-3"}', values: "0x12"}
     alert_rule_test:
       - {eval_time: 12m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "No node of region us can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node of region us can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a cluster that shrinks and then gets a name, or another name, has not vanished
@@ -129,7 +129,7 @@ tests:
     alert_rule_test:
       - {eval_time: 20m, alertname: DomicileNothingScraped}
 
-  - name: a cluster vanishes while a restored copy reports the same id
+  - name: a cluster vanishes while a restored copy reports the same ID
     interval: 1m
     input_series:
       - {series: 'up{job="domicile", region="us", instance="us-0", namespace="real"}', values: "1 1 stale"}
@@ -138,7 +138,7 @@ tests:
       - {series: 'domicile_cluster_info{region="us", instance="us-0", namespace="drill", cluster_id="a", domicile_cluster="drill"}', values: "1x12"}
     alert_rule_test:
       - {eval_time: 12m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: a},
-          exp_annotations: {summary: "No node of region us (cluster a) can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node of region us (cluster a) can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a cluster of one node was never scraped, and the scrape job names it
@@ -149,10 +149,10 @@ tests:
       - {series: 'up{job="domicile", region="us", instance="b-1", domicile_cluster="second"}', values: "0x6"}
     alert_rule_test:
       - {eval_time: 6m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: second},
-          exp_annotations: {summary: "No node of region us (cluster second) can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node of region us (cluster second) can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: a new node that has not started is no cluster
+  - name: a new node that has not started does not count as a cluster
     interval: 1m
     input_series:
       - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x12"}
@@ -163,10 +163,10 @@ tests:
     alert_rule_test:
       - {eval_time: 12m, alertname: DomicileNothingScraped}
       - {eval_time: 12m, alertname: DomicileVoterMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us, domicile_cluster: a},
-          exp_annotations: {summary: "Region us has 1 voters, fewer than nodes that are scraped.",
+          exp_annotations: {summary: "Region us has 1 voters, fewer than the number of scraped nodes.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: the first upgraded node is no cluster
+  - name: the first upgraded node does not count as a cluster
     interval: 1m
     input_series:
       - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x3"}
@@ -193,5 +193,5 @@ tests:
       - {series: 'domicile_cluster_info{region="us", instance="x", cluster_id="b"}', values: "_ _ 1 1 stale"}
     alert_rule_test:
       - {eval_time: 12m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us, domicile_cluster: b},
-          exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node of region us (cluster b) can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}

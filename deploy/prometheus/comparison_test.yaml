@@ -1,4 +1,4 @@
-# The daily comparison. Rules are evaluated seldom, so that days pass quickly.
+# The daily comparison. Rules are evaluated rarely, so that days pass quickly.
 rule_files: [rules.yaml]
 evaluation_interval: 1h
 tests:

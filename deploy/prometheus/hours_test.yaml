@@ -1,4 +1,4 @@
-# Alerts that take hours. Region eu comes close, and must raise none.
+# Alerts that take hours. Region eu stays just below the thresholds, and must raise none.
 rule_files: [rules.yaml]
 evaluation_interval: 5m
 tests:
@@ -13,11 +13,11 @@ tests:
     alert_rule_test:
       - {eval_time: 2h55m, alertname: DomicileBackupMissing}
       - {eval_time: 3h5m, alertname: DomicileBackupMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Region us had no backup for three hours, or none at all.",
+          exp_annotations: {summary: "Region us has had no backup in the past three hours.",
             runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule"}}]}
       - {eval_time: 2h55m, alertname: DomicileBackupNotProven}
       - {eval_time: 3h5m, alertname: DomicileBackupNotProven, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Region us has not proven a scheduled backup for three hours.",
+          exp_annotations: {summary: "Region us has not verified a scheduled backup in the past three hours.",
             runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule"}}]}
 
   - name: an hourly job fails every time
@@ -27,5 +27,5 @@ tests:
     alert_rule_test:
       - {eval_time: 90m, alertname: DomicileDutyFails}
       - {eval_time: 150m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: secret reminders},
-          exp_annotations: {summary: 'The leader of region us fails at its job "secret reminders"; its log says why.',
+          exp_annotations: {summary: 'The leader of region us keeps failing to run the job "secret reminders". See its log for the cause.',
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}

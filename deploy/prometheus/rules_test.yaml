@@ -1,4 +1,4 @@
-# What the rules are for, and what they are not for: promtool test rules deploy/prometheus/*_test.yaml
+# Tests when each alert fires and when it does not: promtool test rules deploy/prometheus/*_test.yaml
 rule_files: [rules.yaml]
 evaluation_interval: 30s
 tests:
@@ -22,7 +22,7 @@ tests:
         alertname: DomicileNodeDown
         exp_alerts:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: us-1}
-            exp_annotations: {summary: "us-1 is down; the next loss of three stops the writes of the region.",
+            exp_annotations: {summary: "us-1 is down. In a three-node cluster, losing another node stops writes.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#a-node-stays-down"}
 
   - name: two of three nodes are dead
@@ -38,13 +38,13 @@ tests:
         alertname: DomicileNoLeader
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "Region us has no leader, so it takes no writes.",
+            exp_annotations: {summary: "Region us has no leader, so it cannot accept writes.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#no-leader"}
       - eval_time: 10m
         alertname: DomicileMajorityNotReady
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "Most nodes of region us serve nobody.",
+            exp_annotations: {summary: "Most nodes of region us are not ready to serve requests.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready"}
 
   - name: nothing can be scraped
@@ -57,10 +57,10 @@ tests:
         alertname: DomicileNothingScraped
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "No node of region us can be scraped, so nobody knows how it is.",
+            exp_annotations: {summary: "No node of region us can be scraped, so its health is unknown.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}
 
-  - name: a small disk with room, and one without; memory
+  - name: a small disk with free space, a nearly full disk, and nearly full memory
     interval: 30s
     input_series:
       - {series: 'domicile_storage_disk_free_bytes{region="us", instance="room"}', values: "1073741824x40"} # of 2 GiB
@@ -78,13 +78,13 @@ tests:
         alertname: DomicileDiskNearlyFull
         exp_alerts:
           - exp_labels: {severity: page, region: us, instance: full}
-            exp_annotations: {summary: "full has 256MiB of disk left; writes stop at half of that or later.",
+            exp_annotations: {summary: "full has 256MiB of disk space left, less than twice the threshold at which writes stop.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}
       - eval_time: 15m
         alertname: DomicileMemoryNearlyFull
         exp_alerts:
           - exp_labels: {severity: ticket, job: domicile, region: us, instance: full}
-            exp_annotations: {summary: "full uses 960MiB of memory, over 80 % of what it may; beyond it the system ends the node.",
+            exp_annotations: {summary: "full uses 960MiB of memory, over 80% of its limit. At the limit, the system kills the process.",
               runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}
 
   - name: a move that was interrupted
@@ -97,10 +97,10 @@ tests:
         alertname: DomicileOrganizationFrozen
         exp_alerts:
           - exp_labels: {severity: page, region: us}
-            exp_annotations: {summary: "An organization in region us takes no writes or sign-ins, because its move was not finished.",
+            exp_annotations: {summary: "An organization in region us accepts no writes or sign-ins because its move has not finished.",
               runbook_url: "file:///usr/share/doc/domicile/docs/move.md#if-a-move-is-interrupted"}
 
-  - name: a restored region that nobody has called the real one
+  - name: a restored region that is still in quiet mode
     interval: 30s
     input_series:
       - {series: 'domicile_cluster_quiet{region="us", instance="us-1"}', values: "1x60"}
@@ -110,16 +110,16 @@ tests:
         alertname: DomicileQuiet
         exp_alerts:
           - exp_labels: {severity: ticket, region: us}
-            exp_annotations: {summary: "Region us was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end.",
+            exp_annotations: {summary: "Region us is in quiet mode after a restore, and sends no emails, webhooks or logouts. If it is the production region, run domicile quiet end.",
               runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#quiet-mode"}
 
-  # From here on, what is in region us or on node us-1 is in trouble. Region eu and node us-2 come close, and must raise no alert.
+  # In the following tests, region us and node us-1 have problems. Region eu and node us-2 stay just below the thresholds.
   - name: the scrape job is missing
     interval: 1m
     alert_rule_test:
       - {eval_time: 4m, alertname: DomicileNothingScraped}
       - {eval_time: 6m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, job: domicile},
-          exp_annotations: {summary: "No node can be scraped, so nobody knows how it is.",
+          exp_annotations: {summary: "No node can be scraped, so its health is unknown.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: a new node does not catch up; an eighth one needs no vote
@@ -143,14 +143,14 @@ tests:
     alert_rule_test:
       - {eval_time: 9m, alertname: DomicileVoterMissing}
       - {eval_time: 11m, alertname: DomicileVoterMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Region us has 2 voters, fewer than nodes that are scraped.",
+          exp_annotations: {summary: "Region us has 2 voters, fewer than the number of scraped nodes.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 9m, alertname: DomicileLearnerStuck}
       - {eval_time: 11m, alertname: DomicileLearnerStuck, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A node of region us does not catch up, so it gets no vote.",
+          exp_annotations: {summary: "A node of region us is not catching up, so it cannot become a voter.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: a node stands still; one of a busy region is half a minute behind
+  - name: a node is stuck; a node of a busy region is half a minute behind
     interval: 1m
     input_series:
       - {series: 'domicile_cluster_seq{region="us", instance="leader"}', values: "5000+600x15"}
@@ -162,7 +162,7 @@ tests:
           exp_annotations: {summary: "A node of region us is more than a minute of writes behind.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: 2 % are slow or fail, against 0.5 %
+  - name: 2% of requests are slow or fail, compared with 0.5%
     interval: 1m
     input_series:
       - {series: 'domicile_cluster_propose_seconds_bucket{region="us", le="0.5"}', values: "0+980x15"}
@@ -193,7 +193,7 @@ tests:
           exp_annotations: {summary: "2% of the requests in region us fail.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: trouble with sign-ins
+  - name: sign-in problems
     interval: 1m
     input_series:
       - {series: 'domicile_signins_total{region="us", outcome="internal"}', values: "0x4 1x70"}
@@ -211,20 +211,20 @@ tests:
       - {series: 'domicile_oidc_client_secret_expires_in_seconds{region="eu", connection="c1"}', values: "1296000x10"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileSignInFault, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references.",
+          exp_annotations: {summary: "Sign-ins in region us failed with an internal error. See the log for their references.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 30m, alertname: DomicileSignInFault}
       - {eval_time: 45m, alertname: DomicileSignInFault, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "Sign-ins in region us failed on our side; the log has their references.",
+          exp_annotations: {summary: "Sign-ins in region us failed with an internal error. See the log for their references.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileClientSecretRefused, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An identity provider refuses our client secret; the log of region us names the connection.",
+          exp_annotations: {summary: "An identity provider rejects the client secret. The log of region us names the connection.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileProviderMoved, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An identity provider of region us says that its endpoints are on other hosts now; client secrets go there. See domicile provider list.",
+          exp_annotations: {summary: "An identity provider of region us has moved its endpoints to other hosts, which now receive client secrets. See domicile provider list.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicilePreviousSecretUsed, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An identity provider takes the previous client secret only; the log of region us names the connection.",
+          exp_annotations: {summary: "An identity provider accepts only the previous client secret. The log of region us names the connection.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileClientSecretExpires, exp_alerts: [{exp_labels: {severity: ticket, region: us, connection: c1},
           exp_annotations: {summary: "The client secret of connection c1 in region us expires in 13d 0h 0m 0s.",
@@ -239,10 +239,10 @@ tests:
       - {series: 'domicile_duty_runs_total{region="eu", duty="backup", outcome="ok"}', values: "1+1x15"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileDutyFails, exp_alerts: [{exp_labels: {severity: ticket, region: us, duty: backup},
-          exp_annotations: {summary: 'The leader of region us fails at its job "backup"; its log says why.',
+          exp_annotations: {summary: 'The leader of region us keeps failing to run the job "backup". See its log for the cause.',
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: mails, logouts and webhooks wait
+  - name: emails, logouts and webhooks are pending
     interval: 1m
     input_series:
       - {series: 'domicile_errand_oldest_seconds{region="us", kind="logout"}', values: "660x15"}
@@ -259,27 +259,27 @@ tests:
       - {series: 'domicile_errands_total{region="eu", kind="logout", outcome="delivered"}', values: "0x4 1x70"}
     alert_rule_test:
       - {eval_time: 10m, alertname: DomicileLogoutsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An application of region us has not taken a logout for 11m 0s; the leader's log names it.",
+          exp_annotations: {summary: "An application of region us has not accepted a logout for 11m 0s. The leader's log names it.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 9m, alertname: DomicileErrandsPileUp}
       - {eval_time: 11m, alertname: DomicileErrandsPileUp, exp_alerts: [{exp_labels: {severity: ticket, region: us, kind: logout},
-          exp_annotations: {summary: "10001 outbox messages (logout) of region us wait; from 100,000 on the oldest are dropped.",
+          exp_annotations: {summary: "10001 outbox messages (logout) of region us are pending. At 100,000, the oldest are dropped.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileWebhookRefuses, exp_alerts: [{exp_labels: {severity: ticket, region: us, webhook: w1},
-          exp_annotations: {summary: "Webhook w1 of region us has refused its next event for 16m 0s; domicile webhook get shows its answers.",
+          exp_annotations: {summary: "Webhook w1 of region us has been rejecting its next event for 16m 0s. Run domicile webhook get to see its responses.",
             runbook_url: "file:///usr/share/doc/domicile/docs/events.md#webhooks"}}]}
       - {eval_time: 10m, alertname: DomicileMailsFail, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "The mail server of region us takes no mails; the leader's log says why.",
+          exp_annotations: {summary: "The mail server of region us is not accepting emails. See the leader's log for the cause.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileMailsRefused, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "The mail server of region us refuses an address; the leader's log names the organization.",
+          exp_annotations: {summary: "The mail server of region us rejected an address. The leader's log names the organization.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 10m, alertname: DomicileDomainLost, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "An organization of region us lost a domain, so people in it cannot be led to their identity provider.",
+          exp_annotations: {summary: "An organization of region us lost a domain, so users in that domain are no longer redirected to their identity provider.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  # In us the mail server is down. In eu it rejects one address, and defers another mail once, while an application is down too.
-  - name: mails wait for the mail server, not for a rejected address
+  # In us the mail server is down. In eu it rejects one address, and defers another email once, while an application is down too.
+  - name: emails wait for the mail server, not for a rejected address
     interval: 2m
     input_series:
       - {series: 'domicile_errand_oldest_seconds{region="us", kind="domain_lost"}', values: "0+120x160"}
@@ -291,23 +291,23 @@ tests:
     alert_rule_test:
       - {eval_time: 3h58m, alertname: DomicileMailsWait}
       - {eval_time: 4h4m, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A mail of region us has been waiting for 4h 4m 0s; after two days it is dropped.",
+          exp_annotations: {summary: "An email of region us has been waiting for 4h 4m 0s. It is dropped after two days.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 5h, alertname: DomicileMailsWait, exp_alerts: [{exp_labels: {severity: ticket, region: us},
-          exp_annotations: {summary: "A mail of region us has been waiting for 5h 0m 0s; after two days it is dropped.",
+          exp_annotations: {summary: "An email of region us has been waiting for 5h 0m 0s. It is dropped after two days.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: four leaders, against the three of a rolling restart
+  - name: four leader changes, compared with three in a rolling restart
     interval: 45s
     input_series:
       - {series: 'domicile_cluster_leader_changes_total{instance="us-1"}', values: "1x9 5x10"}
       - {series: 'domicile_cluster_leader_changes_total{instance="us-2"}', values: "1x9 4x10"}
     alert_rule_test:
       - {eval_time: 12m, alertname: DomicileLeaderUnstable, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 saw 4 leaders in ten minutes: network, disk, or starved of CPU.",
+          exp_annotations: {summary: "us-1 saw 4 leader changes in ten minutes. Check the network, disks and CPU.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
-  - name: trouble on one node
+  - name: problems on one node
     interval: 1m
     input_series:
       - {series: 'domicile_cluster_ready{instance="us-1"}', values: "0x10"}
@@ -326,29 +326,29 @@ tests:
       - {series: 'domicile_cluster_clock_offset_seconds{instance="us-2"}', values: "0.9x10"}
     alert_rule_test:
       - {eval_time: 8m, alertname: DomicileNodeNotReady, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 serves nobody; its /readyz says why.",
+          exp_annotations: {summary: "us-1 is not ready to serve requests. See its /readyz for the cause.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready"}}]}
       - {eval_time: 8m, alertname: DomicileDiskHangs, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The disk of us-1 hangs for seconds.",
+          exp_annotations: {summary: "The disk of us-1 is stalling for seconds at a time.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicileDiskStalled, exp_alerts: [{exp_labels: {severity: page, instance: us-1},
-          exp_annotations: {summary: "us-1 gave up on its disk.",
+          exp_annotations: {summary: "us-1 has stopped using its disk because the disk stalled.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75"}}]}
       - {eval_time: 8m, alertname: DomicileQueueFull, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "us-1 refused writes: more came than the region takes.",
+          exp_annotations: {summary: "us-1 rejected writes because the write queue is full.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicilePeersRefused, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "Somebody knocks at us-1 with a certificate of another region, cluster or node.",
+          exp_annotations: {summary: "A peer is trying to connect to us-1 with a certificate of another region, cluster or node.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicileLogLinesLost, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The program that reads the log of us-1 is too slow, and lines are lost.",
+          exp_annotations: {summary: "The program that reads the log of us-1 is too slow, so lines are being dropped.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
       - {eval_time: 8m, alertname: DomicileClockSkew, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The clock of us-1 and the leader's differ by 2s.",
+          exp_annotations: {summary: "The clock of us-1 differs from the leader's by 2s.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#clock-skew"}}]}
       - {eval_time: 15m, alertname: DomicileQueueFull}
 
-  - name: certificates end
+  - name: certificates expire
     interval: 1m
     input_series:
       - {series: 'domicile_cluster_certificate_expiry_timestamp_seconds{instance="us-1"}', values: "2505600"}
@@ -357,10 +357,10 @@ tests:
       - {series: 'domicile_public_certificate_expiry_timestamp_seconds{instance="us-2"}', values: "691200"}
     alert_rule_test:
       - {eval_time: 0m, alertname: DomicileCertificateEnds, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The certificate of us-1 ends in 29d 0h 0m 0s.",
+          exp_annotations: {summary: "The certificate of us-1 expires in 29d 0h 0m 0s.",
             runbook_url: "file:///usr/share/doc/domicile/docs/operations.md#renew-a-node-certificate"}}]}
       - {eval_time: 0m, alertname: DomicilePublicCertificateEnds, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
-          exp_annotations: {summary: "The public certificate of us-1 ends in 6d 0h 0m 0s; a negative time is since when browsers refuse it.",
+          exp_annotations: {summary: "The public certificate of us-1 expires in 6d 0h 0m 0s. A negative value means that it has expired and browsers reject it.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#alerts"}}]}
 
   - name: backups are blocked, first for one reason and then for the other; a short outage of the bucket
@@ -372,10 +372,10 @@ tests:
     alert_rule_test:
       - {eval_time: 4m, alertname: DomicileBackupBlocked}
       - {eval_time: 6m, alertname: DomicileBackupBlocked, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "Region us neither takes nor deletes backups, and may have been started empty after a loss of all disks.",
+          exp_annotations: {summary: "Region us has stopped creating and deleting backups. It may have been started empty after all disks were lost.",
             runbook_url: "file:///usr/share/doc/domicile/docs/backup.md#after-all-disks-are-lost"}}]}
 
-  - name: all disks fill up, which pages at once; one full follower does not
+  - name: all disks fill up, which pages immediately; one full follower does not
     interval: 30s
     input_series:
       - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-1"}', values: "200 200 99x7"}
@@ -391,10 +391,10 @@ tests:
     alert_rule_test:
       - {eval_time: 30s, alertname: DomicileDisksFull}
       - {eval_time: 1m, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "Region us refuses writes, because its disks are full.",
+          exp_annotations: {summary: "Region us rejects writes because its disks are full.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
 
-  - name: the leader is full, and the node that has room does not take over
+  - name: the leader is full, and the node that has free space does not take over
     interval: 30s
     input_series:
       - {series: 'domicile_storage_disk_free_bytes{region="us", instance="us-1"}', values: "99x9"}
@@ -405,7 +405,7 @@ tests:
       - {series: 'domicile_cluster_is_leader{region="us", instance="us-2"}', values: "0x9"}
     alert_rule_test:
       - {eval_time: 1m, alertname: DomicileDisksFull, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "Region us refuses writes, because its disks are full.",
+          exp_annotations: {summary: "Region us rejects writes because its disks are full.",
             runbook_url: "file:///usr/share/doc/domicile/docs/monitoring.md#disk-full"}}]}
 
   - name: a full leader that is scraped once before it hands over does not page
@@ -439,7 +439,7 @@ tests:
     alert_rule_test:
       - {eval_time: 0s, alertname: DomicileNodeExcluded}
       - {eval_time: 30s, alertname: DomicileNodeExcluded, exp_alerts: [{exp_labels: {severity: page, region: us, instance: us-1, state: excluded},
-          exp_annotations: {summary: "us-1 holds other data than the majority, and serves nothing until it is replaced.",
+          exp_annotations: {summary: "us-1 has data that differs from the majority, and serves no requests until it is replaced.",
             runbook_url: "file:///usr/share/doc/domicile/docs/divergence.md#replace-an-excluded-node"}}]}
       - {eval_time: 30s, alertname: DomicileDataDisputed}
       - {eval_time: 1m, alertname: DomicileDataDisputed, exp_alerts: [{exp_labels: {severity: page, region: us},

@@ -1,12 +1,12 @@
 # Alerting rules. They expect the scrape job "domicile" with the label "region". docs/monitoring.md explains each alert.
-# severity: page needs attention at once, ticket can wait until morning.
+# severity: page needs immediate attention, ticket can wait until morning.
 #
 # A region may have several clusters. The first two rules find each node's cluster, and the alerts of that group join the result to get
 # the label domicile_cluster. The labels cluster and namespace, if they exist, are those of Kubernetes, where pod names can repeat.
 groups:
   - name: domicile-region
     rules:
-      # The scrape job's label comes first, then the id that the node reports. A node that is down keeps its last cluster.
+      # The scrape job's label comes first, then the ID that the node reports. A node that is down keeps its last cluster.
       - record: domicile:known_node
         expr: >-
           topk by (cluster, namespace, region, instance) (1, group by (cluster, namespace, region, instance, domicile_cluster) (
@@ -17,7 +17,7 @@ groups:
               domicile:known_node or on (cluster, namespace, region, instance) last_over_time(domicile:known_node[1d])
             ) and on (cluster, namespace, region, instance) up{job="domicile"}))
       # Other nodes are older than v0.13, or were never scraped. They belong to the region's only known cluster, unless there are
-      # three more targets than that has members. Otherwise they form a cluster without a name.
+      # three more targets than that cluster has nodes. Otherwise they form a cluster without a name.
       - record: domicile:node
         expr: >-
           domicile:known_node
@@ -31,14 +31,14 @@ groups:
           or on (cluster, namespace, region, instance) group by (cluster, namespace, region, instance) (up{job="domicile"})
           or on (cluster, namespace, region, instance) group by (cluster, namespace, region, instance) ({__name__=~"domicile_.+"})
       - alert: DomicileNoLeader
-        # Each node says whether it knows a leader, so the leader itself need not be scraped.
+        # Each node reports whether it knows a leader, so the leader itself need not be scraped.
         expr: >-
           max by (region, domicile_cluster) (domicile_cluster_has_leader
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 0
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} has no leader, so it takes no writes.
+          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} has no leader, so it cannot accept writes.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#no-leader
       - alert: DomicileMajorityNotReady
         expr: >-
@@ -47,12 +47,12 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: Most nodes of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} serve nobody.
+          summary: Most nodes of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} are not ready to serve requests.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready
       - alert: DomicileNothingScraped
         # The first part leaves out new targets: they have no cluster, were never up, and other nodes of the region are up.
         # The second part is for a cluster whose targets are gone, as on Kubernetes when it has no pods. It leaves out a cluster's
-        # former name, which one of its nodes had with the id that it still reports. The id alone would also match a restored copy.
+        # former name, which one of its nodes had with the ID that it still reports. The ID alone would also match a restored copy.
         expr: >-
           max by (region, domicile_cluster) (up{job="domicile"}
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 0
@@ -69,11 +69,11 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: No node{{ with $labels.region }} of region {{ . }}{{ end }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} can be scraped, so nobody knows how it is.
+          summary: No node{{ with $labels.region }} of region {{ . }}{{ end }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} can be scraped, so its health is unknown.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDisksFull
-        # There is no "for", so that this pages at once when all disks are full. A full leader hands over within seconds if any node
-        # has room, so it counts only if it was also a full leader a minute ago.
+        # There is no "for", so that this pages immediately when all disks are full. A full leader steps down within seconds if any node
+        # has space, so it counts only if it was also a full leader a minute ago.
         expr: >-
           min by (region, domicile_cluster) ((domicile_storage_disk_free_bytes < bool domicile_storage_disk_limit_bytes)
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
@@ -83,7 +83,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
         labels: {severity: page}
         annotations:
-          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} refuses writes, because its disks are full.
+          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} rejects writes because its disks are full.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#disk-full
       - alert: DomicileDataDisputed
         # This state and the next one also occur for a moment while a slow voter has not responded.
@@ -126,7 +126,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: Region {{ $labels.region }} was restored and sends no mails, webhooks and logouts. If it is the real one, run domicile quiet end.
+          summary: Region {{ $labels.region }} is in quiet mode after a restore, and sends no emails, webhooks or logouts. If it is the production region, run domicile quiet end.
           runbook_url: file:///usr/share/doc/domicile/docs/backup.md#quiet-mode
       - alert: DomicileOrganizationFrozen
         expr: >-
@@ -135,10 +135,10 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: An organization in region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} takes no writes or sign-ins, because its move was not finished.
+          summary: An organization in region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} accepts no writes or sign-ins because its move has not finished.
           runbook_url: file:///usr/share/doc/domicile/docs/move.md#if-a-move-is-interrupted
       - alert: DomicileVoterMissing
-        # At most seven nodes have votes; from the eighth on they stay learners.
+        # A cluster has at most seven voters. Additional nodes stay learners.
         expr: >-
           max by (region, domicile_cluster) (domicile_cluster_voters
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)
@@ -147,7 +147,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: Region {{ $labels.region }} has {{ $value }} voters, fewer than nodes that are scraped.
+          summary: Region {{ $labels.region }} has {{ $value }} voters, fewer than the number of scraped nodes.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileLearnerStuck
         expr: >-
@@ -158,7 +158,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: A node of region {{ $labels.region }} does not catch up, so it gets no vote.
+          summary: A node of region {{ $labels.region }} is not catching up, so it cannot become a voter.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileNodeLags
         expr: >-
@@ -180,7 +180,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: Region {{ $labels.region }} had no backup for three hours, or none at all.
+          summary: Region {{ $labels.region }} has had no backup in the past three hours.
           runbook_url: file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule
       - alert: DomicileBackupNotProven
         expr: >-
@@ -189,7 +189,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: Region {{ $labels.region }} has not proven a scheduled backup for three hours.
+          summary: Region {{ $labels.region }} has not verified a scheduled backup in the past three hours.
           runbook_url: file:///usr/share/doc/domicile/docs/backup.md#back-up-by-schedule
       - alert: DomicileBackupBlocked
         expr: >-
@@ -198,7 +198,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} neither takes nor deletes backups, and may have been started empty after a loss of all disks.
+          summary: Region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} has stopped creating and deleting backups. It may have been started empty after all disks were lost.
           runbook_url: file:///usr/share/doc/domicile/docs/backup.md#after-all-disks-are-lost
       - alert: DomicileSlowWrites
         expr: >-
@@ -228,7 +228,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:
-          summary: Sign-ins in region {{ $labels.region }} failed on our side; the log has their references.
+          summary: Sign-ins in region {{ $labels.region }} failed with an internal error. See the log for their references.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileProviderMoved
         expr: >-
@@ -236,7 +236,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:
-          summary: An identity provider of region {{ $labels.region }} says that its endpoints are on other hosts now; client secrets go there. See domicile provider list.
+          summary: An identity provider of region {{ $labels.region }} has moved its endpoints to other hosts, which now receive client secrets. See domicile provider list.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileClientSecretRefused
         expr: >-
@@ -244,10 +244,10 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:
-          summary: An identity provider refuses our client secret; the log of region {{ $labels.region }} names the connection.
+          summary: An identity provider rejects the client secret. The log of region {{ $labels.region }} names the connection.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDutyFails
-        # The second half is for jobs that run too seldom to fail three times in half an hour.
+        # The second half is for jobs that run too rarely to fail three times in half an hour.
         expr: >-
           round(sum by (region, domicile_cluster, duty) (increase(domicile_duty_runs_total{outcome="failed"}[30m])
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node)) > 2
@@ -257,7 +257,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0)
         labels: {severity: ticket}
         annotations:
-          summary: The leader of region {{ $labels.region }} fails at its job "{{ $labels.duty }}"; its log says why.
+          summary: The leader of region {{ $labels.region }} keeps failing to run the job "{{ $labels.duty }}". See its log for the cause.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileLogoutsWait
         expr: >-
@@ -265,10 +265,10 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 600
         labels: {severity: ticket}
         annotations:
-          summary: An application of region {{ $labels.region }} has not taken a logout for {{ $value | humanizeDuration }}; the leader's log names it.
+          summary: An application of region {{ $labels.region }} has not accepted a logout for {{ $value | humanizeDuration }}. The leader's log names it.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileMailsWait
-        # A mail to a rejected address also waits, for two days. So the mail server must have kept failing during the fourth hour.
+        # An email to a rejected address also waits, for two days. So the mail server must have kept failing during the fourth hour.
         expr: >-
           max by (region, domicile_cluster) (domicile_errand_oldest_seconds{kind!="logout"}
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 3 * 3600
@@ -277,7 +277,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: A mail of region {{ $labels.region }} has been waiting for {{ $value | humanizeDuration }}; after two days it is dropped.
+          summary: An email of region {{ $labels.region }} has been waiting for {{ $value | humanizeDuration }}. It is dropped after two days.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileWebhookRefuses
         expr: >-
@@ -285,7 +285,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 900
         labels: {severity: ticket}
         annotations:
-          summary: Webhook {{ $labels.webhook }} of region {{ $labels.region }} has refused its next event for {{ $value | humanizeDuration }}; domicile webhook get shows its answers.
+          summary: Webhook {{ $labels.webhook }} of region {{ $labels.region }} has been rejecting its next event for {{ $value | humanizeDuration }}. Run domicile webhook get to see its responses.
           runbook_url: file:///usr/share/doc/domicile/docs/events.md#webhooks
       - alert: DomicileErrandsPileUp
         expr: >-
@@ -294,7 +294,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} outbox messages ({{ $labels.kind }}) of region {{ $labels.region }} wait; from 100,000 on the oldest are dropped."
+          summary: "{{ $value }} outbox messages ({{ $labels.kind }}) of region {{ $labels.region }} are pending. At 100,000, the oldest are dropped."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileMailsFail
         expr: >-
@@ -302,7 +302,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 3
         labels: {severity: ticket}
         annotations:
-          summary: The mail server of region {{ $labels.region }} takes no mails; the leader's log says why.
+          summary: The mail server of region {{ $labels.region }} is not accepting emails. See the leader's log for the cause.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileMailsRefused
         expr: >-
@@ -310,7 +310,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:
-          summary: The mail server of region {{ $labels.region }} refuses an address; the leader's log names the organization.
+          summary: The mail server of region {{ $labels.region }} rejected an address. The leader's log names the organization.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDomainLost
         expr: >-
@@ -318,7 +318,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:
-          summary: An organization of region {{ $labels.region }} lost a domain, so people in it cannot be led to their identity provider.
+          summary: An organization of region {{ $labels.region }} lost a domain, so users in that domain are no longer redirected to their identity provider.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileClientSecretExpires
         expr: >-
@@ -334,7 +334,7 @@ groups:
             * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 0
         labels: {severity: ticket}
         annotations:
-          summary: An identity provider takes the previous client secret only; the log of region {{ $labels.region }} names the connection.
+          summary: An identity provider accepts only the previous client secret. The log of region {{ $labels.region }} names the connection.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
 
   - name: domicile-node
@@ -344,41 +344,41 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} is down; the next loss of three stops the writes of the region."
+          summary: "{{ $labels.instance }} is down. In a three-node cluster, losing another node stops writes."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#a-node-stays-down
       - alert: DomicileNodeNotReady
         expr: domicile_cluster_ready == 0
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} serves nobody; its /readyz says why."
+          summary: "{{ $labels.instance }} is not ready to serve requests. See its /readyz for the cause."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#why-a-node-is-not-ready
       - alert: DomicileNodeExcluded
         expr: domicile_cluster_divergence{state="excluded"} == 1
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} holds other data than the majority, and serves nothing until it is replaced."
+          summary: "{{ $labels.instance }} has data that differs from the majority, and serves no requests until it is replaced."
           runbook_url: file:///usr/share/doc/domicile/docs/divergence.md#replace-an-excluded-node
       - alert: DomicileLeaderUnstable
         # increase extrapolates: without round, the three changes of a rolling restart count as a little more than three.
         expr: round(increase(domicile_cluster_leader_changes_total[10m])) > 3
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} saw {{ $value }} leaders in ten minutes: network, disk, or starved of CPU."
+          summary: "{{ $labels.instance }} saw {{ $value }} leader changes in ten minutes. Check the network, disks and CPU."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDiskNearlyFull
         expr: domicile_storage_disk_free_bytes < 2 * domicile_storage_disk_limit_bytes
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left; writes stop at half of that or later."
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left, less than twice the threshold at which writes stop."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#disk-full
       - alert: DomicileMemoryNearlyFull
         expr: process_resident_memory_bytes{job="domicile"} > 0.8 * (domicile_memory_limit_bytes > 0)
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, over 80 % of what it may; beyond it the system ends the node."
+          summary: "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, over 80% of its limit. At the limit, the system kills the process."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileSlowDisk
         expr: histogram_quantile(0.99, sum by (cluster, namespace, region, instance, le) (rate(domicile_storage_append_seconds_bucket[5m]))) > 0.05
@@ -391,48 +391,48 @@ groups:
         expr: increase(domicile_storage_slow_calls_total[10m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: The disk of {{ $labels.instance }} hangs for seconds.
+          summary: The disk of {{ $labels.instance }} is stalling for seconds at a time.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileDiskStalled
         expr: increase(domicile_storage_stalls_total[1h]) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} gave up on its disk."
+          summary: "{{ $labels.instance }} has stopped using its disk because the disk stalled."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#the-node-exits-with-status-75
       - alert: DomicileQueueFull
         expr: increase(domicile_cluster_queue_full_total[5m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} refused writes: more came than the region takes."
+          summary: "{{ $labels.instance }} rejected writes because the write queue is full."
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileClockSkew
         expr: abs(domicile_cluster_clock_offset_seconds) > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: The clock of {{ $labels.instance }} and the leader's differ by {{ $value | humanizeDuration }}.
+          summary: The clock of {{ $labels.instance }} differs from the leader's by {{ $value | humanizeDuration }}.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#clock-skew
       - alert: DomicileCertificateEnds
         expr: domicile_cluster_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           runbook_url: file:///usr/share/doc/domicile/docs/operations.md#renew-a-node-certificate
       - alert: DomicilePublicCertificateEnds
         expr: domicile_public_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: The public certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}; a negative time is since when browsers refuse it.
+          summary: The public certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. A negative value means that it has expired and browsers reject it.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicilePeersRefused
         expr: increase(domicile_cluster_refused_peers_total[10m]) > 5
         labels: {severity: ticket}
         annotations:
-          summary: Somebody knocks at {{ $labels.instance }} with a certificate of another region, cluster or node.
+          summary: A peer is trying to connect to {{ $labels.instance }} with a certificate of another region, cluster or node.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts
       - alert: DomicileLogLinesLost
         expr: increase(domicile_log_lines_dropped_total[5m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: The program that reads the log of {{ $labels.instance }} is too slow, and lines are lost.
+          summary: The program that reads the log of {{ $labels.instance }} is too slow, so lines are being dropped.
           runbook_url: file:///usr/share/doc/domicile/docs/monitoring.md#alerts

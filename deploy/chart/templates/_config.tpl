@@ -13,7 +13,7 @@ tls_key_file: "{{ if .Values.tlsSecret }}/etc/domicile/public.key{{ end }}"
 peer:
   listen: 0.0.0.0:7946
   advertise: ${NODE}.{{ $peers }}
-  # Founders are the first addresses in alphabetical order, so later pods only ever join.
+  # The first addresses in alphabetical order bootstrap the cluster, so later pods only join it.
   bootstrap_expect: 3
   seeds:
     {{- range until 3 }}

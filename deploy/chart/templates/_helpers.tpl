@@ -1,4 +1,4 @@
-{{/* The labels of a component, given as (list $ "node"). They select, too, so they carry no version. */}}
+{{/* The labels of a component, given as (list $ "node"). They are also selectors, so they include no version. */}}
 {{- define "domicile.labels" -}}
 app.kubernetes.io/name: domicile
 app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
@@ -18,14 +18,14 @@ labels:
 {{ .Values.keysSecret | default (printf "%s-keys" .Release.Name) }}
 {{- end }}
 
-{{/* The host name under which the world knows the region. */}}
+{{/* The region's public host name. */}}
 {{- define "domicile.host" -}}
 {{- range .Values.config.regions }}
 {{- if eq .id $.Values.config.region }}{{ (urlParse .url).hostname }}{{ end }}
 {{- end }}
 {{- end }}
 
-{{/* The labels of a pod, given as (list $ COMPONENT). The chart's own win, because they select. */}}
+{{/* The labels of a pod, given as (list $ COMPONENT). The chart's labels take precedence, because they are selectors. */}}
 {{- define "domicile.podLabels" -}}
 {{ merge (include "domicile.labels" . | fromYaml) ((first .).Values.podLabels | default dict) | toYaml }}
 {{- end }}

@@ -18,7 +18,7 @@ that: Helm often drops it, and then it looks like a value that is missing.
 securityContext: {{ toJson $context }}
 {{- end }}
 
-{{/* What all pods have in common. */}}
+{{/* Fields shared by all pods. */}}
 {{- define "domicile.pod" -}}
 enableServiceLinks: false
 {{ include "domicile.securityContext" (list . "podSecurityContext" `{
@@ -31,7 +31,7 @@ enableServiceLinks: false
 {{- end }}
 {{- end }}
 
-{{/* What all containers have in common. */}}
+{{/* Fields shared by all containers. */}}
 {{- define "domicile.container" -}}
 image: {{ .Values.image | quote }}
 terminationMessagePolicy: FallbackToLogsOnError
@@ -77,7 +77,7 @@ initContainers: {{ toJson . }}
 {{- end }}
 {{- end }}
 
-{{/* The variables after NODE. */}}
+{{/* The environment variables that follow NODE. */}}
 {{- define "domicile.nodeEnv" -}}
 {{- $own := false }}
 {{- range .Values.extraEnv }}{{ $own = or $own (eq .name "GOMEMLIMIT") }}{{ end }}
@@ -105,7 +105,7 @@ initContainers: {{ toJson . }}
 {{- define "domicile.nodeVolumes" -}}
 - name: etc
   projected:
-    # 0440: a node refuses keys that everybody can read.
+    # 0440: a node rejects world-readable key files.
     defaultMode: 288
     sources:
       - {{ include "domicile.configFile" . | indent 8 | trim }}
@@ -117,7 +117,7 @@ initContainers: {{ toJson . }}
             {{- if not .Values.config.keyring_command }}
             - {key: keyring.json, path: keyring.json}
             {{- end }}
-      # All seven, so that scaling changes no pod.
+      # The certificates of all seven possible nodes are mounted, so that scaling changes no pod.
       {{- range until 7 }}
       {{- $node := printf "%s-%d" $.Release.Name . }}
       - secret:

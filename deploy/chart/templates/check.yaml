@@ -5,7 +5,7 @@ kind: Job
 metadata:
   {{- include "domicile.metadata" (list . "check") | nindent 2 }}
   annotations:
-    # It runs before the hook that removes members, and never keeps a rollback from starting.
+    # This hook runs before the one that removes nodes, and never blocks a rollback.
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "-2"
     helm.sh/hook-delete-policy: before-hook-creation

@@ -5,7 +5,7 @@
 {{- if lookup "v1" "Secret" .Release.Namespace $secret | dig "data" "ca.key" "" }}
 {{- fail (printf "the Secret %s holds ca.key, which must stay outside of the cluster" $secret) }}
 {{- end }}
-# The chart's pods have their own copy. This one is for pods of yours, such as one that verifies backups.
+# The chart's pods have their own copy. This ConfigMap is for your own pods, such as one that verifies backups.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -19,7 +19,7 @@ spec:
     - ports: [{port: 7946}]
       from:
         - podSelector: {{ $nodes }}
-        # A restore asks the seeds whether they still run with data.
+        # A restore checks whether any seed is still running with data.
         - podSelector:
             matchLabels:
               {{- include "domicile.labels" (list . "restore") | nindent 14 }}

@@ -12,7 +12,7 @@
 {{- end }}
 {{- $absent := list }}
 {{- range without $others $restore.survivor }}{{ $absent = append $absent (printf "data-%s" .) }}{{ end }}
-{{- /* This refuses early, before any pod stops. The Job checks again, because neither a rollback nor Argo CD runs a lookup. */}}
+{{- /* This check fails early, before any pod stops. The Job checks again, because neither a rollback nor Argo CD runs a lookup. */}}
 {{- range $absent }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace . }}
 {{- fail (printf "the claim %s still exists, and its data could continue the old region beside the restored one" .) }}
@@ -47,7 +47,7 @@ rules:
     verbs: [get]
     resourceNames: {{ toJson $absent }}
 ---
-# The Job runs with the nodes' service account, which may be what opens the backup location or the key ring.
+# The Job uses the nodes' service account, which may be needed to access the backup location or the keyring.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -58,7 +58,7 @@ subjects:
     name: {{ .Values.serviceAccountName | default "default" | quote }}
     namespace: {{ quote .Release.Namespace }}
 ---
-# This is no hook: Helm would wait for the claim first, and most claims are bound only when a pod uses them.
+# This Job is not a hook: Helm would wait for the claim first, and most claims are bound only when a pod uses them.
 apiVersion: batch/v1
 kind: Job
 metadata:

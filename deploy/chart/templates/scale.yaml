@@ -1,4 +1,4 @@
-{{- /* The job finds out what to do when it runs, not when it is rendered: a rollback runs the hook of an old revision. */}}
+{{- /* The Job decides what to do when it runs, not when it is rendered, because a rollback runs the hook of an old revision. */}}
 {{- define "domicile.scaleRights" -}}
 {{ include "domicile.metadata" (list . "scale") }}
 annotations:
@@ -20,12 +20,12 @@ rules:
     resources: [statefulsets]
     verbs: [get]
     resourceNames: [{{ quote .Release.Name }}]
-  # This claim has the note of the region's size.
+  # The region's size is recorded on this claim.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, patch]
     resourceNames: [data-{{ .Release.Name }}-0]
-  # Never the volumes of the first three nodes.
+  # The volumes of the first three nodes are never deleted.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [delete]
@@ -50,7 +50,7 @@ metadata:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
-  # The command tries again by itself. The job ends before Helm's five minutes do, so that it removes nobody after Helm gave up.
+  # The command retries by itself. The deadline is below Helm's five-minute timeout, so that no node is removed after Helm gives up.
   backoffLimit: 0
   activeDeadlineSeconds: 270
   ttlSecondsAfterFinished: 86400

@@ -23,7 +23,7 @@ metadata:
   {{- include "domicile.metadata" (list . "peers") | nindent 2 }}
 spec:
   clusterIP: None
-  # Nodes have to meet before they are ready.
+  # Nodes must reach each other before they can become ready.
   publishNotReadyAddresses: true
   selector:
     {{- include "domicile.labels" (list . "node") | nindent 4 }}

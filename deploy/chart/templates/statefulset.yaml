@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ .Release.Name }}-peers
-  # The first pod is not ready before the others run.
+  # The first pod cannot become ready until the others are running.
   podManagementPolicy: Parallel
   # Otherwise scaling to 0 would delete the region.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
@@ -47,7 +47,7 @@ spec:
             - {name: public, containerPort: 8443}
             - {name: peer, containerPort: 7946}
             - {name: ops, containerPort: 9080}
-          # The operations port opens when the data is read.
+          # The operations port opens after the data is loaded.
           startupProbe:
             httpGet: {path: /healthz, port: ops}
             periodSeconds: 2
@@ -68,7 +68,7 @@ spec:
       volumes:
         {{- include "domicile.nodeVolumes" . | nindent 8 }}
   volumeClaimTemplates:
-    # domicile member scale knows this name.
+    # domicile member scale depends on this name.
     - metadata: {name: data}
       spec:
         {{- include "domicile.claim" . | nindent 8 }}

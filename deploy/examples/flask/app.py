@@ -1,4 +1,4 @@
-"""A small application with its own users table, whose people sign in through a region. signin.py is all that it needs for that."""
+"""A small application with its own users table, whose users sign in through Domicile. The integration is in signin.py."""
 
 from os import environ
 

@@ -1,4 +1,4 @@
-"""Keeps a copy of a region's or an organization's people, groups, teams and roles in a file; doc.go says how to run it."""
+"""Mirrors the users, groups, teams and roles of a region or an organization to a file. See doc.go for usage."""
 import http.client, json, os, time, urllib.error, urllib.request
 
 API, KEY, FILE = (os.environ["MIRROR_" + name] for name in ("API", "KEY", "FILE"))
@@ -11,7 +11,7 @@ def get(path):
 
 
 def apply(rows, event):
-    """Keeps the last event about each person, role, group, team, member and connection, by what it names."""
+    """Stores the latest event for each user, role, group, team, member and connection, keyed by the IDs in the event."""
     kind, _, what = event["type"].rpartition(".")
     group = event.get("group") or event.get("team") or event.get("connection") or {}
     row = "/".join([event["organization"], kind, group.get("id", ""), event.get("user", {}).get("id", "")])
@@ -25,7 +25,7 @@ def apply(rows, event):
 
 
 def follow(mirror):
-    """Returns the mirror with what comes next."""
+    """Fetches the next events, or a snapshot, and returns the updated mirror."""
     if mirror["next"]:
         page = json.loads(get("/events?wait=30&after=" + mirror["next"]))
     else:
