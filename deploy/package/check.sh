@@ -12,7 +12,7 @@ mkdir -p "$root"/var/lib/dpkg/{info,updates,triggers}
 touch "$root/var/lib/dpkg/status"
 
 fail() { echo "package: $*" >&2; exit 1; }
-dpkg_in() { dpkg --root="$root" --force-script-chrootless --force-depends --log=/dev/null "$@" >"$root/said" 2>&1 || { cat "$root/said"; fail "dpkg $*"; }; }
+dpkg_in() { dpkg --root="$root" --force-script-chrootless --force-depends --log=/dev/null "$@" >"$root/output" 2>&1 || { cat "$root/output"; fail "dpkg $*"; }; }
 commit=$(git -c safe.directory='*' rev-parse HEAD)
 runs() { (cd / && env -i "$1" --version | grep -q "^domicile version v.*(commit $commit") || fail "$1 does not run, or does not report its commit"; }
 
@@ -85,10 +85,10 @@ for name in open bare closed; do
     echo "package main; import _ \"$module\"" >"program/$name.go"
 done
 cd program
-said=$(go build -mod=mod 2>&1) || fail "$said"
-! "$parts" . program v1.0.0 out 2>"$root/said" || fail "modules without a license were accepted"
-diff - <(grep '^parts: ' "$root/said") <<SAID || fail "the wrong modules were rejected: $(cat "$root/said")"
+output=$(go build -mod=mod 2>&1) || fail "$output"
+! "$parts" . program v1.0.0 out 2>"$root/output" || fail "modules without a license were accepted"
+diff - <(grep '^parts: ' "$root/output") <<EXPECTED || fail "the wrong modules were rejected: $(cat "$root/output")"
 parts: example.test/bare has no license file
 parts: example.test/closed has a license that is not accepted: unknown
-SAID
+EXPECTED
 echo "package: installs, upgrades and removes cleanly, and includes its licenses"

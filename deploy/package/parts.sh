@@ -23,7 +23,7 @@ goroot=$("$go" env GOROOT)
 
 # The tool's warnings are shown only if it fails, because it always warns that it cannot download our own module.
 PATH=$goroot/bin:$PATH "$tools/cyclonedx-gomod" bin -json -std -licenses -assert-licenses -noserial -notimestamp \
-    -version "$version" -output "$work/found.json" "$binary" 2>"$work/said" || { cat "$work/said" >&2; exit 1; }
+    -version "$version" -output "$work/found.json" "$binary" 2>"$work/stderr" || { cat "$work/stderr" >&2; exit 1; }
 
 # The tool identifies licenses, but does not copy them. Third-party code inside a module has its license in a subdirectory, so search every
 # directory from each linked package up to its module root.
@@ -62,7 +62,7 @@ while read -r module others; do
         echo "parts: $module has a license that is not accepted: $others"
     fi
 done <"$work/modules" >"$work/refused"
-[ ! -s "$work/refused" ] || { cat "$work/said" "$work/refused" >&2; exit 1; }
+[ ! -s "$work/refused" ] || { cat "$work/stderr" "$work/refused" >&2; exit 1; }
 
 cat >"$out/copyright" <<TEXT
 Domicile $version contains the following third-party software. "std" is Go's runtime and standard library.

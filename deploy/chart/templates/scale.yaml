@@ -1,5 +1,5 @@
 {{- /* The Job decides what to do when it runs, not when it is rendered, because a rollback runs the hook of an old revision. */}}
-{{- define "domicile.scaleRights" -}}
+{{- define "domicile.scaleRBAC" -}}
 {{ include "domicile.metadata" (list . "scale") }}
 annotations:
   helm.sh/hook: pre-upgrade,pre-rollback
@@ -9,12 +9,12 @@ annotations:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "domicile.scaleRights" . | nindent 2 }}
+  {{- include "domicile.scaleRBAC" . | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "domicile.scaleRights" . | nindent 2 }}
+  {{- include "domicile.scaleRBAC" . | nindent 2 }}
 rules:
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -37,7 +37,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  {{- include "domicile.scaleRights" . | nindent 2 }}
+  {{- include "domicile.scaleRBAC" . | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name }}-scale}
 subjects:
   - {kind: ServiceAccount, name: {{ .Release.Name }}-scale, namespace: {{ quote .Release.Namespace }}}

@@ -6,8 +6,8 @@ API, KEY, FILE = (os.environ["MIRROR_" + name] for name in ("API", "KEY", "FILE"
 
 def get(path):
     request = urllib.request.Request(API + path, headers={"Authorization": "Bearer " + KEY})
-    with urllib.request.urlopen(request, timeout=60) as answer:
-        return answer.read()
+    with urllib.request.urlopen(request, timeout=60) as response:
+        return response.read()
 
 
 def apply(rows, event):
@@ -49,9 +49,9 @@ while True:
     try:
         mirror = follow(mirror)
         save(mirror)
-    except (OSError, http.client.HTTPException) as problem:
-        print(problem, flush=True)
-        status = problem.code if isinstance(problem, urllib.error.HTTPError) else 0
+    except (OSError, http.client.HTTPException) as error:
+        print(error, flush=True)
+        status = error.code if isinstance(error, urllib.error.HTTPError) else 0
         if status in (404, 410):  # the organization is deleted, or events were missed
             mirror = {"next": ""}
         if status == 404:

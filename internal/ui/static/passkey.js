@@ -7,7 +7,7 @@ const decode = (text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_
 const encode = (buffer) =>
 	btoa(String.fromCharCode(...new Uint8Array(buffer))).replace(/\+/g, "-").replace(/\//g, "_").replace(/=+$/, "");
 
-const withBytes = (options) => ({
+const decodeOptions = (options) => ({
 	...options,
 	challenge: decode(options.challenge),
 	...(options.user && { user: { ...options.user, id: decode(options.user.id) } }),
@@ -16,7 +16,7 @@ const withBytes = (options) => ({
 	}),
 });
 
-const answerOf = (credential) => {
+const encodeCredential = (credential) => {
 	const response = {};
 	for (const part of ["clientDataJSON", "attestationObject", "authenticatorData", "signature", "userHandle"]) {
 		if (credential.response[part]) response[part] = encode(credential.response[part]);
@@ -26,29 +26,29 @@ const answerOf = (credential) => {
 };
 
 // Maps the name of an error to the data attribute that holds its message.
-const faults = { NotAllowedError: "notUsed", InvalidStateError: "thereAlready", SecurityError: "wrongHost" };
+const errorKeys = { NotAllowedError: "notUsed", InvalidStateError: "duplicate", SecurityError: "wrongHost" };
 
 for (const form of document.querySelectorAll("form[data-passkey]")) {
 	const button = form.querySelector("button");
-	const complaint = form.querySelector("[role=alert]");
+	const message = form.querySelector("[role=alert]");
 	if (!window.PublicKeyCredential) {
-		complaint.textContent = complaint.dataset.unknown;
-		complaint.hidden = false;
+		message.textContent = message.dataset.unknown;
+		message.hidden = false;
 		continue;
 	}
 	button.disabled = false;
 	form.addEventListener("submit", async (event) => {
 		event.preventDefault();
 		button.disabled = true;
-		complaint.hidden = true;
+		message.hidden = true;
 		try {
-			const publicKey = withBytes(JSON.parse(form.dataset.options));
+			const publicKey = decodeOptions(JSON.parse(form.dataset.options));
 			const credential = await navigator.credentials[form.dataset.passkey]({ publicKey });
-			form.elements.response.value = answerOf(credential);
+			form.elements.response.value = encodeCredential(credential);
 			form.submit();
 		} catch (error) {
-			complaint.textContent = complaint.dataset[faults[error.name] ?? "other"];
-			complaint.hidden = false;
+			message.textContent = message.dataset[errorKeys[error.name] ?? "other"];
+			message.hidden = false;
 			button.disabled = false;
 		}
 	});
