@@ -68,7 +68,7 @@ race: export CGO_ENABLED := 1
 # raft 1.8.0 reads a node's entry without locking while its address changes (updateLastAppended), so only make test runs that test.
 # The random simulation would take minutes here, so only its scripted tests run.
 race: ## test the concurrent packages with the race detector
-	$(GO) test -race -count=1 -timeout 20m -skip '^(TestSurroundings05_nodesMove|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
+	$(GO) test -race -count=1 -timeout 20m -skip '^(TestMembership_survivesAddressChanges|TestSimulation_randomFaults)$$' ./internal/seal ./internal/telemetry ./fsm/... ./cluster/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
 	$(GO) test -race -count=1 -timeout 20m -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages
 
 .PHONY: lint
