@@ -32,6 +32,11 @@ const defaultGapLimit = 2 * time.Second
 // nemeses returns all faults in the order in which they run. The faults that fill a disk come last, because they move
 // the data to tmpfs, where fsync takes no time.
 func nemeses(kills int) []nemesis {
+	return slices.Concat(failoverNemeses(kills), recoveryNemeses())
+}
+
+// failoverNemeses returns the baseline runs and the faults that force a change of leader.
+func failoverNemeses(kills int) []nemesis {
 	second := time.Second
 	handover := goal{median: 15 * time.Millisecond}
 	return []nemesis{
@@ -102,6 +107,13 @@ func nemeses(kills int) []nemesis {
 		},
 		{name: "leader SIGTERM", goal: handover, limit: defaultGapLimit, trials: 10, short: 5, inject: stopLeader},
 		{name: "rolling SIGTERM", goal: handover, limit: defaultGapLimit, trials: 3, short: 2, inject: restartEachNode},
+	}
+}
+
+// recoveryNemeses returns the faults that affect restores, moves, the mirror, backups, disks or the whole cluster.
+func recoveryNemeses() []nemesis {
+	second := time.Second
+	return []nemesis{
 		{
 			name:   "an organization restored, leader SIGKILL",
 			limit:  defaultGapLimit,

@@ -175,7 +175,16 @@ func New(p Parts) (*Services, error) {
 		Proposer: p.Ledger, Viewer: p.Ledger, Keyring: p.Keyring, Identity: identity, Region: p.Region, HTTP: p.Applications,
 		Resolve: newSessionResolver(s.SignIn), Touch: s.SignIn.Touch, NewID: seal.NewID, Now: p.Now, Registry: p.Registry,
 	})
-	s.HTTP = httpapi.Deps{
+	s.HTTP = s.newHTTPDeps(p, identity, engine, tokens)
+	return s, nil
+}
+
+// newHTTPDeps returns the dependencies of the HTTP handler. It creates the phone service and the rate limiter, which
+// only the handler uses.
+func (s *Services) newHTTPDeps(
+	p Parts, identity state.Identity, engine *scim.Engine, tokens *oauth.Service,
+) httpapi.Deps {
+	return httpapi.Deps{
 		SCIM:    engine,
 		OAuth:   tokens,
 		SignIn:  s.SignIn,
@@ -207,7 +216,6 @@ func New(p Parts) (*Services, error) {
 		TrustForwardedTraces: p.TrustForwardedTraces,
 		Now:                  p.Now,
 	}
-	return s, nil
 }
 
 // newSessionResolver returns the function with which the OpenID provider for applications looks up the signed-in user.
