@@ -53,7 +53,7 @@ var importTable = map[string][]string{
 
 	"authserver": {"fsm/directory", "internal/..."},
 	"mail":       {"fsm/directory", "internal/..."},
-	"text":       {"fsm/directory"},
+	"text":       {"fsm/directory", "internal/message"},
 
 	"cluster": {
 		"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state",
