@@ -173,14 +173,13 @@ func TestRenameUsers_collisions(t *testing.T) {
 	for i := range 7 {
 		l.do("acme", createNamedUser(userID(i), fmt.Sprint("name-", i), "keeper@acme.example"))
 	}
-	users := l.organization("acme").UsersByNamePrefix("name-")
 	r := l.send(l.command("acme", &command.RenameUsers{}))[0]
 	if r.Error == nil || r.Error.Kind != directory.KindConflict || strings.Count(r.Error.Detail, "keeper@") != 5 ||
 		!strings.Contains(r.Error.Detail, "7 names collide") || !strings.Contains(r.Error.Detail, "and 2 more") {
 		t.Errorf("result %+v", r)
 	}
 	n := 0
-	for range users {
+	for range l.organization("acme").UsersByNamePrefix("name-") {
 		n++
 	}
 	if n != 7 {
