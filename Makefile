@@ -8,7 +8,11 @@ COMMIT := $(shell test -e .git && git -c safe.directory='*' rev-parse HEAD 2>/de
 # to keep packages reproducible. nomsgpack removes a gin format that no route uses.
 export CGO_ENABLED := 0
 export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -tags=nomsgpack
-LDFLAGS := -X domicile/internal/release.commit=$(COMMIT)
+# Only debuggers need DWARF; stack traces and profiles do not. Leaving it out shortens the build. make build DEBUG=1 keeps it.
+ifndef DEBUG
+export GOFLAGS += -gcflags=all=-dwarf=false -ldflags=-w
+endif
+LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 # PREFIX is where `make install` installs. DESTDIR is the staging directory for packages.
 PREFIX ?= /usr/local
 DESTDIR ?=
@@ -19,6 +23,8 @@ help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-12s %s\n", $$1, $$2}'
 
 .PHONY: build
+# With less frequent garbage collection, the compiler needs more memory and less time.
+build: export GOGC ?= 300
 build: ## build bin/domicile
 	@mkdir -p bin
 	$(GO) build -ldflags "$(LDFLAGS)" -o $(BIN) ./cmd/domicile
