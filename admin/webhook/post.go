@@ -32,7 +32,7 @@ func Post(
 ) (Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload.Body))
 	if err != nil {
-		return Response{}, errors.New("the query string is malformed")
+		return Response{}, errors.New("invalid webhook URL")
 	}
 	request.Header.Set("Content-Type", "application/json")
 	sign(request.Header, keys, now, payload)

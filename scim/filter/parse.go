@@ -139,7 +139,7 @@ func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, err
 		return n, nil
 	}
 	if p.atEnd() {
-		return nil, p.errorfAt(opened, "unterminated key in %q", p.text[opened:opened+1])
+		return nil, p.errorfAt(opened, "%q is not closed", p.text[opened:opened+1])
 	}
 	return nil, p.errorf("expected %q or a logical operator (and, or), but found %s", string(closing),
 		schema.Quote(p.text[p.pos:]))

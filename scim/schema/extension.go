@@ -390,7 +390,7 @@ func (f *fieldReader) getString(name string) string {
 func (f *fieldReader) getBool(name string) bool {
 	flag, ok := f.o[name].(bool)
 	if !ok && f.o[name] != nil {
-		f.setTypeError(name, "only active (true) or deactivated (false) users")
+		f.setTypeError(name, "true or false")
 	}
 	return flag
 }

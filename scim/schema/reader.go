@@ -283,7 +283,7 @@ func describeType(t Type) string {
 	case TypeComplex:
 		return "an object"
 	case TypeBoolean:
-		return "only active (true) or deactivated (false) users"
+		return "true or false"
 	case TypeInteger:
 		return "an integer"
 	case TypeDecimal:
