@@ -177,7 +177,7 @@ func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
 		return nil
 	})
 	f.wantSignInRefused("alice@acme.example", ReasonAlgorithmChanged)
-	if !strings.Contains(f.logs.String(), "was not noted") {
+	if !strings.Contains(f.logs.String(), "failed to record the offered signing algorithm") {
 		t.Errorf("logs %s", f.logs)
 	}
 	f.BeforeApply(nil)

@@ -20,7 +20,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	f.putConnection("a newer secret", flowSecret)
 	f.mustSignIn("alice@acme.example")
 	if f.counterValue(previous) != 1 || !strings.Contains(f.logs.String(), `"connection":"connection"`) ||
-		strings.Contains(f.logs.String(), "secret\"") {
+		strings.Contains(f.logs.String(), flowSecret) || strings.Contains(f.logs.String(), "a newer secret") {
 		t.Errorf("counted %v, logs %s", f.counterValue(previous), f.logs)
 	}
 	if n := f.provider.Count(oidctest.EndpointToken); n != 2 {

@@ -30,7 +30,7 @@ func TestToError(t *testing.T) {
 		},
 		"limit": {
 			&patch.LimitError{What: "operations", Limit: 7},
-			scim.Error{Status: 413, Detail: "a PATCH may hold at most 7 operations"},
+			scim.Error{Status: 413, Detail: "a PATCH request can contain at most 7 operations"},
 		},
 		"invalid": {
 			directory.Errorf(directory.KindInvalid, "f", "d"), scim.Error{Status: 400, ScimType: "invalidValue", Detail: "d"},

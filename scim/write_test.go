@@ -363,7 +363,7 @@ func TestConditions(t *testing.T) {
 	}
 	_, err = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{IfMatch: `W/"0"`})
 	if scimErr := wantError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail,
-		`it is at version `+r.ETag+`, and If-Match wants W/"0"`) {
+		`it is at version `+r.ETag+`, but If-Match specifies W/"0"`) {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 	_, err = w.Delete(t.Context(), w.actor, scim.Users, "nobody", scim.Conditions{IfMatch: "*"})

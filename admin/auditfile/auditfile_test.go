@@ -78,13 +78,13 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 	forged := r[0].Redact("ann@acme.example")
 	forged.Changes[0].Old = "bob@acme.example"
 	for want, rows := range map[string][]*directory.AuditRow{
-		"<nil>":              {erased, r[1], r[2], r[3]},
-		"1.0 has changed":    {forged, r[1], r[2]},
-		"has changed":        newChain("somebody"),
-		"1.0 is gone":        r[1:],
-		"3.0 is gone":        r[:2],
-		"9.0 was put in":     {{Seq: 9}, r[0], r[1], r[2]},
-		"1.0 is there twice": {{Seq: 1}, r[0], r[1], r[2]},
+		"<nil>":             {erased, r[1], r[2], r[3]},
+		"1.0 has changed":   {forged, r[1], r[2]},
+		"has changed":       newChain("somebody"),
+		"1.0 is missing":    r[1:],
+		"3.0 is missing":    r[:2],
+		"9.0 was inserted":  {{Seq: 9}, r[0], r[1], r[2]},
+		"1.0 appears twice": {{Seq: 1}, r[0], r[1], r[2]},
 	} {
 		if err := mustVerify(t, rows...).VerifyContinuity(earlier, time.Now()); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -26,7 +26,7 @@ func TestProbe(t *testing.T) {
 	newFixture(location).run(t)
 	other := newFixture(location)
 	other.Identity.Cluster = "c2"
-	if err := other.Probe(t.Context()); err == nil || !strings.Contains(err.Error(), "a place of its own") {
+	if err := other.Probe(t.Context()); err == nil || !strings.Contains(err.Error(), "a separate backup location") {
 		t.Errorf("the location of another cluster: %v", err)
 	}
 }

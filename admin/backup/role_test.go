@@ -139,10 +139,10 @@ func TestRole_errorsExplainCause(t *testing.T) {
 		},
 		envTokenFile + " is set":        {Container, map[string]string{envTokenFile: token, envRelativeURI: "/task"}, false},
 		envRelativeURI + " must be a p": {Container, nil, false},
-		"both name the endpoint":        {Container, map[string]string{envFullURI: i.URL}, false},
+		"both specify the endpoint":     {Container, map[string]string{envFullURI: i.URL}, false},
 		envFullURI + " is set":          {Instance, map[string]string{envFullURI: i.URL, envContainerToken: "token"}, false},
 		"403 Forbidden":                 {Container, map[string]string{envRelativeURI: "/task"}, true},
-		"has no keys":                   {Container, map[string]string{envRelativeURI: "/nothing"}, true},
+		"contains no access keys":       {Container, map[string]string{envRelativeURI: "/nothing"}, true},
 	} {
 		setEnv(t, test.env)
 		i.requests.Store(0)

@@ -189,7 +189,8 @@ func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
 	for _, other := range []seal.Identity{{Region: "us", Cluster: "c1"}, {Region: "eu", Cluster: "c2"}} {
 		w := newFixture(location)
 		w.Identity = other
-		if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a place of its own") || w.taken != 0 {
+		if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a separate backup location") ||
+			w.taken != 0 {
 			t.Errorf("%v: %v, %d taken", other, err, w.taken)
 		}
 	}

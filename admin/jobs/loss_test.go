@@ -41,7 +41,7 @@ func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 		to, _, text := w.render(message)
 		if len(to) != 3 ||
 			!strings.Contains(text, "Cause: the group site-a was renamed to Standort A, which the filter site-* excludes") ||
-			!strings.Contains(text, "12 of 12 people of The acme have lost") {
+			!strings.Contains(text, "12 of 12 people in The acme have lost") {
 			t.Errorf("to %v:\n%s", to, text)
 		}
 	}

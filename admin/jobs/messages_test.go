@@ -80,7 +80,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{directory.MessageDirectorySync, "", "returned", owner, []string{"did not approve it"}},
 		{directory.MessageDirectorySync, "", "approved", owner, []string{"You can now enable it"}},
 		{directory.MessageDirectorySync, "", "active", owner, []string{"can now send"}},
-		{directory.MessageSuspended, "", "", owner, []string{"Everybody was signed out"}},
+		{directory.MessageSuspended, "", "", owner, []string{"All users were signed out"}},
 		{directory.MessageSuspended, "", "resumed", owner, []string{"lifted the suspension"}},
 		{directory.MessageSecret, "idp", "2026-12-01T12:00:00Z", owner, []string{
 			"with https://idp.example expires on Dec 1, 2026, 12:00 PM UTC."}},
@@ -97,7 +97,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 				"Changed: New passkey\n"},
 		},
 		{directory.MessageConnection, "idp", "client_secret, disabled", owner, []string{
-			"to https://idp.example", "Changed: Client secret, Disabled\n"}},
+			"and https://idp.example was changed", "Changed: Client secret, Disabled\n"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmOffered, owner, []string{
 			"A sign-in to The acme was refused", "accept the new algorithm"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmMoved, owner, []string{
@@ -122,7 +122,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 			continue
 		}
 		for _, want := range append(tc.want, "Hello,\n", "\nWhen: Nov 22, 2026, 12:00 PM UTC\n",
-			"You received this mail because ") {
+			"You received this email because ") {
 			if !strings.Contains(text, want) {
 				t.Errorf("%s %s lacks %q:\n%s", kindName(e), tc.detail, want, text)
 			}
@@ -165,7 +165,7 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 		t.Fatalf("unexpected emails: %+v", emails)
 	}
 	for _, want := range []string{
-		"no longer sign in with ann@else.example", "tell the owner of The acme", "used to sign in to The acme",
+		"no longer sign in with ann@else.example", "contact the owner of The acme", "used to sign in to The acme",
 	} {
 		if text := emails[0].String() + emails[0].Why; !strings.Contains(text, want) {
 			t.Errorf("the email does not contain %q:\n%s", want, text)
@@ -207,7 +207,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 			if l.Button.URL != tc.want[l.To] {
 				t.Errorf("%s to %s links to %q", kindName(e), l.To, l.Button.URL)
 			}
-			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "tell the owner") ||
+			if isOwner := l.To == "rosa@acme.example"; isOwner == strings.Contains(l.String(), "contact the owner") ||
 				strings.ContainsAny(l.String()+l.Why, "{}") {
 				t.Errorf("%s to %s:\n%s", kindName(e), l.To, l.String())
 			}
@@ -242,7 +242,7 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 				ID: "b", Issuer: "https://b.example", ClientID: "c",
 				ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 			},
-			[]string{"Hello Rosa Lind,\n\nSomebody changed"},
+			[]string{"Hello Rosa Lind,\n\nThe connection between The acme and https://b.example was changed"},
 		},
 		{
 			"user:rosa", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}},

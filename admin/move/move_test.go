@@ -304,17 +304,17 @@ func TestMove_needsConsent(t *testing.T) {
 	wantError(t, "is this cluster")(us.request(ctx, operator, toAPIDestination(us.localCluster())))
 	script := toAPIDestination(eu.localCluster())
 	script.LoginURL = "javascript://x/%0aalert(1)"
-	wantError(t, "not a destination")(us.request(ctx, operator, script))
+	wantError(t, "invalid destination")(us.request(ctx, operator, script))
 	must(us.request(ctx, operator, toAPIDestination(eu.localCluster())))
-	wantError(t, "consented")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
-	wantError(t, "consented")(us.freeze(ctx, operator, none))
-	wantError(t, "consented")(us.unfreeze(ctx, operator, none))
-	wantError(t, "not the operator")(us.consent(ctx, operator, api.MoveConsent{Region: "eu"}))
+	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
+	wantError(t, "must consent to the move first")(us.freeze(ctx, operator, none))
+	wantError(t, "must consent to the move first")(us.unfreeze(ctx, operator, none))
+	wantError(t, "not from the operator")(us.consent(ctx, operator, api.MoveConsent{Region: "eu"}))
 	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "ch"}))
 	us.approveMove(eu)
 	wantError(t, "cancel it first")(us.request(ctx, operator, toAPIDestination(newCluster(t, "ch", "three").localCluster())))
 	must(us.cancel(ctx, owner, none))
-	wantError(t, "consented")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
+	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
 	us.finalArchive(eu)
 	wantError(t, "frozen")(us.cancel(ctx, owner, none))
 	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "eu"}))
@@ -341,7 +341,7 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	wantError(t, "was unfrozen")(one.finish(ctx, operator, receipt))
 	wantError(t, "exists")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	two.log.MustApply(acme, &command.DeleteOrganization{})
-	wantError(t, "was deleted here")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
+	wantError(t, "was deleted in this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	must(one.unfreeze(ctx, operator, none))
 	must(one.freeze(ctx, operator, none))
 	must(two.deleteParts(ctx, operator, none))
@@ -364,7 +364,7 @@ func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	three := newCluster(t, "us", "three")
 	must(two.importArchive(one.finalArchive(two)))
 	two.moveTo(three)
-	wantError(t, "has left this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
+	wantError(t, "has moved from this cluster")(two.importArchive(parseEnvelopes(one.writeArchive(api.ArchiveOrder{}))))
 	three.approveMove(one)
 	if three.log.MustApply(acme, &command.DeleteOrganization{}); three.view().Tombstone(acme).Arrived == 0 {
 		t.Error("a backup from before the arrival could be restored")
@@ -413,19 +413,19 @@ func TestArchive_rejectsInvalidOrConflictingImports(t *testing.T) {
 		c.log.MustApply("other", &command.CreateOrganization{OrganizationFields: fields})
 	}
 	for want, change := range map[string]func(*cluster, *api.Envelope){
-		"damaged":              func(_ *cluster, e *api.Envelope) { e.Data = e.Data[:len(e.Data)-8] },
-		"was changed":          func(_ *cluster, e *api.Envelope) { e.Organization = "other" },
-		"newer release":        func(_ *cluster, e *api.Envelope) { e.Format++ },
-		"not the part":         func(_ *cluster, e *api.Envelope) { e.Format = 0 },
-		"made for us/two":      func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
-		"not in the key ring":  func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
-		"more than a week":     func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
-		`slug "acme" is taken`: func(c *cluster, _ *api.Envelope) { createOther(c, command.OrganizationFields{Slug: acme}) },
+		"damaged":                             func(_ *cluster, e *api.Envelope) { e.Data = e.Data[:len(e.Data)-8] },
+		"was modified":                        func(_ *cluster, e *api.Envelope) { e.Organization = "other" },
+		"newer release":                       func(_ *cluster, e *api.Envelope) { e.Format++ },
+		"not the part":                        func(_ *cluster, e *api.Envelope) { e.Format = 0 },
+		"created for us/two":                  func(c *cluster, _ *api.Envelope) { c.Identity.Cluster = "three" },
+		"not in the key ring":                 func(c *cluster, _ *api.Envelope) { c.Keyring = seal.GenerateKeyring() },
+		"more than a week":                    func(c *cluster, _ *api.Envelope) { c.log.Advance(8 * 24 * time.Hour) },
+		`short name "acme" is already in use`: func(c *cluster, _ *api.Envelope) { createOther(c, command.OrganizationFields{Slug: acme}) },
 		`domain "acme.example"`: func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{Domains: []string{"acme.example"}})
 		},
 		`the role "billing"`: func(c *cluster, _ *api.Envelope) { c.log.MustApply("", &command.DeleteRole{ID: "billing"}) },
-		"the same client": func(c *cluster, _ *api.Envelope) {
+		"the same identity provider client": func(c *cluster, _ *api.Envelope) {
 			createOther(c, command.OrganizationFields{})
 			c.log.MustApply("other", &command.PutConnection{ID: "theirs", Issuer: "https://real.example", ClientID: "client"})
 		},

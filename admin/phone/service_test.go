@@ -127,7 +127,7 @@ func TestService_newNumberRequiresConfirmation(t *testing.T) {
 		t.Fatalf("%+v, %v", n, err)
 	}
 	_, _, err := h.SendCode(t.Context(), callAs("ada"))
-	wantError(t, "a second code", err, directory.KindConflict, "confirmed already")
+	wantError(t, "a second code", err, directory.KindConflict, "already confirmed")
 	n, err := h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: "+44 (0)20 7946 0958"})
 	if err != nil || n.Number != provided || n.Own != own {
 		t.Fatalf("%+v, %v", n, err)
@@ -137,7 +137,7 @@ func TestService_newNumberRequiresConfirmation(t *testing.T) {
 		t.Fatalf("%+v, %v", n, err)
 	}
 	_, err = h.confirm("ada", challenge, code)
-	wantError(t, "reused code", err, directory.KindReplayed, "already used")
+	wantError(t, "reused code", err, directory.KindReplayed, "already been used")
 	if n, err := h.ResetNumber(t.Context(), callAs("ada")); err != nil || n.Number != provided || !n.Confirmed || n.Own != "" {
 		t.Errorf("after resetting the number: %+v, %v", n, err)
 	}
@@ -152,7 +152,7 @@ func TestService_invitedUserCanAlwaysSetNumber(t *testing.T) {
 		t.Errorf("%+v, %v", n, err)
 	}
 	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
-	wantError(t, "provisioned user", err, directory.KindForbidden, "identity provider keeps")
+	wantError(t, "provisioned user", err, directory.KindForbidden, "managed by your organization's identity provider")
 }
 
 // Confirm rejects malformed codes, missing or damaged challenges, other users' codes, and outdated codes.
@@ -204,7 +204,7 @@ func TestConfirm_limitsAttempts(t *testing.T) {
 	}
 	wg.Wait()
 	_, err := h.confirm("ada", challenge, code)
-	wantError(t, "the right code after twenty wrong ones", err, directory.KindTooLarge, "tried too often")
+	wantError(t, "the right code after twenty wrong ones", err, directory.KindTooLarge, "too many attempts")
 }
 
 // If several requests submit the correct code at once, one succeeds and the others fail because the code is already
@@ -257,9 +257,9 @@ func TestSendCode_reportsFailingOrMissingSender(t *testing.T) {
 	}
 	h.Service = h.newService(nil)
 	_, _, err = h.SendCode(t.Context(), callAs("ada"))
-	wantError(t, "no sender", err, directory.KindConflict, "no way to")
+	wantError(t, "no sender", err, directory.KindConflict, "has not configured text messages")
 	_, err = h.SetNumber(t.Context(), callAs("ada"), api.PhoneChoice{Number: own})
-	wantError(t, "new number that cannot be confirmed", err, directory.KindConflict, "no way to")
+	wantError(t, "new number that cannot be confirmed", err, directory.KindConflict, "has not configured text messages")
 	if n, err := h.Get(t.Context(), callAs("ada")); err != nil || n.Own != "" {
 		t.Errorf("%+v, %v", n, err)
 	}

@@ -301,7 +301,7 @@ func TestRecover_requiresABackupIfTheCopyExpired(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := w.recover(t.Context(), asOperator, api.Recovery{}); err == nil ||
-		!strings.Contains(err.Error(), "name a backup") {
+		!strings.Contains(err.Error(), "specify a backup") {
 		t.Errorf("recover returned %v", err)
 	}
 }

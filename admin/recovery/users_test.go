@@ -158,7 +158,7 @@ func TestRecover_reportsThatTeamMembersNeedTheRolesPart(t *testing.T) {
 	name := w.backup()
 	w.damage()
 	for _, step := range w.restore(api.Recovery{Backup: name, Parts: []string{"people", "teams"}}).Steps {
-		if step.ID == "support" && strings.Contains(step.Why, "part roles") {
+		if step.ID == "support" && strings.Contains(step.Why, `part "roles"`) {
 			return
 		}
 	}

@@ -95,7 +95,7 @@ func TestParse_errors(t *testing.T) {
 		{"bad escape", `userName eq "a\q"`, "escapes"},
 		{"order of booleans", `active gt true`, "boolean"},
 		{"substring of a boolean", `active co true`, "boolean"},
-		{"word for boolean", `active eq "perhaps"`, "only active (true) or deactivated (false) users"},
+		{"word for boolean", `active eq "perhaps"`, "true or false"},
 		{"order of binaries", `x509Certificates.value gt "a"`, "binary"},
 		{"bad date", `meta.created gt "yesterday"`, "date"},
 		{"order of null", `title gt null`, "null"},

@@ -220,7 +220,7 @@ func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 	c := newConversation(t, `[{"name":"s","method":"POST","path":"/Users","expect":{"status":400}}]`)
 	result := r.Run(t.Context(), c)
 	want := Response{Status: 400, ScimType: "invalidValue", Detail: "no"}
-	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Text, "and yet") ||
+	if len(result.Failures) != 1 || !strings.Contains(result.Failures[0].Text, "but the data changed") ||
 		result.Failures[0].Response != want {
 		t.Errorf("got %+v", result.Failures)
 	}

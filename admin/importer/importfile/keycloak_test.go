@@ -98,13 +98,13 @@ func TestKeycloak_doesNotLeakGroupsAcrossOrganizations(t *testing.T) {
 	if len(one.Teams) != 1 || len(one.People[0].In) != 1 || len(two.Teams)+len(defaultOrg.Teams) != 0 {
 		t.Error(requestsJSON(p))
 	}
-	checkFinding(t, p, "both", "without group /Merger in two")
+	checkFinding(t, p, "both", "skipped group /Merger in two")
 }
 
 func TestKeycloak_reportsGroupRolesAndMissingMembers(t *testing.T) {
 	p := mustRead(t, Options{}, twoCustomers)
 	checkFinding(t, p, "Merger", "roles of a group")
-	checkFinding(t, p, "lost", "in no users file")
+	checkFinding(t, p, "lost", "not in any users file")
 }
 
 func TestKeycloak_rejectsDisabledRealm(t *testing.T) {

@@ -88,16 +88,16 @@ func TestTable_rejectsInvalidRows(t *testing.T) {
 		`"1,23457E+17",b@a.example,1`:     "a spreadsheet has changed",
 		`"4,711",b@a.example,1`:           "a spreadsheet has changed",
 		"4711.0,b@a.example,1":            "a spreadsheet has changed",
-		"#N/A,b@a.example,1":              "id #N/A has a spreadsheet's error",
-		"#BEZUG!,b@a.example,1":           "a spreadsheet's error",
-		"2,#NAME?,1":                      "email #NAME? has",
-		"1,b@a.example,1":                 "f:2 has the same id and another address",
-		"2,A@a.example,1":                 "f:2 has the same address and another id",
+		"#N/A,b@a.example,1":              "id #N/A is a spreadsheet error",
+		"#BEZUG!,b@a.example,1":           "a spreadsheet error",
+		"2,#NAME?,1":                      "email #NAME? is a spreadsheet error",
+		"1,b@a.example,1":                 "f:2 has the same ID but a different email address",
+		"2,A@a.example,1":                 "f:2 has the same address but a different ID",
 		"1,a@a.example,0":                 "only one of the two is active",
-		"2,nobody,1":                      "not an e-mail address",
-		"2,b@a.example;c@a.example,1":     "several",
-		"2,b@a.example,perhaps":           "only active (true) or deactivated (false) users",
-		"2,b@a.example":                   "only active (true) or deactivated (false) users",
+		"2,nobody,1":                      "not an email address",
+		"2,b@a.example;c@a.example,1":     "multiple values",
+		"2,b@a.example,perhaps":           "true or false",
+		"2,b@a.example":                   "true or false",
 		"2,Lee, Bob,b@a.example,1":        "more cells",
 		`2,b"b@a.example,1`:               "quotation mark",
 		strings.Repeat("x", 129) + ",,1,": "at most 128",
@@ -131,7 +131,7 @@ func TestSCIMLists_acceptsPlainArrays(t *testing.T) {
 	const users = `[{"id":"1","userName":"a"},{"id":"2","userName":"b"}]`
 	p := mustRead(t, acme, users, `[{"id":"1","displayName":"G"}]`)
 	if where := p.Organizations[0].People[1].Where; where != "f:#2" || len(p.Findings) != 1 ||
-		!strings.Contains(p.Findings[0].Why, "come empty") {
+		!strings.Contains(p.Findings[0].Why, "imported without members") {
 		t.Errorf("the second user is at %s: %+v", where, p.Findings)
 	}
 	if p = mustRead(t, acme, users, `[{"id":"1","displayName":"G","members":[]}]`); len(p.Findings) != 0 {
@@ -143,7 +143,7 @@ func TestRead_rejectsInvalidFiles(t *testing.T) {
 	for content, want := range map[string]string{
 		"":                                    "no header",
 		"a@a.example,Ann\n":                   "no header",
-		"id,name\n1,Sales\n":                  "no column email",
+		"id,name\n1,Sales\n":                  "no email, team or organization column",
 		"id,user_id,email\n":                  "--column id=HEADER",
 		"PK\x03\x04\x00":                      "save the sheet as CSV",
 		"email,name\na@a.example,\"Ann\nb@a.": "line 2 has a quotation mark",
