@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -146,12 +147,17 @@ func TestList_dropsOldestEventsOverLimit(t *testing.T) {
 }
 
 func FuzzParseCursor(f *testing.F) {
-	for _, text := range []string{"", "1.0.k3", "18446744073709551615.4294967295.1y2p0ij32e8e7", "1.0.-1", "..", "1.0.K3"} {
+	for _, text := range []string{
+		"", "1.0.k3", "18446744073709551615.4294967295.1y2p0ij32e8e7", "1.0.-1", "..", "1.0.K3",
+		"1.0.k3~2.0.k4", "1.0.k3~x", "~",
+	} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		pos, err := events.ParseCursor(text)
-		if err == nil && text != "" && events.Cursor(pos) != text {
+		// An early ID parses as the cursor that precedes the tilde.
+		cursor, _, _ := strings.Cut(text, "~")
+		if err == nil && text != "" && events.Cursor(pos) != cursor {
 			t.Errorf("%q is read as %+v, which is %q", text, pos, events.Cursor(pos))
 		}
 	})
