@@ -59,7 +59,7 @@ func (w *skewedCluster) awaitWarning(t *testing.T, node int) {
 
 func (w *skewedCluster) hasWarned(node int) func() bool {
 	return func() bool {
-		return strings.Contains(w.logs[node].String(), "clocks of this node and of the leader differ")
+		return strings.Contains(w.logs[node].String(), "this node's clock differs from the leader's")
 	}
 }
 

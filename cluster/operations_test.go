@@ -241,7 +241,7 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	}
 	c.Start(down)
 	clustertest.Eventually(t, "the node is logged as reachable again", func() bool {
-		return len(lines.find("answers again", "member="+c.Name(down))) == 1
+		return len(lines.find("is reachable again", "member="+c.Name(down))) == 1
 	}, nil)
 	// The serve command adds the node's own name to every line under the key "node", so a second such key would hide
 	// it.

@@ -14,7 +14,7 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
 	c.WaitReady()
-	const lost, back = "the majority of the voters does not answer", "a majority of the voters is reachable again"
+	const lost, back = "a majority of the voters is unreachable", "a majority of the voters is reachable again"
 	c.Kill(0)
 	time.Sleep(3 * time.Second)
 	if logged := lines.find(lost); len(logged) != 0 {

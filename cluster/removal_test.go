@@ -70,7 +70,7 @@ func TestRemove_blocksRejoinUntilAllowed(t *testing.T) {
 		}
 	}
 	checkStaysRemoved("after restarts")
-	rejections := lines.find("refused a node that was removed", "domicile member allow "+c.Name(removed))
+	rejections := lines.find("rejected a node that was removed", "domicile member allow "+c.Name(removed))
 	if len(rejections) < 1 || len(rejections) > 4 { // two nodes, each before and after its restart
 		t.Errorf("%d log lines about the rejection: %q", len(rejections), rejections)
 	}

@@ -136,7 +136,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	}
 	wantError(t, newDirConfig(), backup, "address already in use") // The node is still running.
 	c.Kill(1)
-	wantError(t, newDirConfig(), backup, "runs and holds data of this region")
+	wantError(t, newDirConfig(), backup, "is running and holds data of this region")
 	killAll(c)
 	wantError(t, c.Config(1), backup, "is not empty")
 
@@ -167,7 +167,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	twin.Wipe(0)
 	config = twin.Config(0)
 	config.Keyring = c.Keyring
-	wantError(t, config, backup, "only into its own cluster")
+	wantError(t, config, backup, "only be restored into the cluster that created it")
 }
 
 // After an interrupted restore, no node starts on the directory, and another restore into it is rejected.
@@ -182,7 +182,7 @@ func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 	if err := os.Remove(filepath.Join(config.DataDir, "node.json")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := cluster.Start(t.Context(), config); err == nil || !strings.Contains(err.Error(), "does not say whose") {
+	if _, err := cluster.Start(t.Context(), config); err == nil || !strings.Contains(err.Error(), "whose owner is unknown") {
 		t.Errorf("start: %v", err)
 	}
 	if _, err := cluster.Restore(t.Context(), config, bytes.NewReader(backup)); err == nil {

@@ -129,7 +129,7 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	}
 	wantError(c.Config(0), dir, "address already in use") // The node is still running.
 	c.Kill(0)
-	wantError(c.Config(0), dir, "runs and holds data of this region")
+	wantError(c.Config(0), dir, "is running and holds data of this region")
 	c.Kill(1)
 	config := c.Config(1)
 	config.DataDir = filepath.Join(t.TempDir(), "data")
@@ -137,8 +137,8 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	// The directory belongs to a node that is running at another address.
 	wantError(config, c.DataDir(2), "is in use by another process")
 	killAll(c)
-	wantError(c.Config(0), t.TempDir(), "no data directory of a node")
-	wantError(c.Config(0), filepath.Join(dir, "nowhere"), "no data directory of a node")
+	wantError(c.Config(0), t.TempDir(), "not a node's data directory")
+	wantError(c.Config(0), filepath.Join(dir, "nowhere"), "not a node's data directory")
 	config = c.Config(0)
 	config.Keyring = seal.GenerateKeyring()
 	wantError(config, dir, "unknown key")

@@ -175,7 +175,7 @@ func TestRenameUsers_collisions(t *testing.T) {
 	}
 	r := l.send(l.command("acme", &command.RenameUsers{}))[0]
 	if r.Error == nil || r.Error.Kind != directory.KindConflict || strings.Count(r.Error.Detail, "keeper@") != 5 ||
-		!strings.Contains(r.Error.Detail, "7 names collide") || !strings.Contains(r.Error.Detail, "and 2 more") {
+		!strings.Contains(r.Error.Detail, "7 user names conflict") || !strings.Contains(r.Error.Detail, "and 2 more") {
 		t.Errorf("result %+v", r)
 	}
 	n := 0

@@ -134,10 +134,10 @@ func TestVerifyBackupOf_rejectsInvalidBackups(t *testing.T) {
 		},
 		"a snapshot": {
 			bytes.Replace(backup, []byte("backup 1 "), []byte("snapshot 1 "), 1), ring, testIdentity,
-			seal.ErrNotAuthentic, "no backup file",
+			seal.ErrNotAuthentic, "not a backup file",
 		},
-		"an empty file": {nil, ring, testIdentity, seal.ErrNotAuthentic, "cut"},
-		"not a backup":  {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "no backup file"},
+		"an empty file": {nil, ring, testIdentity, seal.ErrNotAuthentic, "truncated"},
+		"not a backup":  {bytes.Repeat([]byte("x"), 5000), ring, testIdentity, seal.ErrNotAuthentic, "not a backup file"},
 		"label too long": {
 			bytes.Repeat([]byte("domicile backup "), 500), ring, testIdentity, seal.ErrNotAuthentic, "too long",
 		},

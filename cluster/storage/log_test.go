@@ -141,7 +141,7 @@ func TestSealedLog_rejectsAlteredEntries(t *testing.T) {
 			if !errors.Is(err, seal.ErrNotAuthentic) {
 				t.Fatalf("got error %v, want ErrNotAuthentic", err)
 			}
-			assertErrorContains(t, err, fmt.Sprintf("log entry %d cannot be opened", altered.Index))
+			assertErrorContains(t, err, fmt.Sprintf("cannot decrypt log entry %d", altered.Index))
 		})
 	}
 }
@@ -254,7 +254,7 @@ func TestStorage_reportsDamagedEntry(t *testing.T) {
 	s = bench.open(t)
 	defer closeStorage(t, s)
 	err := s.Logs.GetLog(2, new(raft.Log))
-	assertErrorContains(t, err, "log entry 2 cannot be opened", seal.ErrNotAuthentic.Error())
+	assertErrorContains(t, err, "cannot decrypt log entry 2", seal.ErrNotAuthentic.Error())
 }
 
 func BenchmarkStoreLogs(b *testing.B) {

@@ -66,7 +66,7 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 		"no incarnation": {
 			dirWithFile(nodeFile, `{"format":1,"region":"eu"}`), testIdentity, []string{"no incarnation"},
 		},
-		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"does not say whose", "join again"}},
+		"log without node.json": {dirWithFile(boltFile, "log"), testIdentity, []string{"whose owner is unknown", "join again"}},
 		"not a directory":       {filepath.Join(dirWithFile("file", ""), "file"), testIdentity, []string{"not a directory"}},
 	}
 	for name, test := range tests {

@@ -106,7 +106,7 @@ func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 			if test.wantLast != uint64(len(test.entries)) {
 				want = 1
 			}
-			if got := strings.Count(bench.log.String(), "cut off the end of the log"); got != want {
+			if got := strings.Count(bench.log.String(), "truncated uncommitted entries"); got != want {
 				t.Errorf("the truncation was logged %d times, want %d", got, want)
 			}
 		})

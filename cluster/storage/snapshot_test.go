@@ -221,7 +221,7 @@ func TestOpen_rejectsInvalidNewestSnapshot(t *testing.T) {
 		"empty": {func([]byte) []byte { return nil }, testIdentity, ring, seal.ErrNotAuthentic, nil},
 		"not a snapshot": {
 			func([]byte) []byte { return []byte("state\n") }, testIdentity, ring, seal.ErrNotAuthentic,
-			[]string{"no snapshot file"},
+			[]string{"not a snapshot file"},
 		},
 		"newer format": {
 			func(s []byte) []byte { return bytes.Replace(s, []byte("snapshot 1"), []byte("snapshot 2"), 1) },

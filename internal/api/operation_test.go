@@ -19,11 +19,11 @@ func TestSpec_Endpoint(t *testing.T) {
 // The region variant of an operation has its own ID and summary, and requires the operator.
 func TestOperations_regionVariantRequiresOperator(t *testing.T) {
 	regional, perOrg := Do.Region.TestWebhook, Do.TestWebhook
-	if regional.ID != "testRegionWebhook" || regional.Summary != "Send a webhook of the region a test event" ||
+	if regional.ID != "testRegionWebhook" || regional.Summary != "Send a test event to a webhook of the region" ||
 		regional.MinAuthority != Operator || regional.CallsExternalHost {
 		t.Errorf("region operation = %+v", regional.Spec)
 	}
-	if perOrg.ID != "testWebhook" || perOrg.Summary != "Send a webhook of an organization a test event" ||
+	if perOrg.ID != "testWebhook" || perOrg.Summary != "Send a test event to a webhook of an organization" ||
 		perOrg.MinAuthority != Owner || !perOrg.CallsExternalHost {
 		t.Errorf("organization operation = %+v", perOrg.Spec)
 	}

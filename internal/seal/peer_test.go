@@ -175,7 +175,7 @@ func TestPeerTLS_rejectsUnexpectedNode(t *testing.T) {
 	a := newPeer(t, t.TempDir(), us, "n1")
 	b := newPeer(t, t.TempDir(), us, "n2")
 	_, _, _, err := handshake(t, a.ServerConfig(), b.ClientConfig("n3"))
-	assertErrorContains(t, err, `called node "n3", but node "n1" answered`)
+	assertErrorContains(t, err, `expected node "n3", but the peer is node "n1"`)
 }
 
 func TestPeerTLS_requiresClientCertificate(t *testing.T) {
@@ -223,7 +223,7 @@ func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 		"expired":                      {old, oldKey, us.cert, "expired"},
 		"a node as authority":          {cert, key, cert, "not an authority"},
 		"an authority as node":         {us.cert, us.key, us.cert, "not a node"},
-		"no authority":                 {cert, key, []byte("\n"), "no certificate"},
+		"no authority":                 {cert, key, []byte("\n"), "no PEM certificate"},
 		"key among authorities":        {cert, key, join(us.cert, []byte(us.key.Reveal())), "PRIVATE KEY"},
 	}
 	for name, tt := range tests {
@@ -239,7 +239,7 @@ func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 		writePeer(t, dir, cert, key, us.cert)
 		writeFile(t, filepath.Join(dir, "key"), key.Reveal(), 0o644)
 		_, err := loadPeer(dir)
-		assertErrorContains(t, err, "open to every user", dir)
+		assertErrorContains(t, err, "accessible to all users", dir)
 	})
 	t.Run("no files", func(t *testing.T) {
 		dir := t.TempDir()

@@ -122,8 +122,8 @@ func TestReadSecretFile(t *testing.T) {
 		{"two lines", testSecret + "\n" + testSecret, 0o600, "", "has 2 lines"},
 		{"empty", "", 0o600, "", "is empty"},
 		{"only a line end", "\n", 0o600, "", "is empty"},
-		{"world readable", testSecret, 0o644, "", "open to every user"},
-		{"world writable", testSecret, 0o602, "", "open to every user"},
+		{"world readable", testSecret, 0o644, "", "accessible to all users"},
+		{"world writable", testSecret, 0o602, "", "accessible to all users"},
 		{"too large", strings.Repeat(testSecret, textfile.MaxSize/len(testSecret)+1), 0o600, "", "larger than"},
 	}
 	for _, tt := range tests {

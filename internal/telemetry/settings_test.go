@@ -55,7 +55,7 @@ func TestResolve_collectors(t *testing.T) {
 		},
 		"another exporter": {
 			variables: baseVariable + "METRICS_EXPORTER=prometheus", want: [3]string{traces, "", logs},
-			warning: "counts as none",
+			warning: "is treated as none",
 		},
 		"grpc": {variables: baseVariable + "EXPORTER_OTLP_PROTOCOL=grpc", warning: "grpc"},
 		"grpc except for logs": {

@@ -9,25 +9,25 @@ import (
 // Errors give the position of the problem and what was expected there.
 func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"{\n  \"mode\": \"auto\"\n  \"roles\": []\n}": `is no JSON at line 3, column 3: it needs a comma or } behind the value before it`,
-		"{\"a\": [1 2]}":         `line 1, column 10: it needs a comma or ] behind`,
-		"{\"ä\": 1,\n}":          `line 2, column 1: it needs a name in "double quotes", or no comma before the bracket`,
-		"[1,]":                   `column 4: it needs a value, or no comma before the bracket`,
-		"{\"ä\" 1}":              `column 6: it needs a colon behind the name`,
-		"{\n// rules\n\"a\": 1}": `line 2, column 1: it needs a name in "double quotes"; JSON has no comments`,
-		"```json\n{}\n```":       "line 1, column 1: it needs a value; delete the ```",
-		"{'a': 1}":               `column 2: it needs a name in "double quotes", not in single ones`,
-		"{“a”: 1}":               `column 2: it needs a name in "double quotes", and there is a typographic quote (“)`,
-		"{\u00a0\"a\": 1}":       `column 2: it needs a name in "double quotes", and there is a no-break space (U+00A0)`,
-		"{\"a\": tru}":           `column 10: it needs a number, true, false, null or a text`,
-		"{\"a\": \"x\ny\"}":      `line 1, column 9: it needs \n or \t in place of a line end`,
-		"{\"a\": \"\\x\"}":       `behind a backslash`,
-		"{\"a\": 1} {}":          `column 10: it needs nothing more`,
-		"{\"a\": {\n":            `is no JSON: it ends in the middle, at line 2, column 1`,
+		"{\n  \"mode\": \"auto\"\n  \"roles\": []\n}": `is not valid JSON at line 3, column 3: expected a comma or } after the previous value`,
+		"{\"a\": [1 2]}":         `line 1, column 10: expected a comma or ] after`,
+		"{\"ä\": 1,\n}":          `line 2, column 1: expected a key in "double quotes"; remove any trailing comma before the bracket`,
+		"[1,]":                   `column 4: expected a value; remove any trailing comma before the bracket`,
+		"{\"ä\" 1}":              `column 6: expected a colon after the key`,
+		"{\n// rules\n\"a\": 1}": `line 2, column 1: expected a key in "double quotes"; JSON does not allow comments`,
+		"```json\n{}\n```":       "line 1, column 1: expected a value; delete the ```",
+		"{'a': 1}":               `column 2: expected a key in "double quotes"; JSON does not allow single quotes`,
+		"{“a”: 1}":               `column 2: expected a key in "double quotes", but found a typographic quote (“)`,
+		"{\u00a0\"a\": 1}":       `column 2: expected a key in "double quotes", but found a no-break space (U+00A0)`,
+		"{\"a\": tru}":           `column 10: expected a number, true, false, null or a string`,
+		"{\"a\": \"x\ny\"}":      `line 1, column 9: expected \n or \t instead of a line break`,
+		"{\"a\": \"\\x\"}":       `after a backslash`,
+		"{\"a\": 1} {}":          `column 10: expected no more text`,
+		"{\"a\": {\n":            `is not valid JSON: unexpected end of input at line 2, column 1`,
 		" \r\n":                  "is empty",
 		`{"a": [{"b": 1}, {"b": 2, "c": "b"}], "d": {},
-"a": 3}`: `has "a" twice in one object, at line 2, column 4: delete one`,
-		"{\"a\":\n\"caf\xe9\"}": "is in another encoding from line 2, column 5: save it as UTF-8",
+"a": 3}`: `has a duplicate key "a" at line 2, column 4; remove one of them`,
+		"{\"a\":\n\"caf\xe9\"}": "has invalid UTF-8 at line 2, column 5; save it as UTF-8",
 	} {
 		if err := CheckJSON([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
@@ -43,14 +43,14 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 func TestExplainYAML_pointsOutInvisibleCharacters(t *testing.T) {
 	broken := errors.New("broken")
 	for text, want := range map[string]string{
-		"a: b\nlisten:\u00a0x:1":         "broken; line 2 has a no-break space (U+00A0) where YAML needs a space",
+		"a: b\nlisten:\u00a0x:1":         "broken; line 2 has a no-break space (U+00A0) where YAML requires a space",
 		"a:\r\n \u00a0b: c\r\n":          "broken; line 2 has a no-break space (U+00A0)",
 		"a\u00a0: b":                     "broken; line 1 has a no-break space",
 		"```yaml\na: b\n```":             "broken; delete the ``` in line 1",
 		"a: b\u200b":                     "broken; line 1 has an invisible character (U+200B)",
 		"a:\n  -\u00a0b: c":              "broken; line 2 has a no-break space",
-		"a:\n\tb: c":                     "broken; line 2 has a tab where YAML needs a space",
-		"a: b\nc: caf\xe9":               "broken; line 2 is in another encoding: save the file as UTF-8",
+		"a:\n\tb: c":                     "broken; line 2 has a tab where YAML requires a space",
+		"a: b\nc: caf\xe9":               "broken; line 2 has invalid UTF-8, so save the file as UTF-8",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {
 		if err := ExplainYAML([]byte(text), broken); err.Error() != want &&

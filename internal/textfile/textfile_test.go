@@ -63,7 +63,7 @@ func TestRead(t *testing.T) {
 	if got, err := Read(file); err != nil || string(got) != "a" {
 		t.Errorf("read %q, %v", got, err)
 	}
-	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), "open to every user") {
+	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), "accessible to all users") {
 		t.Errorf("world-readable secret: %v", err)
 	}
 	write(bytes.Repeat([]byte("a"), MaxSize+1), 0o600)
@@ -71,7 +71,7 @@ func TestRead(t *testing.T) {
 		t.Errorf("a large file: %v", err)
 	}
 	write([]byte("a\x00"), 0o600)
-	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), file+" is no text") {
+	if _, err := ReadPrivate(file); err == nil || !strings.Contains(err.Error(), file+" is not text") {
 		t.Errorf("binary file: %v", err)
 	}
 }
