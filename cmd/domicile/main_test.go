@@ -22,7 +22,7 @@ func TestUsage_reportsInvalidCommandLines(t *testing.T) {
 		"required flag":      {[]string{"pki", "init"}, 2, `required flag(s) "region" not set; usage: domicile pki init`},
 		"two required flags": {[]string{"pki", "node", "--dir", dir}, 2, `"host", "node" not set`},
 		"invalid flag value": {[]string{"dev", "--base-port", "many"}, 2, "invalid argument"},
-		"port out of range":  {[]string{"dev", "--base-port", "70000", "--data", dir}, 2, "must be 1 to"},
+		"port out of range":  {[]string{"dev", "--base-port", "70000", "--data", dir}, 2, "must be between 1 and"},
 		"long path":          {[]string{"dev", "--data", strings.Repeat("x", 200)}, 2, "choose a shorter directory"},
 		"missing file":       {[]string{"serve", "--config", "/nonexistent"}, 1, "no such file"},
 	} {

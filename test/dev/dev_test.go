@@ -57,7 +57,7 @@ func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	if err != nil {
 		t.Fatalf("explain %s: %v: %s", command, err, out)
 	}
-	for _, want := range []string{`administrator by group "IT"`, `team Engineering`} {
+	for _, want := range []string{`administrator through group "IT"`, `team Engineering`} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("output of explain %s does not contain %q:\n%s", command, want, out)
 		}
@@ -129,7 +129,7 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 
 func TestSecondCommand_failsOnSameDirectory(t *testing.T) {
 	err := region.Run(t.Context(), laptop.binary, "dev", "--data", laptop.dir, "--base-port", "34000")
-	if err == nil || !strings.Contains(err.Error(), "another dev command runs") {
+	if err == nil || !strings.Contains(err.Error(), "another dev command is already running") {
 		t.Errorf("error is %v", err)
 	}
 }

@@ -32,14 +32,14 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/logout/done", "You are signed out")
 	screenshot(t, browser, "signed-out")
 	step(t, browser, "open the pages again", chromedp.Navigate(homeURL(us)+"/"))
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, "ada@acme.example")
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 
 	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "You are signed out")
 	clickAndWait(t, browser, "sign in again", `a.button`)
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 }
 
 // An application signs a user in through the region, which delegates to the organization's identity provider. Signing
@@ -56,7 +56,7 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 		clickAndWait(t, browser, "sign in", `a[href="/login"]`)
 	}
 	signIn()
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 	screenshot(t, browser, "login-for-application")
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
@@ -66,10 +66,10 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	clickAndWait(t, browser, "sign out of the application", `form[action="/logout"] button`)
 	awaitText(t, browser, app+"/", "Sign in")
 	step(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 
 	signIn()
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, "alan@acme.example")
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 	authenticate(t, browser, demoUser(t, "alan@acme.example"))

@@ -283,7 +283,7 @@ func (c *consumer) cursor(t *testing.T) string {
 func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
-		return // Python is optional, as it is for the mirror test
+		t.Fatalf("the example receiver requires Python: %v", err)
 	}
 	us := laptop.Regions[0]
 	free, err := port.Free(1)

@@ -144,7 +144,7 @@ func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
 	screenshot(t, breakGlass, "code")
 	step(t, breakGlass, "type the code", chromedp.SendKeys("#code", awaitEmail(t, breakGlassEmail, emailCode)))
 	clickAndWait(t, breakGlass, "type the code", `form button`)
-	awaitText(t, breakGlass, home+"/console/"+slug, "Emergency access")
+	awaitText(t, breakGlass, home+"/console/"+slug, "Break-glass access")
 	screenshot(t, breakGlass, "break-glass-home")
 	step(t, breakGlass, "read the settings", chromedp.Navigate(home+"/api/v1"+organization))
 	awaitText(t, breakGlass, home, `"slug":"`+slug+`"`)

@@ -22,7 +22,7 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "ask your administrator for access")
 	screenshot(t, browser, "not-provisioned")
 	clickAndWait(t, browser, "back to sign-in", `a.button`)
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 }
 
 // If the identity provider returns an error, the page explains who has to act and does not repeat the error
@@ -30,9 +30,9 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	us := laptop.Regions[0]
 	tests := []struct{ code, text string }{
-		{"access_denied", "denied or that the sign-in was cancelled"},
-		{"server_error", "It responded with an error"},
-		{"temporarily_unavailable", "It responded with an error"},
+		{"access_denied", "denied or that the sign-in was canceled"},
+		{"server_error", "Your identity provider responded with an error"},
+		{"temporarily_unavailable", "Your identity provider responded with an error"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.code, func(t *testing.T) {

@@ -45,7 +45,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	runCLI(t, &proof, "domain", "get", "acme", spare.Domain)
 	err := region.Run(t.Context(), laptop.binary, "domain", "verify", "acme", spare.Domain, "--dev", laptop.dir,
 		"--region", "us")
-	if err == nil || !strings.Contains(err.Error(), "found was: no record") {
+	if err == nil || !strings.Contains(err.Error(), "but found: no record") {
 		t.Fatalf("verifying before the record is published: got error %v", err)
 	}
 	publishTXTRecord(t, proof.Record.Name, proof.Record.Value)
@@ -61,7 +61,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	grace := "grace@" + spare.Domain
 	browser := newBrowser(t)
 	step(t, browser, "open the sign-in page on the API host", chromedp.Navigate(us.URL+"/login"))
-	awaitText(t, browser, us.LoginURL, "Work e-mail")
+	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, grace)
 	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
 	authenticate(t, browser, demoUser(t, grace))

@@ -167,7 +167,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 		}
 	}
 	destroy(r.Nodes[0])
-	wantRestoreError("runs and holds data of this region")
+	wantRestoreError("is running and holds data of this region")
 	destroy(r.Nodes[1])
 	destroy(r.Nodes[2])
 	// The other two nodes start first, with no data. They wait, although each is configured to bootstrap a region of

@@ -118,7 +118,7 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	wantRestoreError("runs and holds data of this region", "--yes")
+	wantRestoreError("is running and holds data of this region", "--yes")
 	for _, node := range []*region.Node{r.Nodes[0], r.Nodes[2]} {
 		if err := node.Kill(); err != nil {
 			t.Fatal(err)
@@ -128,7 +128,7 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 		}
 	}
 	wantRestoreError("add --yes")
-	wantRestoreError(fmt.Sprintf("up to change %d of ", seq))
+	wantRestoreError(fmt.Sprintf("up to change %d at ", seq))
 	if err := region.Run(t.Context(), binary, append(restore, "--yes")...); err != nil {
 		t.Fatal(err)
 	}

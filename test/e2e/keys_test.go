@@ -112,7 +112,7 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 		if err == nil {
 			t.Fatal("the old CA was dropped while us-3 needs it")
 		}
-		return strings.Contains(err.Error(), "us-3 presents a certificate of CA") && !strings.Contains(err.Error(), "us-2")
+		return strings.Contains(err.Error(), "us-3 has a certificate from CA") && !strings.Contains(err.Error(), "us-2")
 	})
 	renew(f.Nodes[2])
 	eventually(t, "the old CA is dropped", func() bool { return finish() == nil })
@@ -218,7 +218,7 @@ func TestRotateKeyring_withoutARestart(t *testing.T) {
 	reload(f.Nodes[0])
 	waitForKey(next, "one node uses the key", func(key api.SealingKey) bool { return len(key.Active) == 1 })
 	f.signIn(t, f.Nodes[0], f.Nodes[2], ada)
-	mustFail(t, rotate("--reseal"), "another active key")
+	mustFail(t, rotate("--reseal"), "a different active key")
 	reload(f.Nodes[1:]...)
 	waitForKey(next, "all nodes use the key", func(key api.SealingKey) bool { return len(key.Active) == 3 })
 	mustFail(t, rotate("--remove", old), "still needed")
@@ -286,10 +286,10 @@ func TestAuditFiles_verifyOffline(t *testing.T) {
 			return region.Run(t.Context(), binary, append([]string{command, "verify", file, "--ca", ca}, args...)...)
 		}
 		mustSucceed(t, verify(earlierCA))
-		mustFail(t, verify(f.PKI("ca.pem")), "if the CA was replaced since, pass the ca.pem of that time as --ca")
-		want := "changed after it was signed; get the original file"
+		mustFail(t, verify(f.PKI("ca.pem")), "if the CA has been replaced, pass the ca.pem from the time of signing with --ca")
+		want := "changed after it was signed; use the original file"
 		if command == "audit" {
-			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKI("ca.pem")), "of that time as --after-ca")
+			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKI("ca.pem")), "from the time of signing with --after-ca")
 			want = "was changed: row "
 		}
 		text, err := os.ReadFile(file)

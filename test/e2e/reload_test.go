@@ -21,7 +21,7 @@ func TestSIGHUP_reloadsConfiguration(t *testing.T) {
 	if err := node.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	const want = `"msg":"read the configuration again","changed":["operator_token_file"],"needs_restart":[]`
+	const want = `"msg":"reloaded the configuration","changed":["operator_token_file"],"needs_restart":[]`
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 		log, err := os.ReadFile(node.Log())
 		if err != nil {

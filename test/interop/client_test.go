@@ -76,7 +76,8 @@ func TestThirdPartyClient_signsIn(t *testing.T) {
 	tenant.connect(t, map[string]any{"issuer": idp.Issuer(), "client_id": "acme", "client_secret": secret})
 	got := newApplication(t, "stock").signIn(t, newBrowserUser("ada"), nil)
 	organization, _ := got.Claims["organization"].(map[string]any)
-	if organization["slug"] != "stock" || got.Userinfo["email"] != "ada@acme.example" || got.Claims["sid"] == "" {
+	sessionID, _ := got.Claims["sid"].(string)
+	if organization["slug"] != "stock" || got.Userinfo["email"] != "ada@acme.example" || sessionID == "" {
 		t.Errorf("claims %v, userinfo %v", got.Claims, got.Userinfo)
 	}
 }

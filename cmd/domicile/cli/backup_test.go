@@ -28,7 +28,7 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 		}
 	}
 	ring := writeFile(t, "keyring.json", string(seal.GenerateKeyring().Encode()))
-	s.expectError(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
+	s.expectError(1, "not a backup file", "backup", "create", "--out", file, "--keyring", ring)
 	checkOnlyFile("")
 
 	var report struct {
@@ -44,7 +44,7 @@ func TestBackupCreate_writesFileOnlyOnSuccess(t *testing.T) {
 	if info.Mode().Perm() != 0o600 || info.Size() == 0 || report.Size != info.Size() || report.Verified {
 		t.Errorf("wrote %s with %d bytes, reported %+v", info.Mode(), info.Size(), report)
 	}
-	s.expectError(1, "no backup file", "backup", "create", "--out", file, "--keyring", ring)
+	s.expectError(1, "not a backup file", "backup", "create", "--out", file, "--keyring", ring)
 	if after, err := os.Stat(file); err != nil || after.ModTime() != info.ModTime() {
 		t.Error("a backup that failed verification replaced the existing file")
 	}
@@ -68,7 +68,7 @@ func TestBackupVerify_rejectsInvalidInput(t *testing.T) {
 		wantErr string
 		args    []string
 	}{
-		{1, "no backup file", []string{file, "--keyring", ring}},
+		{1, "not a backup file", []string{file, "--keyring", ring}},
 		{1, "no such file", []string{file + ".none", "--keyring", ring}},
 		{1, "load key ring", []string{file, "--keyring", file}},
 		{2, "--keyring FILE", []string{file}},

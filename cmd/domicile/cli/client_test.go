@@ -139,19 +139,19 @@ func TestOrg_createsUpdatesListsAndDeletes(t *testing.T) {
 	if s.runJSON(&all, "org", "list"); len(all) != 2 {
 		t.Fatalf("unexpected list: %+v", all)
 	}
-	s.expectError(1, `slug "acme" is taken`, "org", "create", "acme")
-	s.expectError(1, `slug "acme" is taken`, "org", "create", "Acme")
+	s.expectError(1, `the short name "acme" is already in use`, "org", "create", "acme")
+	s.expectError(1, `the short name "acme" is already in use`, "org", "create", "Acme")
 	s.expectError(1, "the short name must be", "org", "create", "acme_inc")
 	s.expectError(1, "must be one word", "org", "create", "Acme Inc")
-	s.expectError(1, `there is no organization "nobody"`, "org", "get", "nobody")
-	s.expectError(1, `there is no organization "../x"`, "org", "get", "../x")
+	s.expectError(1, `organization "nobody" not found`, "org", "get", "nobody")
+	s.expectError(1, `organization "../x" not found`, "org", "get", "../x")
 	s.expectError(2, "empty", "org", "get", "")
-	s.expectError(2, "say what to change", "org", "update", "acme")
+	s.expectError(2, "nothing to update", "org", "update", "acme")
 	s.expectError(2, "add --yes", "org", "delete", "acme")
-	if out := s.run("org", "delete", "acme", "--yes"); out != "Organization acme is deleted.\n" {
+	if out := s.run("org", "delete", "acme", "--yes"); out != "Deleted organization acme.\n" {
 		t.Fatalf("output of org delete: %q", out)
 	}
-	s.expectError(1, "there is no organization", "org", "delete", "acme", "--yes")
+	s.expectError(1, `organization "acme" not found`, "org", "delete", "acme", "--yes")
 }
 
 func TestToken_createsListsAndRevokes(t *testing.T) {
@@ -172,8 +172,8 @@ func TestToken_createsListsAndRevokes(t *testing.T) {
 		t.Fatalf("unexpected list output:\n%s", list)
 	}
 	s.run("token", "revoke", "acme", created.ID)
-	s.expectError(1, "there is no token", "token", "revoke", "acme", created.ID)
-	s.expectError(1, "there is no organization", "token", "list", "nobody")
+	s.expectError(1, `token "`+created.ID+`" not found`, "token", "revoke", "acme", created.ID)
+	s.expectError(1, `organization "nobody" not found`, "token", "list", "nobody")
 	s.expectError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "-1h")
 	s.expectError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "0")
 }
@@ -210,7 +210,7 @@ func TestConnection_createsReplacesAndDeletes(t *testing.T) {
 		"--client-secret-file", secret)
 	s.expectError(2, "--issuer and --client-id", "connection", "set", "acme")
 	s.run("connection", "delete", "acme", created.ID)
-	s.expectError(1, "there is no connection", "connection", "delete", "acme", created.ID)
+	s.expectError(1, `connection "`+created.ID+`" not found`, "connection", "delete", "acme", created.ID)
 }
 
 func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
@@ -226,10 +226,10 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 		code int
 		part string
 	}{
-		"no flags": {[]string{"org", "list"}, 2, "say which region"},
-		"no token": {[]string{"org", "list", "--url", s.url}, 2, "say which region"},
+		"no flags": {[]string{"org", "list"}, 2, "specify a region"},
+		"no token": {[]string{"org", "list", "--url", s.url}, 2, "specify a region"},
 		"unsupported URL scheme": {
-			[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must look like",
+			[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must be a URL such as",
 		},
 		"URL with spaces and API path": {
 			[]string{"org", "list", "--url", " " + s.url + "/api/v1/ ", "--token-file", s.tokenFile}, 0, "",
@@ -240,29 +240,29 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 		"token with Bearer prefix": {
 			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "header", "Bearer "+testToken)},
 			1,
-			"several words",
+			"more than one word",
 		},
 		"missing file": {
 			[]string{"org", "list", "--url", s.url, "--token-file", "/nonexistent"}, 1, "no such file",
 		},
 		"world-readable token file": {
-			[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "open to every user",
+			[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "accessible to all users",
 		},
 		"wrong token": {
-			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not the operator's token",
+			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not a valid operator token",
 		},
 		"connection refused": {
 			[]string{"org", "list", "--url", "http://127.0.0.1:1", "--token-file", s.tokenFile}, 1, "refused",
 		},
 		"dev": {[]string{"org", "list", "--dev", dir, "--region", "us"}, 0, ""},
 		"dev, unknown region": {
-			[]string{"org", "list", "--dev", dir, "--region", "ap"}, 2, `no region "ap", only eu, us`,
+			[]string{"org", "list", "--dev", dir, "--region", "ap"}, 2, `no region "ap"; available regions: eu, us`,
 		},
 		"dev, default region":    {[]string{"org", "list", "--dev", dir}, 1, "127.0.0.1:1"},
-		"dev and URL":            {[]string{"org", "list", "--dev", dir, "--url", s.url}, 2, "in place of"},
+		"dev and URL":            {[]string{"org", "list", "--dev", dir, "--url", s.url}, 2, "--dev cannot be combined with"},
 		"dev directory is empty": {[]string{"org", "list", "--dev", t.TempDir()}, 1, "no such file"},
-		"region without dev":     {[]string{"org", "list", "--region", "us"}, 2, "goes with --dev"},
-		"invalid output format":  {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "output format: table or json"},
+		"region without dev":     {[]string{"org", "list", "--region", "us"}, 2, "requires --dev"},
+		"invalid output format":  {[]string{"org", "list", "-o", "xml", "--dev", dir}, 2, "must be table or json"},
 		"unknown flag":           {[]string{"org", "list", "--colour"}, 2, "unknown flag"},
 		"unknown command":        {[]string{"org", "destroy"}, 2, "no command"},
 		"unknown group":          {[]string{"frobnicate"}, 2, "no command"},

@@ -87,7 +87,7 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 		!strings.Contains(out, "revoked") {
 		t.Errorf("%q, %v", out, err)
 	}
-	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil || !strings.Contains(out, "acme is deleted") {
+	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil || !strings.Contains(out, "Deleted organization acme") {
 		t.Errorf("%q, %v", out, err)
 	}
 }
@@ -106,8 +106,8 @@ func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 		t.Error("the null device or a buffer was detected as a terminal")
 	}
 	s.expectError(2, "--yes", "org", "delete", "acme")
-	s.expectError(2, "look with --dry-run", "user", "rename", "acme")
-	s.expectError(2, "exclude each other", "user", "rename", "acme", "--yes", "--dry-run")
+	s.expectError(2, "preview with --dry-run", "user", "rename", "acme")
+	s.expectError(2, "cannot be used together", "user", "rename", "acme", "--yes", "--dry-run")
 	s.run("user", "rename", "acme", "--dry-run")
 	s.run("token", "create", "acme")
 	var tokens []struct{ ID string }
@@ -137,7 +137,7 @@ func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 		}
 		_, name, _ := strings.Cut(cmd.CommandPath(), " ")
 		isDestructive := slices.ContainsFunc([]string{
-			"Delete ", "Erase ", "End ", "Refuse ", "Take ", "Untie ", "Delete a domain",
+			"Delete ", "Erase ", "End ", "Revoke ", "Remove ", "Unlink ",
 		}, func(verb string) bool {
 			return strings.HasPrefix(cmd.Short, verb)
 		})

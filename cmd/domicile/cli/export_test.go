@@ -108,7 +108,7 @@ func TestOrgExport(t *testing.T) {
 	s, secrets := newShellWithCustomer(t)
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
-	if !strings.HasPrefix(out, "acme is in "+dir+": ") || !strings.Contains(out, ", users 206, ") ||
+	if !strings.HasPrefix(out, "Exported acme to "+dir+": ") || !strings.Contains(out, ", users 206, ") ||
 		strings.Count(out, "\n") != 1 {
 		t.Errorf("unexpected output: %s", out)
 	}
@@ -269,12 +269,12 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 	file := writeFile(t, "file.json", "mine")
 	dir := filepath.Dir(file)
 	for wantErr, args := range map[string][]string{
-		dir + " is there already, and is no empty directory":  {"org", "export", "acme", "--out", dir},
-		file + " is there already, and is no empty directory": {"org", "export", "acme", "--out", file},
+		dir + " already exists and is not an empty directory":  {"org", "export", "acme", "--out", dir},
+		file + " already exists and is not an empty directory": {"org", "export", "acme", "--out", file},
 		"no such file": {"org", "export", "acme", "--out", filepath.Join(dir, "a", "b")},
 		"--out DIR":    {"org", "export", "acme"},
-		file + " is there already: choose another name": {"user", "export", "acme", "ann", "--out", file},
-		dir + " is there already: choose another name":  {"user", "export", "acme", "ann", "--out", dir},
+		file + " already exists; choose another name": {"user", "export", "acme", "ann", "--out", file},
+		dir + " already exists; choose another name":  {"user", "export", "acme", "ann", "--out", dir},
 		"--out FILE": {"user", "export", "acme", "ann"},
 	} {
 		address := s.startProxy(func(_ http.ResponseWriter, r *http.Request) bool {

@@ -124,7 +124,7 @@ func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
 	r.runJSON(&token, "token", "create", "acme")
 	identityProvider{r.shell, token.SCIMBase, string(token.Token)}.call(201, "POST", "/Users",
 		`{"userName":"ann@acme.example","emails":[{"value":"ann@acme.example"}]}`)
-	r.runImport(0, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "without a linked account")
+	r.runImport(0, r.realmArgs("s3cret", stranger)...).wantFinding(t, "realm.json:#1", "skipped a linked account")
 	if r.canSignIn("mallory@acme.example") || !r.canSignIn("ann@acme.example") ||
 		r.getUser("acme", "ann@acme.example").EmailUnverified {
 		t.Error("the stranger can still sign in, or Ann cannot")
@@ -162,7 +162,7 @@ func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
 		writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"),
 		"--organization", "acme")
 	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 1})
-	report.wantFinding(t, "t.csv:2", "all of its nodes")
+	report.wantFinding(t, "t.csv:2", "until all nodes")
 }
 
 func TestImport_doesNotMatchByUserName(t *testing.T) {
@@ -171,7 +171,7 @@ func TestImport_doesNotMatchByUserName(t *testing.T) {
 	r.runImport(1,
 		r.realmArgs("s3cret",
 			`{"id":"1","username":"ann","enabled":true,"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`)...).
-		wantFinding(t, "realm.json:#1", "a name does not identify a person")
+		wantFinding(t, "realm.json:#1", "a name alone does not identify a user")
 }
 
 func TestImport_aliasNeverMatchesAName(t *testing.T) {
@@ -179,13 +179,13 @@ func TestImport_aliasNeverMatchesAName(t *testing.T) {
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).wantFinding(t, "t.csv:2",
-		"organization mallory by its name")
+		"organization mallory by name")
 	report := s.runImport(0,
 		writeFile(t, "realm.json",
 			`{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],
 		"organizations":[{"id":"o1","alias":"globex","members":[{"username":"hank"}],"domains":[{"name":"globex.example"},{"name":"gmail.com"}]},{"id":"o2","alias":"acme"}]}`))
 	report.wantFinding(t, "realm.json", "organization acme by its slug")
-	report.wantFinding(t, "realm.json", "without the domain gmail.com")
+	report.wantFinding(t, "realm.json", "skipped the domain gmail.com")
 	if globex, _ := s.importedUser("globex", "1"); !slices.Equal(globex.Record().Domains, []string{"globex.example"}) {
 		t.Errorf("the domains are %q", globex.Record().Domains)
 	}
@@ -279,7 +279,7 @@ func TestMove_reportsUsersImportedInBothClusters(t *testing.T) {
 	one.runImport(0, realm, "--organization", "acme")
 	two.run("import", realm, "--organization", "beta")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
-	one.expectError(1, "an owner has to consent", move...)
+	one.expectError(1, "ask an owner to consent", move...)
 	one.consentToMove("us")
 	one.expectError(1, bobID+" (in beta)", move...)
 	two.run("user", "delete", "beta", bobID, "--erase", "--yes")

@@ -125,8 +125,8 @@ func TestImport_table(t *testing.T) {
 	applied.wantCounts(t, "teams", map[string]int{"created": 2})
 	applied.wantFinding(t, "users.csv:5", "a spreadsheet has changed")
 	applied.wantFinding(t, "users.csv:6", "root user's address")
-	applied.wantFinding(t, "users.csv:7", "without a role")
-	applied.wantFinding(t, "users.csv:8", "no such organization")
+	applied.wantFinding(t, "users.csv:7", "skipped a role")
+	applied.wantFinding(t, "users.csv:8", "organization not found")
 	s.wantTeam("acme", "Sales", "ann@acme.example member", "bob@acme.example member")
 	o, ann := s.importedUser("acme", "1")
 	if kind, _ := o.AccountKind("ann@acme.example"); ann.DisplayName != "Ann Lee" || kind != directory.AccountInvited {
@@ -148,8 +148,8 @@ func TestImport_table(t *testing.T) {
 	before = s.ledgerView()
 	second := s.runImport(1, file)
 	second.wantCounts(t, "people", map[string]int{"unchanged": 2, "refused": 4})
-	second.wantFinding(t, "users.csv:3", "was deleted here")
-	second.wantFinding(t, "users.csv:7", "was deleted here")
+	second.wantFinding(t, "users.csv:3", "was deleted from this organization")
+	second.wantFinding(t, "users.csv:7", "was deleted from this organization")
 	if s.ledgerView().Seq() != before.Seq() {
 		t.Error("the second run wrote to the ledger")
 	}
@@ -174,7 +174,7 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 		}
 		return nil
 	})
-	s.expectError(1, "run it again to go on", "import", file, "--organization", "acme")
+	s.expectError(1, "run it again to continue", "import", file, "--organization", "acme")
 	s.ledger.BeforeApply(nil)
 	report := s.runImport(0, file, "--organization", "acme")
 	if people := report.Counts["people"]; people["unchanged"] == 0 || people["created"] == 0 {
@@ -481,8 +481,8 @@ func TestImport_rowsForExistingUsers(t *testing.T) {
 		}
 	}
 	table(0, "id,email,role,team,team_id\n1,ann@acme.example,admin,Ops,7\n2,bob@acme.example,admin,Sales,8\n")
-	table(1, "id,email,role\n2,ann@acme.example,owner\n").wantFinding(t, "t.csv:2", "the id is that of bob@acme.example")
-	table(1, "id,team,team_id\n2,Sales,7\n").wantFinding(t, "t.csv:2", `the id is that of team "Ops"`)
+	table(1, "id,email,role\n2,ann@acme.example,owner\n").wantFinding(t, "t.csv:2", "the ID belongs to bob@acme.example")
+	table(1, "id,team,team_id\n2,Sales,7\n").wantFinding(t, "t.csv:2", `the ID belongs to team "Ops"`)
 	wantRole("1", directory.RoleAdministrator)
 	wantRole("2", directory.RoleAdministrator)
 	s.wantTeam("acme", "Ops", "ann@acme.example member")
@@ -524,18 +524,18 @@ func TestImport_usage(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")
-	s.expectError(2, "name the files", "import")
+	s.expectError(2, "specify at least one file", "import")
 	s.expectError(2, "FIELD=HEADER", "import", "x.csv", "--column", "shoe=Size")
-	s.expectError(2, "addresses of its own", "import", "--organization", "acme", "--scim-path", "/organizations/x")
+	s.expectError(2, "are reserved", "import", "--organization", "acme", "--scim-path", "/organizations/x")
 	s.expectError(2, "SHA-256", "import", "--organization", "acme", "--scim-token-sha256", "$2b$10$abc")
-	s.expectError(1, "give --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
+	s.expectError(1, "specify --organization", "import", writeFile(t, "users.csv", "email\nann@acme.example\n"))
 	hash := strings.Repeat("ab", 32)
 	s.runImport(0, "--organization", "acme", "--scim-token-sha256", hash)
 	s.runImport(1, "--organization", "beta", "--scim-token-sha256", hash).wantFinding(t, "--organization",
-		"another organization has this token")
+		"another organization already uses this token")
 	out := collapseSpaces(s.run("import", writeFile(t, "users.csv", "email,shoe\nann@acme.example,44\n"),
 		"--organization", "acme"))
-	if !strings.Contains(out, "users.csv note columns that are not read: shoe") || !strings.Contains(out, "people 1 0 0") {
+	if !strings.Contains(out, "users.csv note ignored columns: shoe") || !strings.Contains(out, "people 1 0 0") {
 		t.Errorf("the report is\n%s", out)
 	}
 }

@@ -55,9 +55,9 @@ func TestImport_previousReleaseGetsOnlyHarmlessRows(t *testing.T) {
 	report := s.runImport(1, realm)
 	report.wantCounts(t, "people", map[string]int{"created": 1, "refused": 3})
 	report.wantCounts(t, "organizations", map[string]int{"created": 1, "completed": 1, "refused": 1})
-	report.wantFinding(t, "realm.json:#1", "the address is unverified")
-	report.wantFinding(t, "realm.json:#3", "a code by email")
-	report.wantFinding(t, "realm.json", "organization mallory by its name")
+	report.wantFinding(t, "realm.json:#1", "the email address is unverified")
+	report.wantFinding(t, "realm.json:#3", "an email code")
+	report.wantFinding(t, "realm.json", "organization mallory by name")
 	s.getUser("acme", "bob@acme.example")
 	s.runImport(1, realm).wantCounts(t, "people", map[string]int{"unchanged": 1, "refused": 3})
 }

@@ -19,7 +19,7 @@ func TestKey(t *testing.T) {
 		t.Errorf("with the key: exit %d: %s%s", code, out, stderr)
 	}
 	if _, stderr, code := s.runRaw("", "key", "list", "--url", s.url, "--token-file", file); code != 1 ||
-		!strings.Contains(stderr, "limited to some organizations") {
+		!strings.Contains(stderr, "limited to specific organizations") {
 		t.Errorf("request without permission: exit %d: %s", code, stderr)
 	}
 	s.runJSON(&owned, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:write")
@@ -31,7 +31,7 @@ func TestKey(t *testing.T) {
 		t.Errorf("keys of acme:\n%s", list)
 	}
 	s.run("key", "revoke", key.ID, "--yes")
-	s.expectError(1, "there is no key", "key", "revoke", owned.ID, "--yes")
+	s.expectError(1, `key "`+owned.ID+`" not found`, "key", "revoke", owned.ID, "--yes")
 	s.run("key", "revoke", owned.ID, "--of", "acme", "--yes")
 	s.expectError(2, "right", "key", "create", "--name", "x")
 }
@@ -58,7 +58,7 @@ func TestKey_revokeListsDescendants(t *testing.T) {
 		len(revoked.Descendants) != 1 {
 		t.Errorf("revoke --cascade: %+v", revoked)
 	}
-	if out := s.run("key", "list"); !strings.Contains(out, "No keys.") {
+	if out := s.run("key", "list"); !strings.Contains(out, "No API keys.") {
 		t.Errorf("keys:\n%s", out)
 	}
 }

@@ -35,7 +35,7 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	}})
 	for _, name := range []string{"Standort A", "site-a"} {
 		if out := s.run("explain", "acme", "p1@acme.example", name); !strings.Contains(out,
-			`which was "site-a", makes none: the filter site-* leaves it out`) {
+			`formerly "site-a", does not create a team because the filter site-* excludes it`) {
 			t.Errorf("explain %s printed\n%s", name, out)
 		}
 	}
@@ -52,8 +52,8 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 		"the group site-a was renamed to Standort A, which the filter site-* excludes") != 3 {
 		t.Errorf("loss get printed\n%s", out)
 	}
-	s.expectError(2, `--since: "yesterday" is no time`, "loss", "restore", "acme", loss, "--since", "yesterday")
-	s.expectError(1, "nobody lost anything through a group", "loss", "restore", "acme", loss, "--group", "site-b")
+	s.expectError(2, `--since: "yesterday" is not a date or time`, "loss", "restore", "acme", loss, "--since", "yesterday")
+	s.expectError(1, "no user lost access through group", "loss", "restore", "acme", loss, "--group", "site-b")
 	s.run("loss", "restore", "acme", loss, "--until", "2001-01-01 00:00:00Z")
 	s.run("loss", "restore", "acme", loss, "--until", "1 Jan 2001")
 	s.run("loss", "restore", "acme", loss, "--person", "p1@acme.example", "--group", "site-a")
@@ -65,7 +65,7 @@ func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 		}
 	}
 	if out := s.run("explain", "acme", "p1@acme.example", "site-a"); !strings.Contains(out,
-		"by hand, restored from loss "+loss) {
+		"assigned manually, restored from loss "+loss) {
 		t.Errorf("explain printed\n%s", out)
 	}
 }
@@ -79,7 +79,7 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	var org api.Organization
 	s.runJSON(&org, "org", "get", "acme")
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.DeleteGroup{ID: "id of IT"})
-	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "IT (was deleted) → administrator") {
+	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "IT (deleted) → administrator") {
 		t.Errorf("unexpected mappings:\n%s", out)
 	}
 	s.ledger.MustApply(directory.OrganizationID(org.ID), &command.CreateGroup{
@@ -88,7 +88,7 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 			DisplayName: "IT", DisplayNameKey: "it",
 		},
 	})
-	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "another group has the name now") {
+	if out := s.run("mapping", "get", "acme"); !strings.Contains(out, "a new group has the same name") {
 		t.Errorf("unexpected mappings:\n%s", out)
 	}
 	if out := s.run("mapping", "take-over", "acme", "it"); !strings.Contains(out, "IT → administrator") {
@@ -103,7 +103,7 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 		writeFile(t, "rules.json", `{"auto":{"roles":[{"group":"Interns","role":"administrator"}]}}`), "--yes")
 	exported := s.run("mapping", "export", "acme")
 	edited := strings.Replace(exported, `"Interns"`, `"Admins"`, 1)
-	s.expectError(1, `is called "Interns", and "Admins" stands beside it`, "mapping", "apply", "acme",
+	s.expectError(1, `is named "Interns", not "Admins"`, "mapping", "apply", "acme",
 		writeFile(t, "rules.json", edited), "--yes")
 	s.run("mapping", "apply", "acme",
 		writeFile(t, "rules.json", strings.Replace(edited, `"id of Interns"`, `"Admins"`, 1)), "--yes")

@@ -65,17 +65,17 @@ func TestMapping_files(t *testing.T) {
 	for text, wantErr := range map[string]string{
 		"":                                    "is empty",
 		" \n":                                 "is empty",
-		`{"mode":`:                            "ends in the middle",
-		"mode: auto":                          "is no JSON",
-		"[]":                                  "must hold a JSON object",
-		"null":                                "must hold a JSON object",
-		good + good:                           "it needs nothing more, as the JSON is complete",
+		`{"mode":`:                            "unexpected end of input",
+		"mode: auto":                          "is not valid JSON",
+		"[]":                                  "must contain a JSON object",
+		"null":                                "must contain a JSON object",
+		good + good:                           "expected no more text after the top-level value",
 		strings.Replace(good, "ü", "\xfc", 1): "save it as UTF-8",
 		`{"mode":"a"}`:                        "mode must be one of auto, manual",
 		strings.Replace(good, "küche", "Küchen",
-			1): `there is no group "Küchen & \"Bar\""`,
-		strings.Replace(good, "administrator", "boss", 1):                                       `there is no role "boss"`,
-		`{"mode":"manual","manual":{"teams":[{"group":"id of Küche & \"Bar\"","team":"Süd"}]}}`: `there is no team that was made by hand "Süd"`,
+			1): `group "Küchen & \"Bar\"" not found`,
+		strings.Replace(good, "administrator", "boss", 1):                                       `role "boss" not found`,
+		`{"mode":"manual","manual":{"teams":[{"group":"id of Küche & \"Bar\"","team":"Süd"}]}}`: `manually created team "Süd" not found`,
 	} {
 		for _, verb := range []string{"preview", "apply"} {
 			s.expectError(1, wantErr, "mapping", verb, "acme", writeFile(t, "rules.json", text))
@@ -166,10 +166,10 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 		args []string
 		want []string
 	}{
-		{nil, []string{"0 of 1 gain", "Dan is here already"}},
+		{nil, []string{"0 of 1 gain", "Dan already exists"}},
 		{
 			[]string{"--convert"},
-			[]string{"1 of 1 gain", "Dan is handed over", "team Sales +1 −0", "Dan member → member, Sales"},
+			[]string{"1 of 1 gain", "Dan will be managed by the identity provider", "team Sales +1 −0", "Dan member → member, Sales"},
 		},
 	} {
 		out := collapseSpaces(s.run(append([]string{"mapping", "preview", "acme", rules}, tc.args...)...))
@@ -194,10 +194,10 @@ func TestTeam_names(t *testing.T) {
 			t.Errorf("%q is\n%s", name, out)
 		}
 		s.run("team", "delete", "acme", name, "--yes")
-		s.expectError(1, "there is no team", "team", "get", "acme", name)
+		s.expectError(1, `team "`+name+`" not found`, "team", "get", "acme", name)
 	}
 	s.expectError(1, `group "Sales"`, "team", "delete", "acme", "sales", "--yes")
-	s.expectError(1, "there is no team", "team", "members", "acme", "")
+	s.expectError(1, `team "" not found`, "team", "members", "acme", "")
 }
 
 // Given a team or role, "explain" prints why the user has it, or why not.
@@ -212,21 +212,21 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 	s.run("team", "add", "acme", "Sales", "ivy@acme.example")
 	s.run("user", "give-role", "acme", "ivy@acme.example", "owner")
 	for _, tc := range []struct{ person, teamOrRole, want string }{
-		{"ada", "sales", `ada does not have a place in team Sales: group "Sales" leads there, and the person is not in it`},
-		{"ada", "administrator", `the role administrator: group "IT" leads there`},
+		{"ada", "sales", `ada does not have membership in team Sales: group "Sales" is mapped to it, but the user is not in it`},
+		{"ada", "administrator", `the role administrator: group "IT" is mapped to it`},
 		{"ada", "billing", "no group is mapped to it, and it was not assigned manually"},
 		{"ada", "by hand", "no group is mapped to it, and it was not assigned manually"},
-		{"ada", "member", "member, as everybody"},
-		{"ivy@acme.example", "it", "only for people whom the identity provider created"},
-		{"ivy@acme.example", "Sales", "member by hand"},
-		{"ivy@acme.example", "administrator", "owner by hand"},
+		{"ada", "member", "member, the default role"},
+		{"ivy@acme.example", "it", "only to users provisioned by the identity provider"},
+		{"ivy@acme.example", "Sales", "member assigned manually"},
+		{"ivy@acme.example", "administrator", "owner assigned manually"},
 	} {
 		if out := s.run("explain", "acme", tc.person, tc.teamOrRole); !strings.Contains(out, tc.want) ||
 			strings.Contains(out, "team IT  ") {
 			t.Errorf("%s and %s: %s", tc.person, tc.teamOrRole, out)
 		}
 	}
-	s.expectError(1, `there is no team "Nix", and no such role`, "explain", "acme", "ada", "Nix")
+	s.expectError(1, `team or role "Nix" not found`, "explain", "acme", "ada", "Nix")
 	s.expectError(2, "ROLE must not be empty", "explain", "acme", "ada", " ")
 	s.run("mapping", "apply", "acme", writeFile(t, "manual.json", `{"mode":"manual"}`), "--yes")
 	s.run("team", "create", "acme", "--name", "IT")
@@ -234,9 +234,9 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 		writeFile(t, "mapped.json",
 			`{"mode":"manual","waiting":true,"manual":{"teams":[{"group":"Sales","team":"IT"}]}}`), "--yes")
 	if out := s.run("explain", "acme", "ada", "IT"); !strings.Contains(out,
-		`group "Sales" leads there, but groups give nothing until`) {
+		`group "Sales" is mapped to it, but group mappings have no effect until`) {
 		t.Errorf("while mappings are on hold: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
-	s.expectError(1, "IT could be each of 2; say which by its id", "explain", "acme", "ada", "IT")
+	s.expectError(1, "IT matches 2 teams; specify one by ID", "explain", "acme", "ada", "IT")
 }

@@ -21,20 +21,20 @@ func TestMember(t *testing.T) {
 		!strings.HasPrefix(lines[2], "us-2  voter ") {
 		t.Fatalf("listed\n%s", strings.Join(lines, "\n"))
 	}
-	if out := s.run("member", "transfer"); out != "Another node leads now.\n" {
+	if out := s.run("member", "transfer"); out != "Another node is now the leader.\n" {
 		t.Errorf("unexpected output %q", out)
 	}
 	for _, to := range []string{"us-3", "us-2-1"} {
-		if out := s.run("member", "transfer", "--to", to); out != "Node "+to+" leads now.\n" {
+		if out := s.run("member", "transfer", "--to", to); out != "Node "+to+" is now the leader.\n" {
 			t.Errorf("unexpected output %q", out)
 		}
 	}
-	s.expectError(1, `there is no member "us-9"`, "member", "transfer", "--to", "us-9")
-	s.expectError(2, "is empty", "member", "transfer", "--to", "")
-	s.expectError(1, `there is no member "us-9"`, "member", "remove", "us-9")
-	s.expectError(2, "is empty", "member", "remove", "")
+	s.expectError(1, `cluster member "us-9" not found`, "member", "transfer", "--to", "us-9")
+	s.expectError(2, "must not be empty", "member", "transfer", "--to", "")
+	s.expectError(1, `cluster member "us-9" not found`, "member", "remove", "us-9")
+	s.expectError(2, "must not be empty", "member", "remove", "")
 	s.expectError(2, "usage", "member", "remove")
-	if out := s.run("member", "remove", "us-1"); out != "Node us-1 is no member any more.\n" {
+	if out := s.run("member", "remove", "us-1"); out != "Removed node us-1 from the region.\n" {
 		t.Errorf("unexpected output %q", out)
 	}
 	var members []api.Member
@@ -43,8 +43,8 @@ func TestMember(t *testing.T) {
 		t.Errorf("remaining nodes: %+v", members)
 	}
 	s.run("member", "remove", "us-2-1")
-	s.expectError(1, "has the only vote", "member", "remove", "us-3")
-	s.expectError(1, "no other member has a vote", "member", "transfer")
+	s.expectError(1, "is the only voter", "member", "remove", "us-3")
+	s.expectError(1, "there is no other voter", "member", "transfer")
 }
 
 func TestRoleOf(t *testing.T) {
@@ -76,7 +76,7 @@ func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
 	nodes.SetDivergence("us-1", directory.DivergenceDisputed)
 	nodes.SetDivergence("us-2", directory.DivergenceDisputed)
 	s.expectError(2, "add --yes", "member", "keep", "us-2")
-	s.expectError(1, "there is no member", "member", "keep", "us-9", "--yes")
+	s.expectError(1, `cluster member "us-9" not found`, "member", "keep", "us-9", "--yes")
 	s.run("member", "keep", "us-2", "--yes")
 	lines := strings.Split(s.run("member", "list"), "\n")
 	for i, want := range []string{"DATA", "excluded", "ok", "ok"} {
@@ -97,11 +97,11 @@ func (s fixedMembersOperator) Survey(context.Context) []directory.Member { retur
 func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
 	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}
 	for want, members := range map[string][]api.Member{
-		"<nil>":                                 {renewed},
-		"not a member yet":                      nil,
-		"us-2 presents a certificate of CA old": {renewed, {Node: "us-2", State: "up", Issuer: "old"}},
-		"us-2 does not respond":                 {renewed, {Node: "us-2", State: "down"}},
-		"the certificate of us-2 is unknown":    {renewed, {Node: "us-2", State: "up"}},
+		"<nil>":                              {renewed},
+		"has not joined the region yet":      nil,
+		"us-2 has a certificate from CA old": {renewed, {Node: "us-2", State: "up", Issuer: "old"}},
+		"us-2 is not responding":             {renewed, {Node: "us-2", State: "down"}},
+		"the certificate of us-2 is unknown": {renewed, {Node: "us-2", State: "up"}},
 	} {
 		if err := checkIssuers(members, "new"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %q", err, want)

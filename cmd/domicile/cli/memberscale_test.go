@@ -132,7 +132,7 @@ func TestMemberScale(t *testing.T) {
 			"lead us-2, remove us-4, remove us-3, note 3", "",
 		},
 		"no node can take over": {
-			scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "no voter that stays",
+			scaleFixture{replicas: 5, members: "us-1 us-3 us-4", leader: "us-4"}, "3", "", "none of the remaining voters",
 		},
 		"removal is rejected": {
 			scaleFixture{replicas: 5, members: five, failingChange: "remove us-4"}, "3", "remove us-3", "remove us-4: not now",
@@ -172,10 +172,10 @@ func TestMemberScale(t *testing.T) {
 func TestMemberScale_usage(t *testing.T) {
 	s, account, _ := scaleFixture{}.serve(t)
 	for _, replicas := range []string{"2", "8", "many"} {
-		s.expectError(2, "from 3 to 7", "member", "scale", "us", replicas, "--service-account", account)
+		s.expectError(2, "between 3 and 7", "member", "scale", "us", replicas, "--service-account", account)
 	}
-	s.expectError(2, "not the name", "member", "scale", "sts/us", "3", "--service-account", account)
+	s.expectError(2, "not a valid StatefulSet name", "member", "scale", "sts/us", "3", "--service-account", account)
 	s.expectError(1, "read the service account", "member", "scale", "us", "3", "--service-account", t.TempDir())
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	s.expectError(2, "runs in a pod", "member", "scale", "us", "3", "--service-account", account)
+	s.expectError(2, "must run in a Kubernetes pod", "member", "scale", "us", "3", "--service-account", account)
 }

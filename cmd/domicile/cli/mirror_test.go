@@ -286,8 +286,8 @@ func testMirrorOneOrganization(s *mirrorFixture) {
 	own := s.withKey("--of", "acme")
 	foreign := s.withKey("--organization", "globex")
 	limited.wantMirrorError("--of")
-	limited.wantMirrorError("give its id", "--of", "acme")
-	s.wantMirrorError("there is no organization", "--of", "initech")
+	limited.wantMirrorError("use the organization ID", "--of", "acme")
+	s.wantMirrorError(`organization "initech" not found`, "--of", "initech")
 	limited.catchUp("--of", s.acme)
 	s.createUsers("alan")
 	own.catchUpFromEvents("--of", s.acme)
@@ -309,7 +309,7 @@ func testMirrorMoves(s *mirrorFixture) {
 	s.catchUp()
 	s.catchUp("--of", "acme", "--schema", "acme")
 	s.withCluster(eu).catchUp("--schema", "eu")
-	s.expectError(1, "an owner has to consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
+	s.expectError(1, "ask an owner to consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	s.consentToMove("eu")
 	s.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	s.catchUpFromEvents()
@@ -352,11 +352,11 @@ func testMirrorErrors(s *mirrorFixture) {
 		}
 	}
 	s.expectError(2, "to-file", "mirror")
-	s.expectError(2, "a file that holds the URL", "mirror", "--to-file", s.server.URL("postgres", s.database))
+	s.expectError(2, "a file that contains the URL", "mirror", "--to-file", s.server.URL("postgres", s.database))
 	s.expectError(2, "--schema must", "mirror", "--to-file", s.urlFile, "--schema", `a"b`)
 	stranger := s.withKey()
 	stranger.tokenFile = writeFile(s.t, "key", "dom_us_none")
-	stranger.wantMirrorError("no key that is good")
+	stranger.wantMirrorError("not a valid operator token or API key")
 	s.mustQuery("UPDATE domicile.mirror_version SET version = version + 1")
 	s.wantMirrorError("use a newer domicile")
 	s.wantRows(selectUserNames, "ada")
@@ -389,7 +389,7 @@ func testMirrorUnusualStrings(s *mirrorFixture) {
 
 func testMirrorStatus(s *mirrorFixture) {
 	status := []string{"mirror", "status", "--to-file", s.urlFile, "--max-behind", "10m"}
-	s.expectError(1, "holds no snapshot", status...)
+	s.expectError(1, "does not contain a snapshot", status...)
 	s.catchUp()
 	s.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
 	s.expectError(1, "may be 1h0m", status...)

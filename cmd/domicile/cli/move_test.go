@@ -117,8 +117,8 @@ func (s *shell) wantResponse(status int, substr, method, path, body string) {
 func TestOrgMove(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
-	one.expectError(2, "say where to", "org", "move", "acme")
-	one.expectError(1, "an owner has to consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
+	one.expectError(2, "specify the destination", "org", "move", "acme")
+	one.expectError(1, "ask an owner to consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
 	id := one.consentToMove("us")
 	before := one.exportFiles("index", "audit", "move", "roles") // these files depend on the region
 	var left atomic.Int32                                        // requests until one fails
@@ -163,10 +163,10 @@ func TestMove_byFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eu.expectError(1, "cut off", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
-	eu.expectError(1, "not the archive", "move", "import", eu.tokenFile)
+	eu.expectError(1, "corrupt or truncated", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
+	eu.expectError(1, "not an organization archive", "move", "import", eu.tokenFile)
 	us.expectError(1, "made for eu/cluster-2", "move", "import", "first")
-	eu.expectError(1, `slug "acme" is taken`, "move", "import", writeWindowsFile(string(first)))
+	eu.expectError(1, `the short name "acme" is already in use`, "move", "import", writeWindowsFile(string(first)))
 	us.run("user", "invite", "acme", "late@acme.example")
 	us.run("move", "freeze", "acme")
 	us.run("move", "archive", "acme", "--since", "first", "--out", "final")
@@ -244,7 +244,7 @@ func TestOrgRestore_everything(t *testing.T) {
 	s.run("user", "take-role", "acme", "p1@acme.example", "billing", "--yes")
 	s.run("domain", "delete", "acme", "hopper.example", "--yes")
 	s.run("org", "update", "acme", "--name", "Emca")
-	if out := s.run(restore...); !strings.Contains(out, "To undo this: domicile org restore acme --from us-") {
+	if out := s.run(restore...); !strings.Contains(out, "To undo this restore, run: domicile org restore acme --from us-") {
 		t.Errorf("no undo command in %s", out)
 	}
 	s.run("domain", "verify", "acme", "hopper.example")

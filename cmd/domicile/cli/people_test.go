@@ -43,10 +43,14 @@ func TestPeople_byName(t *testing.T) {
 		{"link", "delete", "acme", "nobody"},
 		{"session", "list", "acme", "--user", "../users"},
 	} {
-		s.expectError(1, "there is no user", args...)
+		name := args[3]
+		if name == "--user" {
+			name = args[4]
+		}
+		s.expectError(1, `user "`+name+`" not found`, args...)
 	}
-	s.expectError(1, "there is no deleted user", "user", "restore", "acme", "rosa@acme.example")
-	s.expectError(2, "the user is empty", "user", "get", "acme", "")
+	s.expectError(1, `deleted user "rosa@acme.example" not found`, "user", "restore", "acme", "rosa@acme.example")
+	s.expectError(2, "the user must not be empty", "user", "get", "acme", "")
 }
 
 // An email address that two users share is rejected as ambiguous.
@@ -93,7 +97,7 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 			t.Errorf("%v: exit %d %s: %s", args, code, stderr, out)
 		}
 	}
-	s.expectError(2, "output format: table or json", "org", "list", "-o", "yaml")
+	s.expectError(2, "must be table or json", "org", "list", "-o", "yaml")
 }
 
 // IDs created by early releases may begin with a hyphen.

@@ -13,7 +13,7 @@ import (
 
 func TestProvider(t *testing.T) {
 	s, issuer := newShell(t), admintest.NewIssuer(t)
-	if out := s.run("provider", "list"); out != "No providers.\n" {
+	if out := s.run("provider", "list"); out != "No identity providers.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
 	s.run("org", "create", "acme")
@@ -49,7 +49,7 @@ func TestProvider(t *testing.T) {
 	if s.runJSON(&got, "provider", "show", issuer.URL); len(got.Moves) != 1 || got.ConnectionCount != 1 {
 		t.Errorf("got %+v", got)
 	}
-	s.expectError(1, "keeps nothing of https://unknown.example", "provider", "show", "https://unknown.example")
+	s.expectError(1, "identity provider https://unknown.example not found", "provider", "show", "https://unknown.example")
 	s.expectError(2, "usage", "provider", "show")
 }
 
@@ -59,8 +59,8 @@ func TestConnection_algorithm(t *testing.T) {
 	var created api.Connection
 	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method",
 		"private_key_jwt")
-	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID)
-	s.expectError(2, "either --accept or --any", "connection", "algorithm", "acme", created.ID, "--any", "--accept", "ES256")
+	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID)
+	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID, "--any", "--accept", "ES256")
 	s.expectError(1, "has not offered ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
 	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out,
 		"algorithm - algorithm offered - ") {

@@ -31,9 +31,9 @@ func TestSettings(t *testing.T) {
 	s.expectError(1, `the plan "basic" does not include SCIM`, "token", "create", "acme")
 	s.run("org", "update", "acme", "--plan", "business")
 	s.run("token", "create", "acme")
-	s.expectError(1, "is the plan of organization acme", "settings", "set", "--plan", "basic=sign-in")
-	s.expectError(2, "--plan must be", "settings", "set", "--plan", "basic")
-	s.expectError(2, "--plan must be", "settings", "set", "--plan", "basic=mail")
+	s.expectError(1, "is in use by organization acme", "settings", "set", "--plan", "basic=sign-in")
+	s.expectError(2, "--plan must have the form", "settings", "set", "--plan", "basic")
+	s.expectError(2, "--plan must have the form", "settings", "set", "--plan", "basic=mail")
 	s.expectError(1, "new_scim must be", "settings", "set", "--new-scim", "on")
 	s.run("org", "update", "acme", "--plan", "")
 	s.expectError(2, "--provider-port must be a number", "settings", "set", "--provider-port", "https")
@@ -56,7 +56,7 @@ func TestOrg_provisioning(t *testing.T) {
 		org.DeletePolicy != "deactivate" {
 		t.Fatalf("created %+v", org)
 	}
-	s.expectError(1, "before single sign-on is set up", "org", "update", "acme", "--scim", "active")
+	s.expectError(1, "until single sign-on is set up", "org", "update", "acme", "--scim", "active")
 	s.run("settings", "set", "--scim-without-sign-in")
 	if out := s.run("org", "update", "acme", "--scim", "active",
 		"--scim-paused"); !strings.Contains(collapseSpaces(out), "scim active ") ||
@@ -78,7 +78,7 @@ func TestOrg_provisioning(t *testing.T) {
 func TestScimClient(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	if out := s.run("scim-client", "list", "acme"); out != "No clients.\n" {
+	if out := s.run("scim-client", "list", "acme"); out != "No SCIM clients.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
 	var created api.CreatedScimClient
@@ -95,7 +95,7 @@ func TestScimClient(t *testing.T) {
 	}
 	s.expectError(1, "redirect URI", "scim-client", "create", "acme", "--redirect-uri", "http://idp.example")
 	s.run("scim-client", "delete", "acme", created.ID)
-	s.expectError(1, "there is no OAuth client", "scim-client", "delete", "acme", created.ID)
+	s.expectError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID)
 }
 
 func TestSchema(t *testing.T) {
@@ -113,10 +113,10 @@ func TestSchema(t *testing.T) {
 		t.Fatalf("the output of schema get was rejected by schema put: %s\n%s", stderr, got)
 	}
 	s.expectError(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
-	s.expectError(1, "must hold a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
+	s.expectError(1, "must contain a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
 	s.expectError(1, "no such file", "schema", "put", "acme", file+".none")
 	s.run("schema", "delete", "acme", urn)
-	s.expectError(1, "there is no schema", "schema", "get", "acme", urn)
+	s.expectError(1, `schema "`+urn+`" not found`, "schema", "get", "acme", urn)
 }
 
 func TestUser(t *testing.T) {
@@ -134,9 +134,9 @@ func TestUser(t *testing.T) {
 	if out := s.run("user", "convert", "acme", ann.ID, "--to", "scim"); out != "converted  1\n" {
 		t.Fatalf("converted %q", out)
 	}
-	s.expectError(1, "identity provider provisions this user", "user", "delete", "acme", ann.ID)
+	s.expectError(1, "managed by the organization's identity provider", "user", "delete", "acme", ann.ID)
 	s.run("user", "convert", "acme", ann.ID, "--to", "invited")
-	if out := s.run("user", "rename", "acme", "--dry-run"); out != "Every user has the address as name already.\n" {
+	if out := s.run("user", "rename", "acme", "--dry-run"); out != "Every user name already matches the user's primary email address.\n" {
 		t.Fatalf("planned %q", out)
 	}
 	s.run("user", "rename", "acme", "--yes")
@@ -152,9 +152,9 @@ func TestUser(t *testing.T) {
 	s.run("user", "restore", "acme", ann.ID)
 	s.run("user", "delete", "acme", ann.ID)
 	s.run("user", "erase", "acme", ann.ID)
-	s.expectError(1, "there is no deleted user", "user", "erase", "acme", ann.ID)
+	s.expectError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID)
 	s.run("user", "invite", "acme", "bob@acme.example")
-	s.expectError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
+	s.expectError(1, "already in use", "user", "invite", "acme", "BOB@acme.example")
 }
 
 func TestUserInvite_toTeams(t *testing.T) {
@@ -168,7 +168,7 @@ func TestUserInvite_toTeams(t *testing.T) {
 		t.Errorf("listed\n%s", out)
 	}
 	s.expectError(1, "less than a minute ago", "user", "reinvite", "acme", "ann@acme.example")
-	s.expectError(2, "needs a --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
+	s.expectError(2, "requires --team", "user", "invite", "acme", "eve@acme.example", "--team-role", "member")
 }
 
 func TestSyncLog(t *testing.T) {
@@ -184,7 +184,7 @@ func TestSyncLog(t *testing.T) {
 		!strings.Contains(out, "\ndocument ") {
 		t.Fatalf("row\n%s", out)
 	}
-	if out := s.run("sync-log", "list", "acme", "--outcome", "failed"); out != "Nothing.\n" {
+	if out := s.run("sync-log", "list", "acme", "--outcome", "failed"); out != "No entries.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
 	body := writeFile(t, "user.json",
@@ -198,8 +198,8 @@ func TestSyncLog(t *testing.T) {
 	if replayed.Status != http.StatusCreated { // the SCIM user would take over the invited user, who has never signed in
 		t.Fatalf("replayed %+v", replayed)
 	}
-	s.expectError(1, "no row", "sync-log", "replay", "acme", "x")
-	s.expectError(1, "no row", "sync-log", "get", "acme", "9.9")
+	s.expectError(1, `entry "x" not found`, "sync-log", "replay", "acme", "x")
+	s.expectError(1, `entry "9.9" not found`, "sync-log", "get", "acme", "9.9")
 	s.expectError(2, "--limit", "sync-log", "list", "acme", "--limit", "-1")
 }
 

@@ -41,7 +41,7 @@ func TestOrgRestore_listsAllStepsAndFailsIfAnyIsRejected(t *testing.T) {
 	if out := s.run("org", "restore", "acme", "--from", backupName, "--dry-run"); strings.Count(out, "returns") != teams {
 		t.Errorf("the preview has %d steps", strings.Count(out, "returns"))
 	}
-	s.expectError(1, "steps that were refused: 1", "org", "restore", "acme", "--from", backupName, "--yes")
+	s.expectError(1, "steps rejected: 1", "org", "restore", "acme", "--from", backupName, "--yes")
 }
 
 func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
@@ -60,7 +60,7 @@ func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
 			t.Errorf("no %q in %s", text, out)
 		}
 	}
-	_, undo, _ := strings.Cut(out, "To undo this: domicile ")
+	_, undo, _ := strings.Cut(out, "To undo this restore, run: domicile ")
 	undo, _, _ = strings.Cut(undo, "\n")
 	s.run(append(strings.Fields(undo), "--yes")...)
 	var acme api.Organization

@@ -67,9 +67,9 @@ func TestRestore_failsIfClaimsCannotBeChecked(t *testing.T) {
 	n := newStoppedNode(t)
 	n.writeBackup(guardedBackup, 1)
 	n.expect(1, "data-us-2 could not be checked.*403", restore("--from", "latest", "--claims-timeout", "2s")...)
-	n.expect(2, "not the name of a volume claim", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
+	n.expect(2, "not a valid volume claim name", restore("--from", "latest", "--unless-claims", "pvc/data-us-4")...)
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	n.expect(2, "only in a pod", restore("--from", "latest")...)
+	n.expect(2, "only in a Kubernetes pod", restore("--from", "latest")...)
 	n.wantNoData()
 }
 

@@ -35,14 +35,14 @@ func TestConnectionRequest(t *testing.T) {
 	}
 	out := collapseSpaces(s.run("request", "edit", "acme", created.ID, "--scope", "groups", "--phone-may-change"))
 	for _, row := range []string{"scopes openid profile email groups", "acr values phr", "client secret given",
-		"organization acme connection", "domain corp.example, pending", "phone may be changed", "warning The provider"} {
+		"organization acme connection", "domain corp.example, pending", "phone may be changed", "warning The identity provider"} {
 		if !strings.Contains(out, row) {
 			t.Fatalf("no %q in\n%s", row, out)
 		}
 	}
 	s.run("request", "submit", "acme", created.ID)
 	s.expectError(2, "--version is required", "request", "approve", "acme", created.ID)
-	s.expectError(1, "changed meanwhile", "request", "return", "acme", created.ID, "--version", "1", "--note", "x")
+	s.expectError(1, "has changed since you last read it", "request", "return", "acme", created.ID, "--version", "1", "--note", "x")
 	s.runJSON(&created, "request", "get", "acme", created.ID)
 	s.runJSON(&created, "request", "approve", "acme", created.ID, "--version", fmt.Sprint(created.Version))
 	if list := collapseSpaces(s.run("request", "list", "--state", "approved")); !strings.Contains(list,
@@ -50,7 +50,7 @@ func TestConnectionRequest(t *testing.T) {
 		t.Fatalf("listed\n%s", list)
 	}
 	s.run("request", "activate", "acme", created.ID)
-	s.expectError(1, "is in force", "request", "delete", "acme", created.ID)
+	s.expectError(1, "cannot delete an active connection request", "request", "delete", "acme", created.ID)
 	if out := s.run("request", "check", "acme", created.ID); !strings.Contains(out, issuer.URL+"/token") ||
 		strings.Contains(out, "canary") {
 		t.Fatalf("checked\n%s", out)
@@ -66,7 +66,7 @@ func TestConnectionRequest(t *testing.T) {
 		next.Changes[2].Field != "break_glass" {
 		t.Fatalf("created %+v", next)
 	}
-	s.expectError(1, "(--client-secret-file, or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID,
+	s.expectError(1, "(use --client-secret-file or --auth-method private_key_jwt)", "request", "edit", "acme", next.ID,
 		"--client-id", "another")
 	s.runJSON(&next, "request", "edit", "acme", next.ID, "--client-id", "another", "--client-secret-file", secret,
 		"--shared-redirect")
@@ -80,13 +80,13 @@ func TestConnectionRequest(t *testing.T) {
 		t.Fatalf("note %q", next.Note)
 	}
 	s.run("request", "delete", "acme", next.ID)
-	s.expectError(1, `the organization has no connection "nothing"`, "request", "create", "acme", "--connection", "nothing")
+	s.expectError(1, `connection "nothing" not found in the organization`, "request", "create", "acme", "--connection", "nothing")
 
 	var conn api.Connection
 	newer := writeFile(t, "newer", "canary-51c3\n")
 	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", newer,
 		"--expires-in", "24h")
-	s.expectError(1, "a rotation is under way", "connection", "rotate-secret", "acme", created.Connection,
+	s.expectError(1, "rotation is already in progress", "connection", "rotate-secret", "acme", created.Connection,
 		"--client-secret-file", secret)
 	s.runJSON(&conn, "connection", "rotate-secret", "acme", created.Connection, "--client-secret-file", secret,
 		"--expires-in", "24h", "--replace-newest")
@@ -132,17 +132,17 @@ func TestDomain(t *testing.T) {
 		"record value "+created.Record.Value) {
 		t.Fatalf("got\n%s", out)
 	}
-	s.expectError(1, "open to everybody", "domain", "claim", "acme", "gmail.com")
-	s.expectError(1, "there is no domain", "domain", "verify", "acme", "other.example")
-	wanted := "wanted is the TXT record " + created.Record.Name + " with the value " + created.Record.Value +
-		", and found was: "
-	s.expectError(1, "corp.example is not proved (missing): "+wanted+"no record", "domain", "verify", "acme", "corp.example")
+	s.expectError(1, "public email service", "domain", "claim", "acme", "gmail.com")
+	s.expectError(1, `domain "other.example" not found`, "domain", "verify", "acme", "other.example")
+	wanted := "expected the TXT record " + created.Record.Name + " with the value " + created.Record.Value +
+		", but found: "
+	s.expectError(1, "corp.example is not verified (missing): "+wanted+"no record", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, "v=spf1 -all", "domicile-verification=wrong")
 	s.expectError(1, wanted+"v=spf1 -all | domicile-verification=wrong", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name+".corp.example", created.Record.Value)
 	s.expectError(1,
-		"the record is at _domicile-challenge.corp.example.corp.example, not at _domicile-challenge.corp.example; forms of DNS services add the domain "+
-			"to a name by themselves, so enter only _domicile-challenge there", "domain", "verify", "acme", "corp.example")
+		"the record is at _domicile-challenge.corp.example.corp.example instead of _domicile-challenge.corp.example; many DNS providers append the domain "+
+			"automatically, so enter only _domicile-challenge as the name", "domain", "verify", "acme", "corp.example")
 	s.dns.SetTXT(created.Record.Name, `"`+created.Record.Value+`"`)
 	if out := collapseSpaces(s.run("domain", "verify", "acme", "corp.example")); !strings.Contains(out, "state verified") {
 		t.Fatalf("verified\n%s", out)
@@ -155,9 +155,9 @@ func TestDomain(t *testing.T) {
 		}
 	}
 	s.dns.SetMode(dnstest.Refusing)
-	s.expectError(1, "corp.example is not proved (unclear)", "domain", "verify", "acme", "corp.example")
+	s.expectError(1, "corp.example is not verified (unclear)", "domain", "verify", "acme", "corp.example")
 	s.run("domain", "delete", "acme", "corp.example")
-	s.expectError(1, "there is no domain", "domain", "get", "acme", "corp.example")
+	s.expectError(1, `domain "corp.example" not found`, "domain", "get", "acme", "corp.example")
 }
 
 func TestSessionAndLink(t *testing.T) {
@@ -167,27 +167,27 @@ func TestSessionAndLink(t *testing.T) {
 		!strings.Contains(out, "phone            may be changed, must be confirmed\n") {
 		t.Fatalf("updated to\n%s", out)
 	}
-	if out := s.run("session", "list", "acme"); out != "Nobody is signed in.\n" {
+	if out := s.run("session", "list", "acme"); out != "No active sessions.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
 	if out := s.run("link", "list", "acme"); out != "No links.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
 	s.run("session", "end", "acme", "--all")
-	s.expectError(1, "there is no session", "session", "end", "acme", "nothing")
-	s.expectError(1, "there is no user", "session", "end", "acme", "--user", "nobody")
+	s.expectError(1, `session "nothing" not found`, "session", "end", "acme", "nothing")
+	s.expectError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody")
 	for _, args := range [][]string{{"acme"}, {"acme", "x", "--all"}, {"acme", "--user", "x", "--all"}} {
-		s.expectError(2, "name a session", append([]string{"session", "end"}, args...)...)
+		s.expectError(2, "specify exactly one of a session", append([]string{"session", "end"}, args...)...)
 	}
-	s.expectError(1, "there is no user", "link", "delete", "acme", "nobody", "nothing")
-	s.expectError(1, "there is no user", "link", "delete", "acme", "nobody")
+	s.expectError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "nothing")
+	s.expectError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody")
 	s.expectError(2, "--limit", "audit", "list", "acme", "--limit", "-1")
 }
 
 func TestSignInLog(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	if out := s.run("sign-in", "list", "acme"); out != "Nothing.\n" {
+	if out := s.run("sign-in", "list", "acme"); out != "No entries.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
 	var org api.Organization
@@ -215,7 +215,7 @@ func TestSignInLog(t *testing.T) {
 	if len(rows) != 1 || rows[0].Reason != "not_provisioned" || rows[0].Outcome != "refused" {
 		t.Fatalf("rows %+v", rows)
 	}
-	if out := s.run("sign-in", "list", "acme", "--user", "nobody"); out != "Nothing.\n" {
+	if out := s.run("sign-in", "list", "acme", "--user", "nobody"); out != "No entries.\n" {
 		t.Fatalf("sign-ins of an unknown user: %q", out)
 	}
 	s.expectError(2, "--limit", "sign-in", "list", "acme", "--limit", "-1")

@@ -23,7 +23,7 @@ func TestSimulate(t *testing.T) {
 	withFile := append(command, "--token-file", writeFile(t, "scim", string(created.Token)))
 
 	out, stderr, code := s.runRaw("", append(withFile, "--verbose")...)
-	if code != 0 || !strings.Contains(out, "\nEQUAL: ") || !strings.Contains(out, "--clean-up deletes it") ||
+	if code != 0 || !strings.Contains(out, "\nEQUAL: ") || !strings.Contains(out, "--clean-up to delete it") ||
 		!strings.Contains(out, "initial: memberships") {
 		t.Errorf("exit %d %s\n%s", code, stderr, out)
 	}

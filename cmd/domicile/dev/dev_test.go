@@ -16,10 +16,10 @@ func TestOptions_validate(t *testing.T) {
 	}{
 		"usual":        {".dev", 7100, ""},
 		"last port":    {".dev", 65236, ""},
-		"one too high": {".dev", 65237, "must be 1 to 65236, not 65237"},
-		"far too high": {".dev", 70000, "must be 1 to 65236"},
-		"zero":         {".dev", 0, "must be 1 to"},
-		"negative":     {".dev", -7100, "must be 1 to"},
+		"one too high": {".dev", 65237, "must be between 1 and 65236, not 65237"},
+		"far too high": {".dev", 70000, "must be between 1 and 65236"},
+		"zero":         {".dev", 0, "must be between 1 and"},
+		"negative":     {".dev", -7100, "must be between 1 and"},
 		"long path":    {"/" + strings.Repeat("x", maxSocketPath), 7100, "choose a shorter directory"},
 	} {
 		t.Run(name, func(t *testing.T) {

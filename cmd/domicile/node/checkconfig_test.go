@@ -58,7 +58,7 @@ func TestCheckConfig_findsErrorsInKeysValuesAndServices(t *testing.T) {
 		"pasword_file": {"password_file", "pasword_file"},
 		"backup.to":    {"s3://bucket", "bucket"},
 		// This error is detected only when the email sender is created.
-		"plain mail address": {"a@example.com", "Zoë@ä.example"},
+		"plain email address": {"a@example.com", "Zoë@ä.example"},
 	} {
 		err := CheckConfig(t.Context(), writeConfig(t, strings.Replace(missingFiles, change[0], change[1], 1)))
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -44,8 +44,8 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	original := n.keys.keyring.Clone()
 	rotated := original.Rotate()
 	for want, content := range map[string][]byte{
-		"parse key ring":                      rotated.Encode()[:60],
-		"it lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
+		"parse key ring": rotated.Encode()[:60],
+		"the new key ring lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
 	} {
 		writeFile(t, p.path("keyring.json"), content)
 		hangUp()
@@ -88,14 +88,14 @@ func TestCheckActivation(t *testing.T) {
 	prepared := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "old"}
 	active := api.NodeReport{Node: "us-2", Keys: []string{"new", "old"}, ActiveKey: "new"}
 	lacking := api.NodeReport{Node: "us-3", Keys: []string{"old"}, ActiveKey: "old"}
-	down := api.NodeReport{Node: "us-3", Problem: "it does not answer"}
+	down := api.NodeReport{Node: "us-3", Problem: "the node does not respond"}
 	for _, test := range []struct {
 		nodes []api.NodeReport
 		want  string
 	}{
 		{[]api.NodeReport{self, prepared}, "<nil>"},
 		{[]api.NodeReport{self, prepared, lacking}, "is not yet on us-3"},
-		{[]api.NodeReport{self, prepared, down}, "unknown whether its active key new is on us-3"},
+		{[]api.NodeReport{self, prepared, down}, "cannot determine whether the new active key new is on us-3"},
 		{[]api.NodeReport{self, down, active}, "<nil>"},
 	} {
 		if err := checkActivation(test.nodes, "us-1", "new"); !strings.Contains(fmt.Sprint(err), test.want) {

@@ -30,7 +30,7 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 		p.replaceInFile("domicile.yaml", "log: ", `applications: {allow_private: ["`+network+`"]}`+"\nlog: ")
 		_, err := Check(t.Context(), p.configPath())
 		if got := err != nil &&
-			strings.Contains(err.Error(), "applications.allow_private: "+network+" opens nothing, because"); got != wantErr {
+			strings.Contains(err.Error(), "applications.allow_private: "+network+" has no effect, because"); got != wantErr {
 			t.Errorf("%s: %v", network, err)
 		}
 	}

@@ -19,7 +19,7 @@ func TestResidencyReport_includesKeyringError(t *testing.T) {
 	n, log, hangUp := p.serveWithReload()
 	writeFile(t, p.path("keyring.json"), []byte("{"))
 	hangUp()
-	waitForLog(t, log, "refused the key ring")
+	waitForLog(t, log, "rejected the new key ring")
 	if report, err := n.residencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"load key ring`) {
 		t.Errorf("got %s, %v", report, err)
 	}

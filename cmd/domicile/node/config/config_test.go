@@ -82,7 +82,7 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 		"peers without port": {
 			strings.Replace(minimalConfig, "advertise:", "listen: 0.0.0.0, advertise:", 1), "peer.listen",
 		},
-		"half a key pair":     {"tls_key_file: k\n", "go together"},
+		"half a key pair":     {"tls_key_file: k\n", "must be set together"},
 		"sample too large":    {"traces: {sample: 2}\n", "between 0 and 1"},
 		"DNS without port":    {"dns: {servers: [192.0.2.53]}\n", "dns.servers[0]"},
 		"many DNS servers":    {"dns: {servers: [" + strings.Repeat("\"a:53\", ", 9) + "]}\n", "at most 8"},
@@ -98,15 +98,15 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 		},
 		"operators alone":  {"mail: {operators: [a@example.com]}\n", "without mail.smtp"},
 		"unknown TLS mode": {"mail: {smtp: \"m:25\", from: a@example.com, tls: ssl}\n", "mail.tls must be"},
-		"missing password": {"mail: {smtp: \"m:25\", from: a@example.com, username: u}\n", "go together"},
-		"password in clear": {
+		"missing password": {"mail: {smtp: \"m:25\", from: a@example.com, username: u}\n", "must be set together"},
+		"credentials would be sent in cleartext": {
 			"mail: {smtp: \"m:25\", from: a@example.com, tls: none, username: u, password_file: p}\n", "in clear",
 		},
 		"password and OAuth": {
-			"mail: {smtp: \"m:25\", from: a@example.com, username: u, password_file: p, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "one of them is enough",
+			"mail: {smtp: \"m:25\", from: a@example.com, username: u, password_file: p, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "cannot both be set",
 		},
 		"OAuth without username": {
-			"mail: {smtp: \"m:25\", from: a@example.com, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "go together",
+			"mail: {smtp: \"m:25\", from: a@example.com, oauth: {token_url: \"https://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "must be set together",
 		},
 		"OAuth over HTTP": {
 			"mail: {smtp: \"m:25\", from: a@example.com, username: u, oauth: {token_url: \"http://login.example.com/token\", client_id: c, client_secret_file: s}}\n", "mail.oauth.token_url must be an https URL",
@@ -124,7 +124,7 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 		"traces without proxies": {"traces: {trust_forwarded: true}\n", "without trusted_proxies"},
 		"header with a colon":    {"client_header: \"X-Real-IP:\"\n", "client_header"},
 		"language unknown":       {"mail: {smtp: \"m:25\", from: a@example.com, language: tlh}\n", "mail.language"},
-		"invalid color":          {"brand: {color: \"#ffcc0\"}\n", "must be like #1f6153"},
+		"invalid color":          {"brand: {color: \"#ffcc0\"}\n", "must be a hex color such as #1f6153"},
 		"JavaScript support URL": {"brand: {support_url: \"javascript:x\"}\n", "brand.support_url"},
 		"phone over HTTP": {
 			"phone: {webhook: \"http://sms.example.com\", secret_file: s}\n", "phone.webhook must be an https URL",
@@ -143,7 +143,7 @@ func TestLoad_reportsInvalidSettings(t *testing.T) {
 			"backup.s3.endpoint",
 		},
 		"unknown role":  {bucket + "role: aws}}\n", "must be web_identity, container or instance"},
-		"role and keys": {bucket + "role: instance, access_key: a}}\n", "backup.s3.role excludes"},
+		"role and keys": {bucket + "role: instance, access_key: a}}\n", "backup.s3.role cannot be combined with"},
 		"endpoint without role": {
 			bucket + "access_key: a, secret_key_file: s, role_endpoint: \"https://127.0.0.1\"}}\n", "without backup.s3.role",
 		},
