@@ -233,7 +233,7 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	before := len(lines.find())
 	c.Kill(down)
 	clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
-		return len(lines.find("is unreachable")) > 0
+		return len(lines.find("a node is unreachable")) > 0
 	}, nil)
 	time.Sleep(2 * time.Second) // Nothing else may be logged during this time.
 	if logged := lines.find()[before:]; len(logged) != 1 || !strings.Contains(logged[0], "member="+c.Name(down)+" since=") {
@@ -241,7 +241,7 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	}
 	c.Start(down)
 	clustertest.Eventually(t, "the node is logged as reachable again", func() bool {
-		return len(lines.find("is reachable again", "member="+c.Name(down))) == 1
+		return len(lines.find("a node is reachable again", "member="+c.Name(down))) == 1
 	}, nil)
 	// The serve command adds the node's own name to every line under the key "node", so a second such key would hide
 	// it.

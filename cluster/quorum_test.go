@@ -45,9 +45,9 @@ func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
 	c.WaitReady()
 	c.Kill(fourth)
 	clustertest.Eventually(t, "the node is logged as unreachable", func() bool {
-		return len(lines.find("is unreachable", c.Name(fourth))) > 0
+		return len(lines.find("a node is unreachable", c.Name(fourth))) > 0
 	}, nil)
-	line := lines.find("is unreachable", c.Name(fourth))[0]
+	line := lines.find("a node is unreachable", c.Name(fourth))[0]
 	_, text, _ := strings.Cut(line, "since=")
 	since, err := time.Parse("2006-01-02 15:04:05.999999999 -0700 MST", text)
 	if err != nil {

@@ -151,7 +151,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(t, newDirConfig(), damaged, "not authentic")
 	wantError(t, newDirConfig(), backup[:len(backup)-1], "")
 	config = newDirConfig()
-	wantError(t, config, nil, "cut")
+	wantError(t, config, nil, "truncated")
 	if _, err := os.Stat(config.DataDir); !os.IsNotExist(err) {
 		t.Error("a rejected restore left a directory behind")
 	}
