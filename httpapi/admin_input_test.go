@@ -20,8 +20,8 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 		t.Errorf("created application = %v", created)
 	}
 	for uri, reason := range map[string]string{
-		"https://a.example/cb https://b.example/cb": "several addresses",
-		"https://a.example/cb,https://b.example/cb": "several addresses", "https://a.example/*": "to the letter",
+		"https://a.example/cb https://b.example/cb": "multiple URLs",
+		"https://a.example/cb,https://b.example/cb": "multiple URLs", "https://a.example/*": "must match exactly",
 	} {
 		problem := o.wantProblem(adminRequest{
 			method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`,

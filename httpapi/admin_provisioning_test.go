@@ -125,7 +125,7 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 		t.Fatalf("changed to %v", changed)
 	}
 	problem := o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"active"}`}, http.StatusConflict, "scim")
-	if !strings.Contains(problem["detail"].(string), "before single sign-on is set up") {
+	if !strings.Contains(problem["detail"].(string), "until single sign-on is set up") {
 		t.Fatalf("unexpected error: %v", problem["detail"])
 	}
 	o.mustDo(http.StatusOK, adminRequest{

@@ -23,7 +23,7 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 			method = strings.ToUpper(method)
 			problem := o.wantProblem(adminRequest{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest,
 				"no_such")
-			if detail := problem["detail"].(string); !strings.Contains(detail, `"no_such" is not a parameter`) {
+			if detail := problem["detail"].(string); !strings.Contains(detail, `unknown query parameter "no_such"`) {
 				t.Errorf("%s %s: %s", method, path, detail)
 			}
 			if method != http.MethodGet || strings.HasSuffix(path, "/backup") || strings.HasSuffix(path, "/snapshot") {
@@ -31,7 +31,7 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 			}
 			if got := o.do(adminRequest{
 				method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x",
-			}); got.status == http.StatusBadRequest && strings.Contains(got.body, "not a parameter") {
+			}); got.status == http.StatusBadRequest && strings.Contains(got.body, "unknown query parameter") {
 				t.Errorf("%s %s rejects parameters that released clients and scripts send: %s", method, path, got.body)
 			}
 		}
@@ -43,13 +43,13 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 	for name, want := range map[string]struct{ method, path, detail string }{
 		"sessions of one user":      {"DELETE", org + "/sessions?user=nobody", "/users/{user}/sessions"},
 		"sessions of an empty user": {"DELETE", org + "/sessions?user=", "/users/{user}/sessions"},
-		"wrong letter case":         {"GET", org + "/users?Source=scim", `"Source" is not a parameter`},
-		"event type":                {"GET", org + "/events?type=user.", `"type" is not a parameter`},
-		"a limit":                   {"GET", org + "/events?limit=5", `"limit" is not a parameter`},
-		"a domain":                  {"GET", organizationsPath + "?domain=acme.example", `"domain" is not a parameter`},
-		"conflicting values":        {"GET", org + "/users?source=scim&source=invited", "source is given twice"},
-		"invalid escape":            {"DELETE", org + "/sessions?user=%zz", "cannot be read"},
-		"a semicolon":               {"DELETE", org + "/sessions?user=a;b=c", "cannot be read"},
+		"wrong letter case":         {"GET", org + "/users?Source=scim", `unknown query parameter "Source"`},
+		"event type":                {"GET", org + "/events?type=user.", `unknown query parameter "type"`},
+		"a limit":                   {"GET", org + "/events?limit=5", `unknown query parameter "limit"`},
+		"a domain":                  {"GET", organizationsPath + "?domain=acme.example", `unknown query parameter "domain"`},
+		"conflicting values":        {"GET", org + "/users?source=scim&source=invited", "source is specified more than once"},
+		"invalid escape":            {"DELETE", org + "/sessions?user=%zz", "cannot parse the query string"},
+		"a semicolon":               {"DELETE", org + "/sessions?user=a;b=c", "cannot parse the query string"},
 	} {
 		got := o.do(adminRequest{method: want.method, path: want.path})
 		if got.status != http.StatusBadRequest ||

@@ -321,12 +321,12 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
 		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the request body must be valid UTF-8",
-		`{"slug":"x","name":"\ud800"}`:           "name contains a character that was lost in copying (U+FFFD)",
-		`{"slug":"x","name":"a\u0007b"}`:         "name must not hold control characters",
-		"{\"slug\":\"x\",\"name\":\"a\u2028b\"}": "name must not hold control characters",
+		`{"slug":"x","name":"\ud800"}`:           "name contains a corrupted character (U+FFFD); enter the value again",
+		`{"slug":"x","name":"a\u0007b"}`:         "name must not contain control characters",
+		"{\"slug\":\"x\",\"name\":\"a\u2028b\"}": "name must not contain control characters",
 	} {
 		field := "name"
-		if strings.HasPrefix(want, "the body") {
+		if strings.HasPrefix(want, "the request body") {
 			field = ""
 		}
 		problem := o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body},

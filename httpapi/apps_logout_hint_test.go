@@ -85,7 +85,7 @@ func TestApps_logoutDoesNotClaimThatTheBrowserIsSignedOut(t *testing.T) {
 	form.Del("post_logout_redirect_uri")
 	a := s.do(sam, http.MethodPost, apps.PathLogout, form)
 	if a.status != http.StatusOK || strings.Contains(a.body, "You are signed out") ||
-		!strings.Contains(a.body, "stays signed in") {
+		!strings.Contains(a.body, "remains signed in") {
 		t.Errorf("%d\n%s", a.status, a.body)
 	}
 	s.wantSignedIn(phone, false)

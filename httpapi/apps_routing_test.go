@@ -172,7 +172,7 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "login_hint", "bob@sub.example"))
 	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "sub.example"))
 	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme"), "Work e-mail")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme"), "Work email")
 	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme", "login_hint",
 		"guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
 	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", appUserEmail,
@@ -183,7 +183,7 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	s.addGlobexTenant().putConnection(false)
 	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "globex", "login_hint", globexUserEmail),
 		"Send me a code", `value="globex"`, `value="`+globexUserEmail+`"`)
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", globexUserEmail), "Work e-mail")
+	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", globexUserEmail), "Work email")
 }
 
 // An unknown login hint or organization leads to the sign-in page, from which the user can still reach the application.
@@ -197,7 +197,7 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 	} {
 		b := s.browser()
 		page := s.requestAuthorization(b, pairs...)
-		s.wantPageContaining(page, "Work e-mail", "Back to the application")
+		s.wantPageContaining(page, "Work email", "Back to the application")
 		if hasNotice := strings.Contains(page.body, "not in this region"); hasNotice != (pairs[0] == "organization") ||
 			strings.Contains(page.body, "<b>") {
 			t.Errorf("%.50q:\n%s", pairs, page.body)
@@ -247,7 +247,8 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 		t.Errorf("with prompt=none: %v", params)
 	}
 	page := s.requestAuthorization(b, "login_hint", colleagueEmail)
-	s.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> asks for <strong>"+colleagueEmail, "<strong>"+appUserEmail)
+	s.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> requires you to sign in as <strong>"+colleagueEmail,
+		"<strong>"+appUserEmail)
 	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 	if params := s.appCallbackParams(s.clickLink(b, page, "Back to the application")); params.Get("error") != "access_denied" {
 		t.Errorf("returning to the application: %v", params)
@@ -296,7 +297,7 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 			s.signInAndFollow(other, s.submitSignInForm(other, s.startPendingRequest(other, pairs...)), appUserEmail))
 	}
 	for _, page := range pages {
-		s.wantPageContaining(page, "asks for an account of <strong>Org globex")
+		s.wantPageContaining(page, "requires an account in <strong>Org globex")
 		if strings.Contains(page.body, "Continue as") {
 			t.Errorf("the page offers to continue as Rosa:\n%s", page.body)
 		}
@@ -334,7 +335,7 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}
 	// the other account may belong to any organization
-	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work e-mail")
+	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work email")
 }
 
 // A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at

@@ -293,7 +293,7 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 			{method: "PUT", path: connection, body: body},
 		} {
 			detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
-			if !strings.Contains(detail, "every tenant") {
+			if !strings.Contains(detail, "any tenant") {
 				t.Errorf("%s %s: %q", a.method, authority, detail)
 			}
 		}

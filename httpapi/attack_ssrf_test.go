@@ -38,7 +38,7 @@ func (e *orgFixture) issuerRequests(issuer string) []adminRequest {
 }
 
 const (
-	discoveryErrorPrefix   = "the issuer's discovery document could not be read: "
+	discoveryErrorPrefix   = "cannot read the issuer's discovery document: "
 	addressNotAllowedError = discoveryErrorPrefix + "address is not allowed"
 )
 

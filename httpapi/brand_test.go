@@ -197,7 +197,7 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 		t.Errorf("the owner's console:\n%s", got.body)
 	}
 	wantBrand(t, "the region's console", o.do(adminRequest{method: "GET", path: "/region"}), false)
-	for file, reason := range map[string]string{"GIF89a": "is not a PNG", strings.Repeat("x", 300<<10): "larger than 256 KiB"} {
+	for file, reason := range map[string]string{"GIF89a": "is not a PNG", strings.Repeat("x", 300<<10): "at most 256 KiB"} {
 		got := save(file, "name", "Typed")
 		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) ||
 			defaultFormValues(t, got, "save").Get("name") != "Typed" || len(got.body) > 50_000 {

@@ -102,13 +102,13 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 // connection's unverified domains.
 func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, x, b := newTenantWithOwner(t)
-	x.checkConsolePage(b, "/sign-in", nil, []string{"Nobody has signed in through this connection yet"})
+	x.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
 	other := x.addSubsidiary("new.example")
 	x.checkConsolePage(b, "/sign-in", []string{
-		"Nobody has signed in through this connection yet", "when these domains are verified: new.example",
+		"No one has signed in through this connection yet", "when these domains are verified: new.example",
 	}, nil)
 	x.checkConsolePage(b, "", []string{
-		"Nobody has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
+		"No one has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
 	}, nil)
 }
 
@@ -124,7 +124,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		reason oidc.Reason
 		text   string
 	}{
-		"it@acme.example":  {oidc.ReasonNewcomerReserved, "the root user first changes it at /account/keys"},
+		"it@acme.example":  {oidc.ReasonNewcomerReserved, "the root user must first change it at /account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "not in a verified domain of this connection"},
 	} {
 		other := w.browser()
@@ -249,7 +249,7 @@ func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 	if got.status != http.StatusOK {
 		t.Fatalf("%d\n%s", got.status, got.body)
 	}
-	for _, text := range []string{"Connection to Head office", "groups, teams", "People can change the telephone number"} {
+	for _, text := range []string{"Connection to Head office", "groups, teams", "People can change the phone number"} {
 		if !strings.Contains(got.body, text) {
 			t.Errorf("no %q in\n%s", text, got.body)
 		}

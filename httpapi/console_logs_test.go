@@ -41,10 +41,10 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 	}
 	page, text := read("/audit")
 	for _, want := range []string{
-		`Roles of a person changed ann@acme.example · + Administrator, Payments`, "+ Member, Short-lived",
+		`Person’s roles changed ann@acme.example · + Administrator, Payments`, "+ Member, Short-lived",
 		"Team deleted Short-lived", "Webhook changed Archive", "Webhook changed Past", "Webhook deleted Past",
 		"Settings changed acme · New tokens replace all others",
-		"Key created x · Rights: people:read",
+		"Key created x · Permissions: people:read",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the audit log does not contain %q\n%s", want, text)

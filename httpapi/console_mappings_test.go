@@ -65,7 +65,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 		"drop":              {"manual.teams 1"},
 	}
 	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")),
-		http.StatusBadRequest, `here is no group "Nobody"`)
+		http.StatusBadRequest, `roup "Nobody" not found`)
 	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
 
 	review := e.submitAsOwner("/rules", withFormValues(form, "do", "review"))
@@ -98,7 +98,7 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 	wantPage(defaultRoleReview, http.StatusOK, "Enter administrator to confirm")
 	wantPage(e.submitAsOwner("/rules/review",
 		withFormValues(hiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest,
-		"everybody a higher role")
+		"everyone a higher role")
 
 	before := o.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: e.owner})
 	wantPage(before, http.StatusOK, "Enter 1 ")

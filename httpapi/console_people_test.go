@@ -53,12 +53,12 @@ func TestConsole_managesUsers(t *testing.T) {
 	for path, text := range map[string]string{
 		"/people/" + sam + "?lacks=staff":          "The person is not in any of them",
 		"/people/" + sam + "?lacks=owner":          "No group is mapped to it",
-		"/people/" + sam + "?lacks=Member":         "The person has it",
-		"/people/" + sam + "?lacks=sales":          "The person has it",
+		"/people/" + sam + "?lacks=Member":         "This person already has this role or team",
+		"/people/" + sam + "?lacks=sales":          "This person already has this role or team",
 		"/people/" + sam + "?lacks=%3Cscript%3E":   "There is no such role or team",
 		"/people?team=sales":                       "sam",
 		"/people?team=nowhere":                     "There is no team with this name",
-		"/user-names":                              "Everybody already has their e-mail address",
+		"/user-names":                              "Everyone’s user name is already their email address",
 		"/people/" + e.params["user"] + "?lacks=%": "Explain",
 	} {
 		if got := get(path); !strings.Contains(got, text) || strings.Contains(got, "<script>") {
@@ -115,7 +115,7 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		t.Errorf("changing the email address: %d\n%s", got.status, got.body)
 	}
 	if got := setEmail("bob@acme.example"); got.status != http.StatusConflict ||
-		!strings.Contains(got.body, "is somebody’s") && !strings.Contains(got.body, "is somebody&#39;s") ||
+		!strings.Contains(got.body, "is already in use in the organization") ||
 		!strings.Contains(got.body, `value="bob@acme.example"`) {
 		t.Errorf("email address already in use: %d\n%s", got.status, got.body)
 	}

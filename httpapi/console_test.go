@@ -173,7 +173,7 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 		{
 			url.Values{"do": {"invite"}, "email": {"ann@acme.example"}},
 			http.StatusConflict,
-			`ann@acme.example is here already.</a> <a href="/console/acme/people/` + e.params["user"],
+			`ann@acme.example is already in this organization.</a> <a href="/console/acme/people/` + e.params["user"],
 		},
 		{url.Values{"do": {"invite"}}, http.StatusBadRequest, `role="alert"`},
 		{url.Values{"do": {"something else"}}, http.StatusBadRequest, "this page does not support"},

@@ -63,7 +63,7 @@ func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 		contentType: "application/x-www-form-urlencoded", site: "same-origin",
 	})
 	if got.status != http.StatusOK || !strings.Contains(got.body, "Suspend Empty?") ||
-		!strings.Contains(got.body, "This currently affects nobody") || strings.Contains(got.body, "nobody is signed out") {
+		!strings.Contains(got.body, "No one is currently affected") || strings.Contains(got.body, "no one is signed out") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 

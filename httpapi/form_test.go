@@ -93,7 +93,7 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 			form[x.field] = []string{"86400"}
 		}
 		got := e.submitAsOwner(x.page, form)
-		if got.status != http.StatusConflict || !strings.Contains(got.body, "changed this to “") {
+		if got.status != http.StatusConflict || !strings.Contains(got.body, "changed this value to “") {
 			t.Errorf("%s, %s: after a concurrent change to the same field: %d\n%s", x.page, x.field, got.status, got.body)
 			continue
 		}
@@ -165,7 +165,7 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 		t.Fatalf("the first tab: %d\n%s", got.status, got.body)
 	}
 	got := e.submitAsOwner("/rules", second)
-	if got.status != http.StatusConflict || !strings.Contains(got.body, "changed the mappings in the meantime") {
+	if got.status != http.StatusConflict || !strings.Contains(got.body, "changed the mappings while you were editing") {
 		t.Fatalf("the second tab: %d\n%s", got.status, got.body)
 	}
 	if got := apply(old); got.status != http.StatusConflict || strings.Contains(activeMappings(), "Support") {

@@ -281,7 +281,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 			covers := routeSubject == subject || subject == "region" && (routeSubject == "backups" || routeSubject == "nodes")
 			allowed := covers && (granted == "write" || required == "read") ||
 				permission == "people:write" && routeSubject == "sessions"
-			if allowed == strings.Contains(got.body, "this key has not the right") {
+			if allowed == strings.Contains(got.body, "this API key lacks the") {
 				t.Errorf("key with %s, %s %s (requires %s): status %d: %s", permission, r.Method, r.Path, r.Scope,
 					got.status, got.body)
 			}

@@ -20,7 +20,7 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	p.enroll(rootEmail, key)
 	b := p.browser()
 	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
-	p.wantPage(p.getPage(b, "/account/keys"), http.StatusOK, "New address")
+	p.wantPage(p.getPage(b, "/account/keys"), http.StatusOK, "New email address")
 	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest,
 		"needs its own address")
 	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {"nobody"}}), http.StatusBadRequest,
@@ -28,7 +28,7 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	p.wantRedirect(p.post(b, "/account/keys/address", url.Values{"email": {"mailto:IT@acme.example"}}), "/account/address")
 	p.wantPage(p.getPage(b, "/account/address"), http.StatusOK, "Change address")
 	code := p.extractFromEmail("it@acme.example", emailCodePattern)
-	p.wantPage(p.post(b, "/account/address", url.Values{"code": {"1"}}), http.StatusBadRequest, "code is wrong")
+	p.wantPage(p.post(b, "/account/address", url.Values{"code": {"1"}}), http.StatusBadRequest, "code is incorrect")
 	p.wantPage(p.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK, "now has the address it@acme.example")
 	p.wantSignedOut(b)
 	p.wantRedirect(p.post(b, "/account/address", url.Values{"code": {code}}), "/login/local?return_to=%2Faccount%2Fkeys")
@@ -49,7 +49,7 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	p.wantPage(p.post(stranger, link, nil), http.StatusOK, "was undone")
 	p.wantSignedOut(b)
 	for _, invalid := range []string{link, "/account/address/x", "/account/address/" + strings.Repeat("x", 5000)} {
-		p.wantPage(p.getPage(stranger, invalid), http.StatusNotFound, "tell the operator")
-		p.wantPage(p.post(stranger, invalid, nil), http.StatusNotFound, "tell the operator")
+		p.wantPage(p.getPage(stranger, invalid), http.StatusNotFound, "contact the operator")
+		p.wantPage(p.post(stranger, invalid, nil), http.StatusNotFound, "contact the operator")
 	}
 }

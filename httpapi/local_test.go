@@ -90,7 +90,7 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	if emails := p.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	p.wantPage(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is wrong")
+	p.wantPage(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
 	p.wantSignedOut(b)
 }
 
@@ -109,7 +109,7 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 		t.Errorf("session %+v", record)
 	}
 	p.wantPage(p.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
-		http.StatusBadRequest, "Enter a valid e-mail address")
+		http.StatusBadRequest, "Enter a valid email address")
 	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{
 		"email": {invitedEmail}, "organization": {"acme"}, "return_to": {"https://evil.example"},
 	}), "/login/local/code")
@@ -123,7 +123,7 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	p := newLocalEnv(t)
 	b, link := p.browser(), p.sendEnrollmentLink(invitedEmail)
-	p.wantPage(p.getPage(b, link), http.StatusOK, "Use a code by mail")
+	p.wantPage(p.getPage(b, link), http.StatusOK, "Sign in with email codes")
 	p.wantRedirect(p.post(b, link+"/mail", nil), "/login/local/code")
 	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
 		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)},
@@ -132,7 +132,7 @@ func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 		t.Errorf("session %+v", record)
 	}
 	root := p.sendEnrollmentLink(rootEmail)
-	if page := p.getPage(p.browser(), root); strings.Contains(page.body, "Use a code by mail") {
+	if page := p.getPage(p.browser(), root); strings.Contains(page.body, "Sign in with email codes") {
 		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.body)
 	}
 	p.wantPage(p.post(p.browser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
@@ -195,9 +195,9 @@ func TestAttack55_bruteForce(t *testing.T) {
 	code := p.extractFromEmail(invitedEmail, emailCodePattern)
 	for i := range 5 {
 		p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest,
-			"code is wrong")
+			"code is incorrect")
 	}
-	p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is wrong")
+	p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
 	p.wantSignedOut(b)
 	for range 4 {
 		p.wantRedirect(p.post(p.browser(), "/login/local/mail",
@@ -343,7 +343,8 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	org, _ := p.ledger.FSM.View().Organization(p.id)
 	credentials, _ := org.Credentials(rootEmail)
 	p.wantRedirect(p.post(b, "/account/keys/remove", url.Values{"id": {encodeID(credentials.Passkeys[0].ID)}}), "/account/keys")
-	p.wantPage(p.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest, "no passkey")
+	p.wantPage(p.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
+		"Invalid passkey ID")
 	p.wantPage(p.signInWithPasskey(p.browser(), "/login/local", key), http.StatusForbidden, "not valid, or no longer valid")
 	p.wantRedirect(p.signInWithPasskey(p.browser(), "/login/local", second), "/")
 
@@ -432,7 +433,7 @@ func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
 		}
 	}
 	if a := w.get(w.browser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
-		strings.Contains(a.body, "emergency") {
+		strings.Contains(a.body, "emergency") || strings.Contains(strings.ToLower(a.body), "break-glass") {
 		t.Errorf("sign-in page:\n%s", a.body)
 	}
 }
@@ -469,7 +470,7 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 		send(b, "acme", invitedEmail)
 	}
 	if status, body := send(b, "acme", invitedEmail); status != http.StatusTooManyRequests ||
-		!strings.Contains(body, "quarter of an hour") {
+		!strings.Contains(body, "try again in 15 minutes") {
 		t.Errorf("%d %s", status, body)
 	}
 	if status, _ := send(b, "globex", invitedEmail); status != http.StatusNotFound {

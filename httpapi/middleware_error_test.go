@@ -72,7 +72,7 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 	}{
 		"too slow":            {protocolProblem, wait, 503, "1", `"urn:domicile:problem:unavailable"`},
 		"too slow SCIM":       {protocolSCIM, wait, 503, "1", `"status":"503"`},
-		"too slow page":       {protocolPage, wait, 503, "1", "The answer took too long."},
+		"too slow page":       {protocolPage, wait, 503, "1", "The request timed out."},
 		"too large":           {protocolProblem, read, 413, "", "at most 10 bytes"},
 		"too large SCIM":      {protocolSCIM, read, 413, "", "at most 10 bytes"},
 		"too large page":      {protocolPage, read, 413, "", "at most 10 bytes"},

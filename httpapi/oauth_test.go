@@ -150,7 +150,7 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	form := hiddenFields(page.body)
 	form.Set(oauth.FieldApproval, "wrong")
 	rejected := a.do(browser, http.MethodPost, "/oauth/authorize", form)
-	if rejected.status != http.StatusForbidden || !strings.Contains(rejected.body, "not accepted") {
+	if rejected.status != http.StatusForbidden || !strings.Contains(rejected.body, "approval code is not valid") {
 		t.Errorf("a wrong approval: %d\n%s", rejected.status, rejected.body)
 	}
 	form = hiddenFields(rejected.body)

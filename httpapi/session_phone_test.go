@@ -141,9 +141,9 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		"too large": {
 			http.MethodPut, "", `{"number":"` + strings.Repeat("1", 70_000) + `"}`, nil, 413, "at most",
 		},
-		"cross-site": {http.MethodPut, "", number, []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages"},
+		"cross-site": {http.MethodPut, "", number, []string{"Sec-Fetch-Site", "cross-site"}, 403, "cross-origin requests"},
 		"cross-site code request": {
-			http.MethodPost, "/code", "", []string{"Sec-Fetch-Site", "cross-site"}, 403, "our own pages",
+			http.MethodPost, "/code", "", []string{"Sec-Fetch-Site", "cross-site"}, 403, "cross-origin requests",
 		},
 		"no code yet":      {http.MethodPost, "/confirmation", `{"code":"12345678"}`, nil, 409, "a new one"},
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},

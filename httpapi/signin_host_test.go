@@ -39,7 +39,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	if first.status != http.StatusSeeOther || first.header.Get("Location") != p.origin()+"/login" {
 		t.Errorf("%d to %q", first.status, first.header.Get("Location"))
 	}
-	p.wantPage(p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work e-mail")
+	p.wantPage(p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work email")
 }
 
 // A GET request to the target URL of a form redirects to the page that contains the form.
@@ -104,7 +104,7 @@ func TestLogout_omitsIdPAfterLocalSignIn(t *testing.T) {
 func TestPages_preserveParameterNames(t *testing.T) {
 	s := newAppEnv(t, false)
 	a := s.get(s.browser(), s.authorizePath("redirect_uri", "https://evil.example/"))
-	if !strings.Contains(a.body, "redirect_uri is not one of") {
+	if !strings.Contains(a.body, "redirect_uri is not registered") {
 		t.Errorf("%d\n%s", a.status, a.body)
 	}
 }

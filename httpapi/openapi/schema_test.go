@@ -30,7 +30,7 @@ func TestDecode_namesInvalidField(t *testing.T) {
 	}
 	long := `{"email":"` + strings.Repeat("é", 128) + `"}` // 128 characters
 	if err := openapi.RequestSchema[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil ||
-		!strings.Contains(err.Error(), "email is too long: at most 254 bytes") {
+		!strings.Contains(err.Error(), "email must be at most 254 bytes") {
 		t.Errorf("256 bytes: %v", err)
 	}
 	var decoded api.NewConnection

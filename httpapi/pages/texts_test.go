@@ -56,7 +56,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 			}
 		}
 		if list, ok := n.(*ast.CompositeLit); ok {
-			if name, ok := list.Type.(*ast.Ident); ok && name.Name == "changes" {
+			if name, ok := list.Type.(*ast.Ident); ok && name.Name == "fieldChanges" {
 				for _, change := range list.Elts {
 					field, _ := uitest.StringConstant(change.(*ast.CompositeLit).Elts[0])
 					if found++; english.Label(field) == field {
@@ -77,7 +77,7 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 func auditEventCandidates(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.CallExpr:
-		if f, ok := n.Fun.(*ast.SelectorExpr); ok && strings.HasPrefix(f.Sel.Name, "tell") && len(n.Args) > 0 {
+		if f, ok := n.Fun.(*ast.SelectorExpr); ok && strings.HasPrefix(f.Sel.Name, "audit") && len(n.Args) > 0 {
 			return n.Args[:1]
 		}
 	case *ast.ValueSpec:

@@ -134,20 +134,20 @@ func TestLanguage_Translate(t *testing.T) {
 			german, message.New("%s must be at most %d characters", message.Field("display_name"), 300),
 			"„Name“ darf höchstens 300 Zeichen haben",
 		},
-		{german, message.Text(`there is no webhook "x"`), `Webhook "x" gibt es hier nicht`},
-		{german, message.Text(`there is no team "x"`), `Es gibt kein Team "x"`},
+		{german, message.Text(`webhook "x" not found`), `Webhook "x" gibt es hier nicht`},
+		{german, message.Text(`team "x" not found`), `Es gibt kein Team "x"`},
 		{german, message.Text("not translated: 100 %"), "not translated: 100 %"},
 		{english, message.New("%s must be in the future", message.Field("expires_at")), "“Expires on” must be in the future"},
 		{
 			english, message.New("%s must be between %d and %d", message.Field("request_rate"), -1, 1000000),
-			"“Requests per second” must be -1 to 1,000,000",
+			"“Requests per second” must be between -1 and 1,000,000",
 		},
 		{
 			english, message.New("%s must be later than %s", message.Field("until"), message.Field("since")),
 			"“To” must be later than “From”",
 		},
-		{english, message.New("%s %q not found", "role", "x"), `there is no role "x"`},
-		{english, message.New("%d user names conflict: %s", 1, "x"), "1 name collides: x"},
+		{english, message.New("%s %q not found", "role", "x"), `role "x" not found`},
+		{english, message.New("%d user names conflict: %s", 1, "x"), "1 user name conflicts: x"},
 	} {
 		if got := test.language.Translate(test.message); got != test.want {
 			t.Errorf("%s: Translate(%q) = %q, want %q", test.language.Code, test.message, got, test.want)
