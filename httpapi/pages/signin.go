@@ -264,7 +264,7 @@ func replaceSecret(v *Request) (Result, error) {
 	changed, err := runForm(v, api.Do.RotateSecret, v.Form, v.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
-			Text: "Your identity provider rejected the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it.",
+			Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it.",
 		}, err
 	}
 	return Result{Text: "The new secret is now in use. The old one remains valid until you remove it."}, err

@@ -55,7 +55,7 @@ var labels = map[string]string{
 	"SCIM provisioning":       "Your identity provider",
 	"auto":                    "Create a team for each group",
 	"manual":                  "Map groups to existing teams",
-	"all":                     "Everybody",
+	"all":                     "Everyone",
 	"revoked":                 "Ended manually",
 	"address changed":         "Address changed",
 	"took the place of":       "Replaces",
