@@ -69,7 +69,7 @@ func newSettingsCommand() *cobra.Command {
 
 func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "set", Short: "Update an organization; only the specified fields change", Args: ValidateArgs(cobra.NoArgs),
+		Use: "set", Short: "Update the region's settings; only the specified fields change", Args: ValidateArgs(cobra.NoArgs),
 		Example: "domicile settings set --plan basic=sign-in --plan business=sign-in+scim --default-plan basic",
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.Settings]())
