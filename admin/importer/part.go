@@ -31,7 +31,7 @@ type Part struct {
 	teams        []team          // indexed by position in the request
 	deleted      map[string]bool // user names and email addresses of deleted users
 
-	deprovisioned map[string]bool // subset of deleted: users that the identity provider managed
+	deprovisioned map[string]bool // subset of deleted: users that the identity provider may have deleted
 }
 
 // Import imports the rows of a request and stores their outcomes in out.
@@ -43,7 +43,8 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	p.deprovisioned = make(map[string]bool)
 	for deleted := range p.currentOrg().DeletedUsers() {
 		p.deleted[deleted.User.UserNameKey], p.deleted[deleted.User.Email()] = true, true
-		if deleted.User.Source == directory.SourceSCIM {
+		// A restore without a copy cannot tell who deleted a user, so it may have been the identity provider.
+		if deleted.User.Source == directory.SourceSCIM || deleted.Actor == "" {
 			p.deprovisioned[deleted.User.UserNameKey], p.deprovisioned[deleted.User.Email()] = true, true
 		}
 	}

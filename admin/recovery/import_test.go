@@ -1,0 +1,36 @@
+package recovery
+
+import (
+	"testing"
+
+	"domicile/admin/importer"
+	"domicile/fsm"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// annResource reads every SCIM resource as the user ann.
+type annResource struct{ importer.Resources }
+
+func (annResource) ReadUser(*state.Organization, []byte) (command.UserFields, []string, error) {
+	return createUserCommand("ann", directory.SourceSCIM).UserFields, nil, nil
+}
+
+// The backup has ann as an invited user. Without a copy, nothing records that the identity provider deleted her.
+func TestImport_rejectsUserWhoWasDeletedBeforeRestoreWithoutCopy(t *testing.T) {
+	w := newWorld(t)
+	name := w.backup()
+	w.Must(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
+	w.applyAsIdP(&command.DeleteUser{ID: "ann"})
+	w.Must(acme, &command.DeleteOrganization{})
+	w.restore(api.Recovery{Backup: name})
+
+	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRun), Organization: acme, Resources: annResource{}}
+	in := api.ImportPart{People: []api.ImportPerson{{SCIMID: "scim-ann", Resource: []byte("{}")}}}
+	var out api.ImportOutcomes
+	if err := part.Import(t.Context(), &in, &out); err != nil || out.People[0].Outcome != api.ImportRefused {
+		t.Errorf("the import returned %+v, %v", out.People, err)
+	}
+}
