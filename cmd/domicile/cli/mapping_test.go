@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -194,7 +195,7 @@ func TestTeam_names(t *testing.T) {
 			t.Errorf("%q is\n%s", name, out)
 		}
 		s.run("team", "delete", "acme", name, "--yes")
-		s.expectError(1, `team "`+name+`" not found`, "team", "get", "acme", name)
+		s.expectError(1, fmt.Sprintf("team %q not found", name), "team", "get", "acme", name)
 	}
 	s.expectError(1, `group "Sales"`, "team", "delete", "acme", "sales", "--yes")
 	s.expectError(1, `team "" not found`, "team", "members", "acme", "")
@@ -238,5 +239,5 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 		t.Errorf("while mappings are on hold: %s", out)
 	}
 	s.run("mapping", "apply", "acme", writeFile(t, "auto.json", `{"mode":"auto"}`), "--yes")
-	s.expectError(1, "IT matches 2 teams; specify one by ID", "explain", "acme", "ada", "IT")
+	s.expectError(1, "IT has 2 matches; specify one by ID", "explain", "acme", "ada", "IT")
 }
