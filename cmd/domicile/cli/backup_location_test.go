@@ -117,7 +117,7 @@ func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	n.expect(2, "--out FILE", "backup", "get", name)
 	n.expect(2, "--keyring FILE", "backup", "verify", name, "--keyring", n.path("keyring.json"))
 	n.expect(2, "one of --from", "restore", "--from", name, "--backup", n.path(name))
-	n.expect(1, "contains no backup", "backup", "get", "keyring.json", "--out", "-")
+	n.expect(1, "has no backup", "backup", "get", "keyring.json", "--out", "-")
 	n.expect(2, "--yes", "backup", "start-over")
 	n.expect(0, "kept forever", "backup", "start-over", "--yes")
 	n.expect(0, "kept forever", "backup", "list")

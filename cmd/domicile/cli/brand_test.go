@@ -27,7 +27,7 @@ func TestBrand_setsExportsAndDeletes(t *testing.T) {
 		t.Errorf("exported brand.json lacks the logo: %s (%v)", file, err)
 	}
 	s.expectError(1, "256 KiB", "brand", "set", "acme", "--logo", writeFile(t, "photo.jpg", strings.Repeat("x", 3<<20)))
-	s.expectError(1, "must not be empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
+	s.expectError(1, "is empty", "brand", "set", "acme", "--logo", writeFile(t, "empty.png", ""))
 	s.expectError(2, "download the image first", "brand", "set", "acme", "--logo", "https://acme.example/logo.png")
 	s.expectError(2, "nothing to update", "brand", "set", "acme")
 	var brand, afterDelete api.Brand

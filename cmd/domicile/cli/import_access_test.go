@@ -179,7 +179,7 @@ func TestImport_aliasNeverMatchesAName(t *testing.T) {
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).wantFinding(t, "t.csv:2",
-		"organization mallory by name")
+		"organization mallory by its name")
 	report := s.runImport(0,
 		writeFile(t, "realm.json",
 			`{"realm":"saas","users":[{"id":"1","username":"hank","email":"hank@globex.example","enabled":true}],

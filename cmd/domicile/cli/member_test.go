@@ -43,8 +43,8 @@ func TestMember(t *testing.T) {
 		t.Errorf("remaining nodes: %+v", members)
 	}
 	s.run("member", "remove", "us-2-1")
-	s.expectError(1, "is the only voter", "member", "remove", "us-3")
-	s.expectError(1, "there is no other voter", "member", "transfer")
+	s.expectError(1, "has the only vote", "member", "remove", "us-3")
+	s.expectError(1, "no other member has a vote", "member", "transfer")
 }
 
 func TestRoleOf(t *testing.T) {
@@ -100,7 +100,7 @@ func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
 		"<nil>":                              {renewed},
 		"has not joined the region yet":      nil,
 		"us-2 has a certificate from CA old": {renewed, {Node: "us-2", State: "up", Issuer: "old"}},
-		"us-2 is not responding":             {renewed, {Node: "us-2", State: "down"}},
+		"us-2 does not respond":             {renewed, {Node: "us-2", State: "down"}},
 		"the certificate of us-2 is unknown": {renewed, {Node: "us-2", State: "up"}},
 	} {
 		if err := checkIssuers(members, "new"); !strings.Contains(fmt.Sprint(err), want) {

@@ -292,7 +292,7 @@ func testMirrorOneOrganization(s *mirrorFixture) {
 	s.createUsers("alan")
 	own.catchUpFromEvents("--of", s.acme)
 	s.catchUpFromEvents("--of", "acme")
-	foreign.wantMirrorError("no organization", "--of", s.acme)
+	foreign.wantMirrorError(`organization "`+s.acme+`" not found`, "--of", s.acme)
 	s.wantMirrorError("is a copy of organization " + s.acme)
 	s.wantMirrorError("is a copy of organization "+s.acme, "--of", "globex")
 	s.wantRows(selectUserNames, "ada; alan")
