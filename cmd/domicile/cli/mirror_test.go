@@ -392,7 +392,7 @@ func testMirrorStatus(s *mirrorFixture) {
 	s.expectError(1, "does not contain a snapshot", status...)
 	s.catchUp()
 	s.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
-	s.expectError(1, "may be 1h0m", status...)
+	s.expectError(1, "may be up to 1h0m", status...)
 	s.catchUpFromEvents() // without events
 	var state mirror.State
 	if s.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {

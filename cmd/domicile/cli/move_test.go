@@ -165,7 +165,7 @@ func TestMove_byFiles(t *testing.T) {
 	}
 	eu.expectError(1, "corrupt or truncated", "move", "import", writeFile(t, "half", string(first[:len(first)/2])))
 	eu.expectError(1, "not an organization archive", "move", "import", eu.tokenFile)
-	us.expectError(1, "made for eu/cluster-2", "move", "import", "first")
+	us.expectError(1, "created for eu/cluster-2", "move", "import", "first")
 	eu.expectError(1, `the short name "acme" is already in use`, "move", "import", writeWindowsFile(string(first)))
 	us.run("user", "invite", "acme", "late@acme.example")
 	us.run("move", "freeze", "acme")

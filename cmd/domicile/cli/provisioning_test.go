@@ -154,7 +154,7 @@ func TestUser(t *testing.T) {
 	s.run("user", "erase", "acme", ann.ID)
 	s.expectError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID)
 	s.run("user", "invite", "acme", "bob@acme.example")
-	s.expectError(1, "already in use", "user", "invite", "acme", "BOB@acme.example")
+	s.expectError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
 }
 
 func TestUserInvite_toTeams(t *testing.T) {
@@ -199,7 +199,7 @@ func TestSyncLog(t *testing.T) {
 		t.Fatalf("replayed %+v", replayed)
 	}
 	s.expectError(1, `entry "x" not found`, "sync-log", "replay", "acme", "x")
-	s.expectError(1, `entry "9.9" not found`, "sync-log", "get", "acme", "9.9")
+	s.expectError(1, `row "9.9" not found`, "sync-log", "get", "acme", "9.9")
 	s.expectError(2, "--limit", "sync-log", "list", "acme", "--limit", "-1")
 }
 
