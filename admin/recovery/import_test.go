@@ -22,9 +22,9 @@ func (annResource) ReadUser(*state.Organization, []byte) (command.UserFields, []
 func TestImport_rejectsUserWhoWasDeletedBeforeRestoreWithoutCopy(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
-	w.Must(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
+	w.MustApply(acme, &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceSCIM})
 	w.applyAsIdP(&command.DeleteUser{ID: "ann"})
-	w.Must(acme, &command.DeleteOrganization{})
+	w.MustApply(acme, &command.DeleteOrganization{})
 	w.restore(api.Recovery{Backup: name})
 
 	part := importer.Part{Draft: importer.NewDraft(w.view(), fsm.DryRun), Organization: acme, Resources: annResource{}}
