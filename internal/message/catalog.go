@@ -30,8 +30,15 @@ func NewCatalog(formats []string) *Catalog {
 	return c
 }
 
+// maxParseLength limits the cost of Parse, which backtracks, on messages that repeat long user input.
+const maxParseLength = 2048
+
 // Parse returns a message whose String is exactly text. If several formats match, the one with the most literal text wins.
+// Text longer than 2,048 bytes matches no format.
 func (c *Catalog) Parse(text string) (Message, bool) {
+	if len(text) > maxParseLength {
+		return Message{}, false
+	}
 	for _, p := range c.patterns {
 		if !strings.HasSuffix(text, p.literals[len(p.verbs)]) {
 			continue
@@ -47,6 +54,13 @@ func matchPattern(text string, literals []string, verbs []byte) ([]any, bool) {
 	text, ok := strings.CutPrefix(text, literals[0])
 	if !ok || len(verbs) == 0 {
 		return nil, ok && text == ""
+	}
+	if len(verbs) == 1 { // The last argument can end in only one place.
+		if text, ok = strings.CutSuffix(text, literals[1]); !ok || text == "" {
+			return nil, false
+		}
+		arg, ok := parseArg(verbs[0], text)
+		return []any{arg}, ok
 	}
 	for end := len(text); end > 0; end-- {
 		if !strings.HasPrefix(text[end:], literals[1]) {

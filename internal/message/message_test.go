@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -35,5 +36,17 @@ func TestCatalog_Parse(t *testing.T) {
 		if got, ok := catalog.Parse(text); ok {
 			t.Errorf("Parse(%q) = %#v, want no match", text, got)
 		}
+	}
+}
+
+func TestCatalog_Parse_boundsWorkOnUserInput(t *testing.T) {
+	const literal = " must be at most "
+	catalog := NewCatalog([]string{"%s" + literal + "%d"})
+	repeated := strings.Repeat(literal, maxParseLength/len(literal))
+	if allocs := testing.AllocsPerRun(1, func() { catalog.Parse(repeated) }); allocs > maxParseLength {
+		t.Errorf("Parse made %v allocations for %d bytes", allocs, len(repeated))
+	}
+	if _, ok := catalog.Parse(repeated + literal + "1"); ok {
+		t.Error("Parse accepted text that exceeds the limit")
 	}
 }
