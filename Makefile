@@ -9,6 +9,7 @@ COMMIT := $(shell test -e .git && git -c safe.directory='*' rev-parse HEAD 2>/de
 export CGO_ENABLED := 0
 export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -tags=nomsgpack
 # Only debuggers need DWARF; stack traces and profiles do not. Leaving it out shortens the build. make build DEBUG=1 keeps it.
+DEBUG :=
 ifndef DEBUG
 export GOFLAGS += -gcflags=all=-dwarf=false -ldflags=-w
 endif
