@@ -190,8 +190,8 @@ type codebase struct {
 }
 
 func TestArchitecture(t *testing.T) {
-	h := codebase{T: t, fset: token.NewFileSet()}
-	h.parse()
+	c := codebase{T: t, fset: token.NewFileSet()}
+	c.parse()
 	for name, rule := range map[string]func(codebase){
 		"tables": codebase.checkTables, "imports": codebase.checkImports, "libraries": codebase.checkLibraries,
 		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapRanges,
@@ -199,13 +199,13 @@ func TestArchitecture(t *testing.T) {
 		"no init, no skip":         codebase.checkBannedFunctions,
 		"machine-specific strings": codebase.checkMachineSpecificStrings,
 	} {
-		t.Run(name, func(t *testing.T) { rule(codebase{t, h.fset, h.files}) })
+		t.Run(name, func(t *testing.T) { rule(codebase{t, c.fset, c.files}) })
 	}
 }
 
 // walk calls visit for each regular file in the tree. It skips hidden directories, build output and nested modules.
-func (h codebase) walk(visit func(name string)) {
-	h.Helper()
+func (c codebase) walk(visit func(name string)) {
+	c.Helper()
 	err := fs.WalkDir(os.DirFS("."), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -220,7 +220,7 @@ func (h codebase) walk(visit func(name string)) {
 		return nil
 	})
 	if err != nil {
-		h.Fatal(err)
+		c.Fatal(err)
 	}
 }
 
@@ -230,21 +230,21 @@ func isOtherModule(name string) bool {
 	return name != "." && err == nil
 }
 
-func (h *codebase) parse() {
-	h.walk(func(name string) {
+func (c *codebase) parse() {
+	c.walk(func(name string) {
 		if path.Ext(name) != ".go" || strings.Contains(name, "testdata/") {
 			return
 		}
 		text, err := os.ReadFile(name)
 		if err != nil {
-			h.Fatal(err)
+			c.Fatal(err)
 		}
-		tree, err := parser.ParseFile(h.fset, name, text, parser.ParseComments)
+		tree, err := parser.ParseFile(c.fset, name, text, parser.ParseComments)
 		if err != nil {
-			h.Errorf("%v", err)
+			c.Errorf("%v", err)
 			return
 		}
-		h.files = append(h.files, source{
+		c.files = append(c.files, source{
 			path: name, pkg: path.Dir(name), test: strings.HasSuffix(name, "_test.go"), lines: bytes.Count(text, []byte("\n")),
 			text: text, tree: tree,
 		})
@@ -252,10 +252,10 @@ func (h *codebase) parse() {
 }
 
 // errorAt reports a rule violation at the position of node.
-func (h codebase) errorAt(node ast.Node, format string, args ...any) {
-	h.Helper()
-	position := h.fset.Position(node.Pos())
-	h.Errorf("%s:%d: %s", position.Filename, position.Line, fmt.Sprintf(format, args...))
+func (c codebase) errorAt(node ast.Node, format string, args ...any) {
+	c.Helper()
+	position := c.fset.Position(node.Pos())
+	c.Errorf("%s:%d: %s", position.Filename, position.Line, fmt.Sprintf(format, args...))
 }
 
 // matches reports whether pkg matches any of the patterns.
@@ -291,7 +291,7 @@ func importPath(spec *ast.ImportSpec) string {
 }
 
 // checkTables checks that every package named in the tables exists, because a rule for a missing package has no effect.
-func (h codebase) checkTables() {
+func (c codebase) checkTables() {
 	named := append(slices.Collect(maps.Keys(importTable)), slices.Collect(maps.Keys(deterministic))...)
 	for _, allowed := range importTable {
 		named = append(named, allowed...)
@@ -302,18 +302,18 @@ func (h codebase) checkTables() {
 	slices.Sort(named)
 	for _, name := range slices.Compact(named) {
 		inPackage := func(f source) bool { return matches(f.pkg, []string{name, name + "/..."}) }
-		if !slices.ContainsFunc(h.files, inPackage) {
-			h.Errorf("a table refers to package %s, which does not exist", name)
+		if !slices.ContainsFunc(c.files, inPackage) {
+			c.Errorf("a table refers to package %s, which does not exist", name)
 		}
 	}
 }
 
 // checkImports checks all imports against importTable.
-func (h codebase) checkImports() {
-	for _, f := range h.files {
+func (c codebase) checkImports() {
+	for _, f := range c.files {
 		allowed, known := allowedImports(f.pkg)
 		if !known && !f.test {
-			h.errorAt(f.tree.Name,
+			c.errorAt(f.tree.Name,
 				"package %s has no row in the import table; add one, and describe the package in ARCHITECTURE.md", f.pkg)
 			continue
 		}
@@ -326,25 +326,25 @@ func (h codebase) checkImports() {
 				continue
 			}
 			if isTestPackage(target) && !isTestPackage(f.pkg) && f.pkg != developmentMode {
-				h.errorAt(spec, "%s imports %s: test packages are for tests and the development mode", f.pkg, target)
+				c.errorAt(spec, "%s imports %s: test packages are for tests and the development mode", f.pkg, target)
 			}
 			if !matches(target, allowed) {
-				h.errorAt(spec, "%s must not import %s: not in the import table", f.pkg, target)
+				c.errorAt(spec, "%s must not import %s: not in the import table", f.pkg, target)
 			}
 		}
 	}
 }
 
 // checkLibraries checks that each library is imported only by the packages listed for it.
-func (h codebase) checkLibraries() {
-	for _, f := range h.files {
+func (c codebase) checkLibraries() {
+	for _, f := range c.files {
 		if f.test || isTestPackage(f.pkg) {
 			continue
 		}
 		for _, spec := range f.tree.Imports {
 			for _, library := range libraries {
 				if isWithin(importPath(spec), library.name) && !matches(f.pkg, library.packages) {
-					h.errorAt(spec, "%s must not import %s, which is restricted to %s: %s",
+					c.errorAt(spec, "%s must not import %s, which is restricted to %s: %s",
 						f.pkg, importPath(spec), strings.Join(append(library.packages, "tests"), ", "), library.reason)
 				}
 			}
@@ -354,8 +354,8 @@ func (h codebase) checkLibraries() {
 
 // checkDeterminism checks the parts of invariant 2 that need no type information: imports, clocks, goroutines and
 // floats.
-func (h codebase) checkDeterminism() {
-	for _, f := range h.files {
+func (c codebase) checkDeterminism() {
+	for _, f := range c.files {
 		allowed, ok := deterministic[f.pkg]
 		if !ok || f.test {
 			continue
@@ -369,23 +369,23 @@ func (h codebase) checkDeterminism() {
 					clock = spec.Name.Name
 				}
 			}
-			h.checkPureImport(spec, f.pkg, name, allowed)
+			c.checkPureImport(spec, f.pkg, name, allowed)
 		}
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.GoStmt:
-				h.errorAt(n, "%s starts a goroutine: two ledgers that apply the same log must be equal", f.pkg)
+				c.errorAt(n, "%s starts a goroutine: two ledgers that apply the same log must be equal", f.pkg)
 			case *ast.SelectorExpr:
 				if x, ok := n.X.(*ast.Ident); ok && clock != "" && x.Name == clock && slices.Contains(clockCalls, n.Sel.Name) {
-					h.errorAt(n, "%s reads a clock; use the leader's timestamp instead", f.pkg)
+					c.errorAt(n, "%s reads a clock; use the leader's timestamp instead", f.pkg)
 				}
 			case *ast.Ident:
 				if n.Name == "float32" || n.Name == "float64" {
-					h.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
+					c.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
 				}
 			case *ast.BasicLit:
 				if n.Kind == token.FLOAT {
-					h.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
+					c.errorAt(n, "%s uses floats: their bytes and sums may differ between nodes", f.pkg)
 				}
 			}
 			return true
@@ -393,38 +393,38 @@ func (h codebase) checkDeterminism() {
 	}
 }
 
-func (h codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowed []string) {
+func (c codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowed []string) {
 	if slices.Contains(purePackages, name) || isWithin(name, module) {
 		return
 	}
 	if slices.ContainsFunc(impure, func(p string) bool { return isWithin(name, p) }) {
-		h.errorAt(spec, "%s must not import %s: deterministic packages must not use I/O or randomness", pkg, name)
+		c.errorAt(spec, "%s must not import %s: deterministic packages must not use I/O or randomness", pkg, name)
 	}
 	thirdParty := strings.Contains(strings.Split(name, "/")[0], ".")
 	if thirdParty && !slices.ContainsFunc(allowed, func(p string) bool { return isWithin(name, p) }) {
-		h.errorAt(spec, "%s must not import %s: a change in the library could change what the ledger computes", pkg, name)
+		c.errorAt(spec, "%s must not import %s: a change in the library could change what the ledger computes", pkg, name)
 	}
 }
 
 // checkMapRanges reports iteration over maps in deterministic packages. It type-checks them without their external
 // dependencies, which is enough to resolve every type that this module declares.
-func (h codebase) checkMapRanges() {
+func (c codebase) checkMapRanges() {
 	checker := lenientImporter{
-		codebase: h, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)},
+		codebase: c, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)},
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(deterministic)) {
 		if _, err := checker.Import(module + "/" + pkg); err != nil {
-			h.Error(err)
+			c.Error(err)
 		}
 	}
-	for _, f := range h.files {
+	for _, f := range c.files {
 		if _, ok := deterministic[f.pkg]; !ok || f.test {
 			continue
 		}
 		lines := bytes.Split(f.text, []byte("\n"))
 		report := func(n ast.Node) {
-			if !mapOrder.Match(lines[h.fset.Position(n.Pos()).Line-1]) {
-				h.errorAt(n,
+			if !mapOrder.Match(lines[c.fset.Position(n.Pos()).Line-1]) {
+				c.errorAt(n,
 					"%s iterates over a map, whose order is random; sort the keys or add the comment `// any order: <reason>`", f.pkg)
 			}
 		}
@@ -494,10 +494,10 @@ func (l lenientImporter) Import(name string) (*types.Package, error) {
 }
 
 // checkPackageComments checks that every package has a doc.go with a package comment.
-func (h codebase) checkPackageComments() {
+func (c codebase) checkPackageComments() {
 	documented := make(map[string]bool)
 	first := make(map[string]source)
-	for _, f := range h.files {
+	for _, f := range c.files {
 		if f.test {
 			continue
 		}
@@ -505,17 +505,17 @@ func (h codebase) checkPackageComments() {
 			first[f.pkg] = f
 		}
 		if path.Base(f.path) == "doc.go" {
-			documented[f.pkg] = h.hasPackageComment(f)
+			documented[f.pkg] = c.hasPackageComment(f)
 		}
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(first)) {
 		if !documented[pkg] {
-			h.errorAt(first[pkg].tree.Name, "package %s needs a doc.go that describes what it does and what it never does", pkg)
+			c.errorAt(first[pkg].tree.Name, "package %s needs a doc.go that describes what it does and what it never does", pkg)
 		}
 	}
 }
 
-func (h codebase) hasPackageComment(f source) bool {
+func (c codebase) hasPackageComment(f source) bool {
 	want := "Package " + f.tree.Name.Name + " "
 	if f.tree.Name.Name == "main" {
 		want = "Command "
@@ -523,10 +523,10 @@ func (h codebase) hasPackageComment(f source) bool {
 	return f.tree.Doc != nil && strings.HasPrefix(f.tree.Doc.Text(), want)
 }
 
-func (h codebase) checkSizes() {
-	for _, f := range h.files {
+func (c codebase) checkSizes() {
+	for _, f := range c.files {
 		if f.lines > maxFileLines {
-			h.errorAt(f.tree.Name, "file has %d lines, but the limit is %d; split it by topic", f.lines, maxFileLines)
+			c.errorAt(f.tree.Name, "file has %d lines, but the limit is %d; split it by topic", f.lines, maxFileLines)
 		}
 		if f.test {
 			continue
@@ -536,9 +536,9 @@ func (h codebase) checkSizes() {
 			if !ok {
 				continue
 			}
-			length := h.fset.Position(function.End()).Line - h.fset.Position(function.Pos()).Line + 1
+			length := c.fset.Position(function.End()).Line - c.fset.Position(function.Pos()).Line + 1
 			if length > maxFunctionLines {
-				h.errorAt(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length,
+				c.errorAt(function, "function %s has %d lines, but the limit is %d", function.Name.Name, length,
 					maxFunctionLines)
 			}
 		}
@@ -547,18 +547,18 @@ func (h codebase) checkSizes() {
 
 // checkBannedFunctions reports init functions, because all wiring should be visible in cmd, and calls that skip a test,
 // because a skipped test protects nothing.
-func (h codebase) checkBannedFunctions() {
-	for _, f := range h.files {
+func (c codebase) checkBannedFunctions() {
+	for _, f := range c.files {
 		ast.Inspect(f.tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				if n.Recv == nil && n.Name.Name == "init" {
-					h.errorAt(n, "init functions are not allowed; do the wiring explicitly in cmd")
+					c.errorAt(n, "init functions are not allowed; do the wiring explicitly in cmd")
 				}
 			case *ast.CallExpr:
 				if s, ok := n.Fun.(*ast.SelectorExpr); ok && f.test && isTestingParam(s.X) &&
 					slices.Contains([]string{"Skip", "Skipf", "SkipNow"}, s.Sel.Name) {
-					h.errorAt(n, "tests must not be skipped")
+					c.errorAt(n, "tests must not be skipped")
 				}
 			}
 			return true
@@ -579,18 +579,18 @@ var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`(^|[\s"'=(:` + "`" + `])/(work|root|home/[a-z]+|Users/[a-z]+)/`,
 }, "|"))
 
-func (h codebase) checkMachineSpecificStrings() {
-	h.walk(func(name string) {
+func (c codebase) checkMachineSpecificStrings() {
+	c.walk(func(name string) {
 		text, err := os.ReadFile(name)
 		if err != nil {
-			h.Fatal(err)
+			c.Fatal(err)
 		}
 		if bytes.IndexByte(text, 0) >= 0 || len(text) > 4<<20 || name == "go.sum" {
 			return
 		}
 		for i, line := range bytes.Split(text, []byte("\n")) {
 			if found := machineSpecific.Find(line); found != nil {
-				h.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1,
+				c.Errorf("%s:%d: %q is specific to one machine and does not belong in the project", name, i+1,
 					strings.TrimSpace(string(found)))
 			}
 		}

@@ -21,7 +21,7 @@ type downloadBuffer struct {
 	closeErr error
 }
 
-func (r *downloadBuffer) Close() error { return r.closeErr }
+func (d *downloadBuffer) Close() error { return d.closeErr }
 
 // reentrantWriter calls try on every write, to start a second backup while the first one is in progress.
 type reentrantWriter struct {
@@ -30,9 +30,9 @@ type reentrantWriter struct {
 	err error
 }
 
-func (b *reentrantWriter) Write(p []byte) (int, error) {
-	b.err = b.try()
-	return b.downloadBuffer.Write(p)
+func (w *reentrantWriter) Write(p []byte) (int, error) {
+	w.err = w.try()
+	return w.downloadBuffer.Write(p)
 }
 
 // downloadBackup writes a backup to the given writer.

@@ -26,30 +26,30 @@ type csvTable struct {
 
 // newCSVDownload returns a CSV file with a column for each field of T, except for fields tagged sheet:"-".
 func newCSVDownload[T any](name string, rows iter.Seq[T]) api.Download {
-	var s csvTable
+	var c csvTable
 	for _, field := range api.FieldsOf(reflect.TypeFor[T](), nil) {
 		if field.Tag.Get("sheet") != "-" {
-			s.columns = append(s.columns, field)
+			c.columns = append(c.columns, field)
 		}
 	}
-	s.rows = collections.MapSeq(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
-	return api.Download{Name: name, Write: s.writeCSV}
+	c.rows = collections.MapSeq(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
+	return api.Download{Name: name, Write: c.writeCSV}
 }
 
 // writeCSV writes the table row by row in RFC 4180 format. The output starts with a byte order mark, so that
 // spreadsheets recognize it as UTF-8. Writing stops when ctx is canceled.
-func (s csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
+func (c csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
 	w := bufio.NewWriterSize(to, 32<<10)
-	cells := make([]string, len(s.columns))
-	for i, column := range s.columns {
+	cells := make([]string, len(c.columns))
+	for i, column := range c.columns {
 		cells[i] = column.Path
 	}
 	_, err := w.WriteString("\ufeff" + formatCSVLine(cells))
-	for row := range s.rows {
+	for row := range c.rows {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			break
 		}
-		for i, column := range s.columns {
+		for i, column := range c.columns {
 			cells[i] = formatCSVCell(row.FieldByIndex(column.Index).Interface())
 		}
 		_, err = w.WriteString(formatCSVLine(cells))

@@ -118,7 +118,7 @@ func (s *Service) mintKey(
 	if err := cmp.Or(directory.ValidateText("name", key.Name), key.Validate(directory.Time(now.UnixMicro()))); err != nil {
 		return nil, "", err
 	}
-	result, err := s.Propose(ctx, call, &command.CreateKey{ID: key.ID, Hash: hash, For: key.Kind, KeyFields: key.KeyFields})
+	result, err := s.Propose(ctx, call, &command.CreateKey{ID: key.ID, Hash: hash, KeyKind: key.Kind, KeyFields: key.KeyFields})
 	key.Created = result.Created
 	return view, plaintext, err
 }

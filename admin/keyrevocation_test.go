@@ -22,28 +22,28 @@ type keyChain struct {
 var creatorKey = api.NewKey{Name: "Maker", Rights: []string{"keys:write", "domains:write"}}
 
 func newKeyChain(t *testing.T, level uint64) *keyChain {
-	f := &keyChain{harness: newHarnessAtLevel(t, level)}
-	f.org = f.CreateOrganization(t, "acme")
-	f.first = apitest.Run(t, f.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: creatorKey})
-	f.child = apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, f.callAs(t, f.first), creatorKey)
-	f.grandchild = apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, f.callAs(t, f.child), creatorKey)
-	apitest.Run(t, f.harness, api.Do.CreateSetupLink, f.callAs(t, f.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
-	apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{
+	k := &keyChain{harness: newHarnessAtLevel(t, level)}
+	k.org = k.CreateOrganization(t, "acme")
+	k.first = apitest.Run(t, k.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{NewKey: creatorKey})
+	k.child = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, k.first), creatorKey)
+	k.grandchild = apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, k.child), creatorKey)
+	apitest.Run(t, k.harness, api.Do.CreateSetupLink, k.callAs(t, k.grandchild), api.NewSetupLink{Steps: []string{"domains"}})
+	apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(k.org), api.NewKey{
 		Name: "Unrelated", Rights: []string{"people:read"},
 	})
-	return f
+	return k
 }
 
-func (f *keyChain) callAs(t *testing.T, key api.CreatedKey) api.Call {
+func (k *keyChain) callAs(t *testing.T, key api.CreatedKey) api.Call {
 	t.Helper()
-	return api.Call{Caller: f.authenticateKey(t, key), Organization: f.org}
+	return api.Call{Caller: k.authenticateKey(t, key), Organization: k.org}
 }
 
 // wantOnlyUnrelated checks that the whole chain is revoked and only the unrelated key remains.
-func (f *keyChain) wantOnlyUnrelated(t *testing.T) {
+func (k *keyChain) wantOnlyUnrelated(t *testing.T) {
 	t.Helper()
 	var names []string
-	for key := range f.Ledger.FSM.View().AllKeys() {
+	for key := range k.Ledger.FSM.View().AllKeys() {
 		names = append(names, key.Name)
 	}
 	if fmt.Sprint(names) != "[Unrelated]" {
@@ -55,102 +55,102 @@ var cascade = api.KeyRevocation{Cascade: true}
 
 func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
-		f := newKeyChain(t, level)
-		got := apitest.Run(t, f.harness, api.Do.ListKeyDescendants, apitest.AsOperator("", f.first.ID)).Descendants
-		if len(got) != 3 || got[0].ID != f.child.ID || got[1].Creator != "key:"+f.child.ID ||
+		k := newKeyChain(t, level)
+		got := apitest.Run(t, k.harness, api.Do.ListKeyDescendants, apitest.AsOperator("", k.first.ID)).Descendants
+		if len(got) != 3 || got[0].ID != k.child.ID || got[1].Creator != "key:"+k.child.ID ||
 			got[2].Kind != "setup_link" || got[2].Organization != "acme" {
 			t.Fatalf("level %d: descendants %+v", level, got)
 		}
-		if got := apitest.Run(t, f.harness, api.Do.ListOrganizationKeyDescendants,
-			apitest.AsOperator(f.org, f.grandchild.ID)).Descendants; len(got) != 1 {
+		if got := apitest.Run(t, k.harness, api.Do.ListOrganizationKeyDescendants,
+			apitest.AsOperator(k.org, k.grandchild.ID)).Descendants; len(got) != 1 {
 			t.Errorf("level %d: descendants of the grandchild %+v", level, got)
 		}
-		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
-		f.wantOnlyUnrelated(t)
-		apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), directory.KindNotFound,
+		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
+		k.wantOnlyUnrelated(t)
+		apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), directory.KindNotFound,
 			"", cascade)
 	}
 }
 
-func TestRevokeKey_cascadeReachesPastRevokedKeys(t *testing.T) {
+func TestRevokeKey_cascadeFindsDescendantsOfRevokedKeys(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
-		f := newKeyChain(t, level)
-		f.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
-		apitest.Run(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.child.ID))
-		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID))
-		f.authenticateKey(t, f.grandchild) // Without cascade, the grandchild keeps working.
-		f.reloadFromSnapshot(t)
-		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
-		f.wantOnlyUnrelated(t)
+		k := newKeyChain(t, level)
+		k.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
+		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID))
+		k.authenticateKey(t, k.grandchild) // Without cascade, the grandchild keeps working.
+		k.reloadFromSnapshot(t)
+		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
+		k.wantOnlyUnrelated(t)
 	}
 }
 
 func TestRevokeKey_cascadeInWrongScopeRevokesNothing(t *testing.T) {
-	f := newKeyChain(t, command.MaxLevel)
-	apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.child.ID), directory.KindNotFound, "",
+	k := newKeyChain(t, command.MaxLevel)
+	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.child.ID), directory.KindNotFound, "",
 		cascade)
-	apitest.WantRejected(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.first.ID),
+	apitest.WantRejected(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.first.ID),
 		directory.KindNotFound, "", cascade)
-	other := f.CreateOrganization(t, "other")
-	apitest.Run(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, f.child.ID))
-	apitest.WantRejected(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOwner(other, f.child.ID),
+	other := k.CreateOrganization(t, "other")
+	apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
+	apitest.WantRejected(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOwner(other, k.child.ID),
 		directory.KindNotFound, "", cascade)
-	f.authenticateKey(t, f.grandchild)
+	k.authenticateKey(t, k.grandchild)
 }
 
 func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
-		f := newKeyChain(t, level)
-		child, deletions := f.callAs(t, f.child), 0
-		f.Ledger.BeforeApply(func(c command.Command) error {
+		k := newKeyChain(t, level)
+		child, deletions := k.callAs(t, k.child), 0
+		k.Ledger.BeforeApply(func(c command.Command) error {
 			if c.Payload.Kind() == command.KindDeleteKey {
 				if deletions++; deletions == 2 {
-					apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, child, creatorKey)
+					apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, child, creatorKey)
 				}
 			}
 			return nil
 		})
-		apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
-		f.wantOnlyUnrelated(t)
+		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
+		k.wantOnlyUnrelated(t)
 	}
 }
 
 func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
-	f, deletions := newKeyChain(t, command.NinthLevel), 0
-	f.Ledger.BeforeApply(func(command.Command) error {
+	k, deletions := newKeyChain(t, command.NinthLevel), 0
+	k.Ledger.BeforeApply(func(command.Command) error {
 		if deletions++; deletions == 2 {
 			return directory.Unavailable(time.Second, nil, "no leader")
 		}
 		return nil
 	})
-	apitest.WantRejected(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), directory.KindUnavailable,
+	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), directory.KindUnavailable,
 		"", cascade)
-	apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
-	f.wantOnlyUnrelated(t)
+	apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
+	k.wantOnlyUnrelated(t)
 }
 
 func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
-	f := newKeyChain(t, command.MaxLevel)
-	child := f.callAs(t, f.child)
-	f.beforeNextCommand(command.KindCreateKey, func() error {
-		f.Ledger.MustApply(directory.OrganizationID(f.org), &command.DeleteKey{ID: directory.KeyID(f.child.ID)})
+	k := newKeyChain(t, command.MaxLevel)
+	child := k.callAs(t, k.child)
+	k.beforeNextCommand(command.KindCreateKey, func() error {
+		k.Ledger.MustApply(directory.OrganizationID(k.org), &command.DeleteKey{ID: directory.KeyID(k.child.ID)})
 		return nil
 	})
-	apitest.WantRejected(t, f.harness, api.Do.CreateOrganizationKey, child, directory.KindUnauthenticated, "", creatorKey)
+	apitest.WantRejected(t, k.harness, api.Do.CreateOrganizationKey, child, directory.KindUnauthenticated, "", creatorKey)
 }
 
 func TestCreateKey_limitsListOfCreators(t *testing.T) {
-	f := newKeyChain(t, command.MaxLevel)
-	last := f.grandchild
+	k := newKeyChain(t, command.MaxLevel)
+	last := k.grandchild
 	for range 3 * directory.MaxKeys {
-		next := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, f.callAs(t, last), creatorKey)
-		apitest.Run(t, f.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(f.org, last.ID))
+		next := apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.callAs(t, last), creatorKey)
+		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, last.ID))
 		last = next
 	}
-	stored, _ := f.Ledger.FSM.View().Key(directory.OrganizationID(f.org), directory.KeyID(last.ID))
+	stored, _ := k.Ledger.FSM.View().Key(directory.OrganizationID(k.org), directory.KeyID(last.ID))
 	if len(stored.Creators) > 2*directory.MaxKeys+2 || stored.Creators[0] != apitest.Actor {
 		t.Errorf("%d creators, the first is %s", len(stored.Creators), stored.Creators[0])
 	}
-	apitest.Run(t, f.harness, api.Do.RevokeKey, apitest.AsOperator("", f.first.ID), cascade)
-	f.wantOnlyUnrelated(t)
+	apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
+	k.wantOnlyUnrelated(t)
 }

@@ -33,50 +33,50 @@ type ownersFixture struct {
 
 func newOwnersFixture(t *testing.T, level uint64) *ownersFixture {
 	t.Helper()
-	c := &ownersFixture{harness: newHarnessAtLevel(t, level), t: t}
-	c.org = c.CreateOrganization(t, "acme")
+	f := &ownersFixture{harness: newHarnessAtLevel(t, level), t: t}
+	f.org = f.CreateOrganization(t, "acme")
 	for _, name := range []string{"member", "gone", "owner", "deleted", "mapped", "inactive", "deleted-mapped", "dormant"} {
-		c.createUser(c.org, directory.SourceSCIM, name, name+"@acme.example")
+		f.createUser(f.org, directory.SourceSCIM, name, name+"@acme.example")
 	}
-	c.createUser(c.org, directory.SourceInvited, "invited", "invited@acme.example")
+	f.createUser(f.org, directory.SourceInvited, "invited", "invited@acme.example")
 	for _, id := range []directory.ResourceID{"owner-id", "deleted-id", "invited-id"} {
-		c.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: id, Role: directory.RoleOwner}}})
+		f.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: id, Role: directory.RoleOwner}}})
 	}
 	group := func(id directory.ResourceID, members ...directory.ResourceID) {
 		fields := command.GroupFields{DisplayName: string(id), DisplayNameKey: string(id), Attributes: "{}"}
-		c.mustApply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: fields, Members: members})
+		f.mustApply(&command.CreateGroup{ID: id, Source: directory.SourceSCIM, GroupFields: fields, Members: members})
 	}
 	group("board", "mapped-id", "inactive-id", "dormant-id")
 	group("founders", "deleted-mapped-id")
 	group("staff", "member-id", "owner-id")
-	c.mustApply(&command.PutAccess{Settings: directory.AccessSettings{OwnerByGroup: true, Auto: directory.AccessRules{
+	f.mustApply(&command.PutAccess{Settings: directory.AccessSettings{OwnerByGroup: true, Auto: directory.AccessRules{
 		Roles: []directory.GroupRole{
 			{Group: "board", Role: directory.RoleOwner}, {Group: "founders", Role: directory.RoleOwner},
 		},
 	}}})
-	c.mustApply(&command.ReplaceUser{
+	f.mustApply(&command.ReplaceUser{
 		ID: "inactive-id", UserFields: command.UserFields{UserName: "inactive", UserNameKey: "inactive", Attributes: "{}"},
 	})
 	// This user is an ordinary member until converting the user back to SCIM makes the group mapping apply again.
-	c.mustApply(&command.ConvertUsers{IDs: []directory.ResourceID{"dormant-id"}, To: directory.SourceInvited})
-	c.mustApply(&command.ChangeGrants{Drop: []command.Grant{{User: "dormant-id", Role: directory.RoleOwner}}})
+	f.mustApply(&command.ConvertUsers{IDs: []directory.ResourceID{"dormant-id"}, To: directory.SourceInvited})
+	f.mustApply(&command.ChangeGrants{Drop: []command.Grant{{User: "dormant-id", Role: directory.RoleOwner}}})
 	for _, id := range []directory.ResourceID{"gone-id", "deleted-id", "deleted-mapped-id"} {
-		c.mustApply(&command.DeleteUser{ID: id})
+		f.mustApply(&command.DeleteUser{ID: id})
 	}
-	c.Ledger.Advance(2 * time.Minute)
-	return c
+	f.Ledger.Advance(2 * time.Minute)
+	return f
 }
 
-func (c *ownersFixture) mustApply(p command.Payload) {
-	c.t.Helper()
-	c.Ledger.MustApply(directory.OrganizationID(c.org), p)
+func (f *ownersFixture) mustApply(p command.Payload) {
+	f.t.Helper()
+	f.Ledger.MustApply(directory.OrganizationID(f.org), p)
 }
 
 // newKeyCaller creates an API key for the organization and returns its caller.
-func (c *ownersFixture) newKeyCaller(rights ...string) api.Caller {
-	c.t.Helper()
-	return c.authenticateKey(c.t,
-		apitest.Run(c.t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org),
+func (f *ownersFixture) newKeyCaller(rights ...string) api.Caller {
+	f.t.Helper()
+	return f.authenticateKey(f.t,
+		apitest.Run(f.t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org),
 			api.NewKey{Name: "Program", Rights: rights}))
 }
 
@@ -90,8 +90,8 @@ func (h *harness) authenticateKey(t *testing.T, key api.CreatedKey) api.Caller {
 }
 
 // fingerprint summarizes the users, their roles and the logs, so that a test can detect changes.
-func (c *ownersFixture) fingerprint() (lines []string) {
-	o := c.StoredOrganization(c.org)
+func (f *ownersFixture) fingerprint() (lines []string) {
+	o := f.StoredOrganization(f.org)
 	for user := range o.AllUsers() {
 		lines = append(lines, fmt.Sprint(user.ID, user.Version, o.Access(user, 0).Role))
 	}
@@ -109,9 +109,9 @@ type request struct {
 
 func newRequest[In, Out any](o api.Operation[In, Out], in In, ids ...string) request {
 	ids = append(ids, "", "")
-	return request{o.Spec, func(c *ownersFixture, caller api.Caller) error {
-		_, err := api.Run(c.t.Context(), c.Service, o, api.Call{
-			Caller: caller, Organization: c.org, ID: ids[0], ChildID: ids[1],
+	return request{o.Spec, func(f *ownersFixture, caller api.Caller) error {
+		_, err := api.Run(f.t.Context(), f.Service, o, api.Call{
+			Caller: caller, Organization: f.org, ID: ids[0], ChildID: ids[1],
 		}, in)
 		return err
 	}}
@@ -121,7 +121,7 @@ func convertRequest(to string, ids ...string) request {
 	return newRequest(api.Do.ConvertUsers, api.UserConversion{IDs: ids, To: to})
 }
 
-func ownerChangingRequests(t *testing.T) map[string]request {
+func requestsThatChangeOwners(t *testing.T) map[string]request {
 	do, none := api.Do, api.None{}
 	return map[string]request{
 		"invite an owner": newRequest(do.InviteUser,
@@ -164,26 +164,26 @@ var currentMappings = api.AccessFields{
 
 func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
-		for name, r := range ownerChangingRequests(t) {
+		for name, r := range requestsThatChangeOwners(t) {
 			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
-				c := newOwnersFixture(t, level)
-				callers := []api.Caller{callWithAuthority(api.Administrator, c.org).Caller}
+				f := newOwnersFixture(t, level)
+				callers := []api.Caller{callWithAuthority(api.Administrator, f.org).Caller}
 				if level >= command.TenthLevel {
-					callers = append(callers, c.newKeyCaller("people:write"))
+					callers = append(callers, f.newKeyCaller("people:write"))
 				}
-				before := c.fingerprint()
+				before := f.fingerprint()
 				for _, caller := range callers {
-					if err := r.run(c, caller); directory.KindOf(err) != directory.KindForbidden {
+					if err := r.run(f, caller); directory.KindOf(err) != directory.KindForbidden {
 						t.Errorf("as %s: %v", caller.Actor, err)
 					}
 				}
-				if after := c.fingerprint(); !slices.Equal(after, before) {
+				if after := f.fingerprint(); !slices.Equal(after, before) {
 					t.Errorf("a rejected request changed the state from\n%v to\n%v", before, after)
 				}
-				if err := r.run(c, apitest.AsOwner(c.org).Caller); err != nil {
+				if err := r.run(f, apitest.AsOwner(f.org).Caller); err != nil {
 					t.Errorf("as an owner: %v", err)
 				}
-				if err := c.Ledger.FSM.View().Check(); err != nil {
+				if err := f.Ledger.FSM.View().Check(); err != nil {
 					t.Error(err)
 				}
 			})
@@ -193,12 +193,12 @@ func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
 
 func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
-		c := newOwnersFixture(t, level)
-		admin := callWithAuthority(api.Administrator, c.org)
-		team := apitest.Run(t, c.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
+		f := newOwnersFixture(t, level)
+		admin := callWithAuthority(api.Administrator, f.org)
+		team := apitest.Run(t, f.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
 		rules := currentMappings
 		rules.Auto.Filter = []string{"board"}
-		digest := apitest.Run(t, c.harness, api.Do.PreviewAccess, admin, api.AccessTrial{AccessFields: rules}).Digest
+		digest := apitest.Run(t, f.harness, api.Do.PreviewAccess, admin, api.AccessTrial{AccessFields: rules}).Digest
 		for _, r := range []request{
 			newRequest(api.Do.PutAccess, api.AccessChange{AccessFields: rules, Preview: digest}),
 			newRequest(api.Do.PutTeamMember, api.Given{}, team, "owner-id"),
@@ -210,7 +210,7 @@ func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
 			newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 			newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
 		} {
-			if err := r.run(c, admin.Caller); err != nil {
+			if err := r.run(f, admin.Caller); err != nil {
 				t.Errorf("level %d, %s: %v", level, r.ID, err)
 			}
 		}
@@ -224,86 +224,86 @@ func TestOwners_concurrentPromotionIsDetected(t *testing.T) {
 		command.KindConvertUsers: convertRequest("invited", "member-id"),
 		command.KindChangeGrants: newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 	} {
-		c := newOwnersFixture(t, command.MaxLevel)
-		c.beforeNextCommand(kind, func() error {
-			c.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: "member-id", Role: directory.RoleOwner}}})
+		f := newOwnersFixture(t, command.MaxLevel)
+		f.beforeNextCommand(kind, func() error {
+			f.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: "member-id", Role: directory.RoleOwner}}})
 			return nil
 		})
-		if err := r.run(c,
-			callWithAuthority(api.Administrator, c.org).Caller); directory.KindOf(err) != directory.KindForbidden {
+		if err := r.run(f,
+			callWithAuthority(api.Administrator, f.org).Caller); directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
 }
 
 func TestDeleteUser_administratorsCannotErase(t *testing.T) {
-	c := newOwnersFixture(t, command.MaxLevel)
-	apitest.WantRejected(t, c.harness, api.Do.DeleteUser, callWithAuthority(api.Administrator, c.org, "member-id"),
+	f := newOwnersFixture(t, command.MaxLevel)
+	apitest.WantRejected(t, f.harness, api.Do.DeleteUser, callWithAuthority(api.Administrator, f.org, "member-id"),
 		directory.KindForbidden, "", api.UserDeletion{Erase: true})
-	apitest.Run(t, c.harness, api.Do.DeleteUser, apitest.AsOwner(c.org, "member-id"), api.UserDeletion{Erase: true})
+	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOwner(f.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
 func TestOwners_operatorIsNotChecked(t *testing.T) {
-	c := newOwnersFixture(t, command.MaxLevel)
-	c.Ledger.BeforeApply(func(sent command.Command) error {
+	f := newOwnersFixture(t, command.MaxLevel)
+	f.Ledger.BeforeApply(func(sent command.Command) error {
 		if sent.ProtectOwners {
 			t.Errorf("the operator's %s command has ProtectOwners set", sent.Payload.Kind())
 		}
 		return nil
 	})
-	apitest.Run(t, c.harness, api.Do.DeleteUser, apitest.AsOperator(c.org, "owner-id"))
+	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOperator(f.org, "owner-id"))
 }
 
 func TestOwners_removingSignInMethodsRequiresOwnersWrite(t *testing.T) {
-	c := newOwnersFixture(t, command.MaxLevel)
+	f := newOwnersFixture(t, command.MaxLevel)
 	var root api.Patch[api.OrganizationChange]
 	if err := root.UnmarshalJSON([]byte(`{"root":{"email":"root@acme.example"}}`)); err != nil {
 		t.Fatal(err)
 	}
-	regionKey := apitest.Run(t, c.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
+	regionKey := apitest.Run(t, f.harness, api.Do.CreateKey, apitest.AsOperator(), api.NewRegionKey{
 		NewKey: api.NewKey{Name: "x", Rights: []string{"organizations:write"}},
 	})
-	if err := newRequest(api.Do.UpdateOrganization, root).run(c, c.authenticateKey(t, regionKey)); err != nil {
+	if err := newRequest(api.Do.UpdateOrganization, root).run(f, f.authenticateKey(t, regionKey)); err != nil {
 		t.Fatalf("setting the root user's address with a region key: %v", err)
 	}
-	c.mustApply(&command.PutRecovery{Email: "root@acme.example", Handle: "root", Hashes: []directory.Hash{{1}}})
-	c.mustApply(&command.PutConnection{
+	f.mustApply(&command.PutRecovery{Email: "root@acme.example", Handle: "root", Hashes: []directory.Hash{{1}}})
+	f.mustApply(&command.PutConnection{
 		ID: "idp", Issuer: "https://idp.example", ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
 	})
-	c.mustApply(&command.PutLink{Connection: "idp", Subject: "1", User: "owner-id"})
-	c.mustApply(&command.PutLink{Connection: "idp", Subject: "2", User: "member-id"})
-	narrow := c.newKeyCaller("people:write")
-	wide := c.newKeyCaller("people:write", "owners:write")
+	f.mustApply(&command.PutLink{Connection: "idp", Subject: "1", User: "owner-id"})
+	f.mustApply(&command.PutLink{Connection: "idp", Subject: "2", User: "member-id"})
+	narrow := f.newKeyCaller("people:write")
+	wide := f.newKeyCaller("people:write", "owners:write")
 	for _, r := range []request{
 		newRequest(api.Do.DeleteCredentials, api.None{}, "root"), newRequest(api.Do.DeleteLinks, api.None{}, "owner-id"),
 	} {
-		apitest.WantError(t, r.run(c, narrow), directory.KindForbidden, "")
-		if err := r.run(c, wide); err != nil {
+		apitest.WantError(t, r.run(f, narrow), directory.KindForbidden, "")
+		if err := r.run(f, wide); err != nil {
 			t.Errorf("%s with owners:write: %v", r.ID, err)
 		}
 	}
 	for _, r := range []request{
 		newRequest(api.Do.DeleteLinks, api.None{}, "member-id"), newRequest(api.Do.EndUserSessions, api.None{}, "owner-id"),
 	} {
-		if err := r.run(c, narrow); err != nil {
+		if err := r.run(f, narrow); err != nil {
 			t.Errorf("%s: %v", r.ID, err)
 		}
 	}
 }
 
-func TestKeys_peopleWriteInvitesOwnersOnlyForLegacyKeys(t *testing.T) {
-	c := newOwnersFixture(t, command.NinthLevel)
-	existing := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(c.org), api.NewKey{
+func TestKeys_onlyLegacyKeysCanInviteOwnersWithPeopleWrite(t *testing.T) {
+	f := newOwnersFixture(t, command.NinthLevel)
+	existing := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{
 		Name: "HR", Rights: []string{"people:write", "keys:write"},
 	})
-	c.Ledger.MustApply("", &command.RaiseLevel{Level: command.TenthLevel})
-	c.Ledger.Advance(time.Second)
-	child := apitest.Run(t, c.harness, api.Do.CreateOrganizationKey, api.Call{
-		Caller: c.authenticateKey(t, existing), Organization: c.org,
+	f.Ledger.MustApply("", &command.RaiseLevel{Level: command.TenthLevel})
+	f.Ledger.Advance(time.Second)
+	child := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, api.Call{
+		Caller: f.authenticateKey(t, existing), Organization: f.org,
 	},
 		api.NewKey{Name: "Child", Rights: []string{"people:write", "keys:write"}})
-	c.reloadFromSnapshot(t)
-	keys := apitest.Run(t, c.harness, api.Do.ListOrganizationKeys, apitest.AsOperator(c.org)).Keys
+	f.reloadFromSnapshot(t)
+	keys := apitest.Run(t, f.harness, api.Do.ListOrganizationKeys, apitest.AsOperator(f.org)).Keys
 	if got := fmt.Sprint(keys[0].Rights,
 		keys[1].Rights); got != "[people:write keys:write owners:write] [people:write keys:write]" {
 		t.Errorf("the list shows %s", got)
@@ -312,43 +312,43 @@ func TestKeys_peopleWriteInvitesOwnersOnlyForLegacyKeys(t *testing.T) {
 		caller  api.Caller
 		allowed bool
 	}{
-		{c.authenticateKey(t, existing), true},
-		{c.authenticateKey(t, child), false},
-		{c.newKeyCaller("people:write"), false},
-		{c.newKeyCaller("people:write", "owners:write"), true},
-		{c.newKeyCaller("people:write", "teams:write"), true},
+		{f.authenticateKey(t, existing), true},
+		{f.authenticateKey(t, child), false},
+		{f.newKeyCaller("people:write"), false},
+		{f.newKeyCaller("people:write", "owners:write"), true},
+		{f.newKeyCaller("people:write", "teams:write"), true},
 	} {
 		err := newRequest(api.Do.InviteUser,
-			api.NewUser{Email: fmt.Sprintf("owner%d@acme.example", i), Role: "owner"}).run(c, test.caller)
+			api.NewUser{Email: fmt.Sprintf("owner%d@acme.example", i), Role: "owner"}).run(f, test.caller)
 		if test.allowed && err != nil || !test.allowed && directory.KindOf(err) != directory.KindForbidden {
 			t.Errorf("with %v: %v", test.caller.Rights, err)
 		}
 	}
-	apitest.WantRejected(t, c.harness, api.Do.CreateOrganizationKey, api.Call{
-		Caller: c.authenticateKey(t, child), Organization: c.org,
+	apitest.WantRejected(t, f.harness, api.Do.CreateOrganizationKey, api.Call{
+		Caller: f.authenticateKey(t, child), Organization: f.org,
 	}, directory.KindForbidden, "",
 		api.NewKey{Name: "Wider", Rights: []string{"people:write", "owners:write"}})
 }
 
 func TestKeys_teamsPermissionsCanAssignAndPreviewOwners(t *testing.T) {
-	c := newOwnersFixture(t, command.MaxLevel)
-	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(c,
-		c.newKeyCaller("teams:write")); err != nil {
+	f := newOwnersFixture(t, command.MaxLevel)
+	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(f,
+		f.newKeyCaller("teams:write")); err != nil {
 		t.Error(err)
 	}
-	if err := newRequest(api.Do.PreviewAccess, api.AccessTrial{}).run(c, c.newKeyCaller("teams:read")); err != nil {
+	if err := newRequest(api.Do.PreviewAccess, api.AccessTrial{}).run(f, f.newKeyCaller("teams:read")); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestTakeOver_ownerGroupRequiresOwner(t *testing.T) {
-	c := newOwnersFixture(t, command.MaxLevel)
-	c.mustApply(&command.DeleteGroup{ID: "board"})
-	c.mustApply(&command.CreateGroup{
+	f := newOwnersFixture(t, command.MaxLevel)
+	f.mustApply(&command.DeleteGroup{ID: "board"})
+	f.mustApply(&command.CreateGroup{
 		ID: "board-2", Source: directory.SourceSCIM,
 		GroupFields: command.GroupFields{DisplayName: "board", DisplayNameKey: "board", Attributes: "{}"},
 	})
-	apitest.WantRejected(t, c.harness, api.Do.TakeOverGroups, callWithAuthority(api.Administrator, c.org),
+	apitest.WantRejected(t, f.harness, api.Do.TakeOverGroups, callWithAuthority(api.Administrator, f.org),
 		directory.KindForbidden, "")
-	apitest.Run(t, c.harness, api.Do.TakeOverGroups, apitest.AsOwner(c.org))
+	apitest.Run(t, f.harness, api.Do.TakeOverGroups, apitest.AsOwner(f.org))
 }

@@ -16,14 +16,14 @@ import (
 
 // toAPISCIMClient converts a client to its API form, which omits the secret. It lists the client's access tokens and
 // then its refresh tokens, each oldest first.
-func (s *Service) toAPISCIMClient(o *state.Organization, c *directory.SCIMClient) api.ScimClient {
-	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, c.ID))
-	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, c.ID))
+func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.SCIMClient) api.ScimClient {
+	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, scimclient.ID))
+	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, scimclient.ID))
 	return api.ScimClient{
-		ID:           string(c.ID),
-		Name:         c.Name,
-		RedirectURIs: c.RedirectURIs,
-		Created:      c.Created.UTC(),
+		ID:           string(scimclient.ID),
+		Name:         scimclient.Name,
+		RedirectURIs: scimclient.RedirectURIs,
+		Created:      scimclient.Created.UTC(),
 		Tokens:       collections.Map(tokens, toAPIToken),
 		AuthorizeURL: s.deps.Region.URL + "/oauth/authorize",
 		TokenURL:     s.deps.Region.URL + "/oauth/token",
@@ -74,7 +74,7 @@ func (s *Service) listSCIMClients(_ context.Context, _ api.Call, o *state.Organi
 		return cmp.Compare(a.Created, b.Created)
 	})
 	return api.ScimClients{
-		Clients: collections.Map(all, func(c *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, c) }),
+		Clients: collections.Map(all, func(scimclient *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, scimclient) }),
 	}, nil
 }
 

@@ -45,40 +45,40 @@ func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *director
 
 // matchesExactly reports whether the query equals the user's ID, name or email address. names are the names recorded in
 // the log row itself.
-func (p *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
-	if id != "" && string(id) == p.query {
+func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
+	if id != "" && string(id) == m.query {
 		return true
 	}
 	for _, name := range names {
-		if name != "" && directory.Fold(name) == p.key {
+		if name != "" && directory.Fold(name) == m.key {
 			return true
 		}
 	}
-	return p.matchCached(id, func(user *directory.User) bool {
-		return user.UserNameKey == p.key || directory.Fold(user.DisplayName) == p.key || slices.Contains(user.Emails, p.key)
+	return m.matchCached(id, func(user *directory.User) bool {
+		return user.UserNameKey == m.key || directory.Fold(user.DisplayName) == m.key || slices.Contains(user.Emails, m.key)
 	})
 }
 
 // matchesPartially reports whether the user's name or email address contains the query.
-func (p *userMatcher) matchesPartially(id directory.ResourceID, names ...string) bool {
+func (m *userMatcher) matchesPartially(id directory.ResourceID, names ...string) bool {
 	for _, name := range names {
-		if strings.Contains(directory.Fold(name), p.key) {
+		if strings.Contains(directory.Fold(name), m.key) {
 			return true
 		}
 	}
-	return p.matchCached(id, func(user *directory.User) bool { return user.MatchesSearch(p.key) })
+	return m.matchCached(id, func(user *directory.User) bool { return user.MatchesSearch(m.key) })
 }
 
 // matchCached calls matches for the user with the given ID and caches the result.
-func (p *userMatcher) matchCached(id directory.ResourceID, matches func(*directory.User) bool) bool {
+func (m *userMatcher) matchCached(id directory.ResourceID, matches func(*directory.User) bool) bool {
 	if id == "" {
 		return false
 	}
-	found, cached := p.cache[id]
+	found, cached := m.cache[id]
 	if !cached {
-		user := findUserOrDeleted(p.o, id)
+		user := findUserOrDeleted(m.o, id)
 		found = user != nil && matches(user)
-		p.cache[id] = found
+		m.cache[id] = found
 	}
 	return found
 }

@@ -107,7 +107,7 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 		Operations: row.Operations,
 		Changes:    row.Changes,
 		Quirks:     row.Quirks,
-		LeftOut:    row.LeftOut,
+		LeftOut:    row.Ignored,
 	}
 	if directory.IsProviderActor(row.Actor) {
 		out.Principal = o.Record().PrincipalName()

@@ -60,10 +60,10 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	if err != nil {
 		return api.CreatedScimToken{}, err
 	}
-	var voided []string // IDs of the tokens that the new one replaces
+	var replacedIDs []string // IDs of the tokens that the new one replaces
 	if o.Record().SingleToken {
 		for old := range o.TokensOf(directory.TokenBearer, "") {
-			voided = append(voided, string(old.ID))
+			replacedIDs = append(replacedIDs, string(old.ID))
 		}
 	}
 	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_")
@@ -77,7 +77,7 @@ func (s *Service) createToken(ctx context.Context, call api.Call, in api.NewScim
 	}
 	token.Created = result.Created
 	return api.CreatedScimToken{
-		ScimToken: toAPIToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBase(o.Record()), Voided: voided,
+		ScimToken: toAPIToken(token), Token: api.Secret(plaintext), SCIMBase: s.scimBase(o.Record()), Voided: replacedIDs,
 	}, nil
 }
 

@@ -108,10 +108,10 @@ func toAPIUsersWithRoles(call api.Call, o *state.Organization, users []*director
 
 // userQuery is a parsed api.UserQuery, with its strings case-folded and its team resolved.
 type userQuery struct {
-	source                directory.Source // 0 matches any source
-	active                *bool
-	prefix, named, search string
-	reference             *string
+	source                    directory.Source // 0 matches any source
+	active                    *bool
+	prefix, exactName, search string
+	reference                 *string
 	access.Filter
 }
 
@@ -120,7 +120,7 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 		source:    parseSource(in.Source),
 		active:    in.Active,
 		prefix:    directory.Fold(in.Prefix),
-		named:     directory.Fold(in.Named),
+		exactName: directory.Fold(in.Named),
 		search:    directory.Fold(strings.TrimSpace(in.Search)),
 		Filter:    access.Filter{Role: directory.RoleID(in.Role)},
 		reference: in.ReferenceID,
@@ -128,8 +128,8 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 	if q.Role != "" && !view.HasRole(q.Role) {
 		return q, directory.Errorf(directory.KindInvalid, "role", "role %q not found", q.Role)
 	}
-	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(usersNamed(o, q.named, "")) {
-		q.named = directory.Fold(address) // domains such as bücher.example are stored in their ASCII form
+	if address, err := text.ParseEmail(in.Named); err == nil && address != "" && !hasAnyUser(usersNamed(o, q.exactName, "")) {
+		q.exactName = directory.Fold(address) // domains such as bücher.example are stored in their ASCII form
 	}
 	if in.Team != "" {
 		team, err := access.ResolveTeam(o, "team", in.Team)
@@ -160,10 +160,10 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 func (s *Service) usersAfter(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {
-	if q.prefix != "" || q.named != "" {
+	if q.prefix != "" || q.exactName != "" {
 		rows := o.UsersByNamePrefix(q.prefix)
-		if q.named != "" {
-			rows = usersNamed(o, q.named, q.prefix)
+		if q.exactName != "" {
+			rows = usersNamed(o, q.exactName, q.prefix)
 		}
 		return collections.Filter(rows, func(u *directory.User) bool { return u.UserNameKey > after }),
 			func(u *directory.User) string { return u.UserNameKey }, nil

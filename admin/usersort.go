@@ -12,9 +12,9 @@ import (
 	"domicile/internal/collections"
 )
 
-// maxSorted limits how many matching users are collected and sorted for one page. If more users match, it is cheaper to
+// maxSortedUsers limits how many matching users are collected and sorted for one page. If more users match, it is cheaper to
 // scan all users in name order, because a page fills up quickly.
-const maxSorted = 2000
+const maxSortedUsers = 2000
 
 // listUsersByName returns a page of users sorted by name.
 func (s *Service) listUsersByName(
@@ -38,7 +38,7 @@ func (s *Service) listUsersByName(
 		}
 	} else if matched, err := s.collectMatchingUsers(o, q, matches); err != nil {
 		return api.Users{}, err
-	} else if len(matched) <= maxSorted {
+	} else if len(matched) <= maxSortedUsers {
 		total = len(matched)
 		rows = collections.Filter(slices.Values(matched), func(u *directory.User) bool {
 			return cmp.Or(strings.Compare(state.SortName(u), name), cmp.Compare(u.Number, directory.Number(last))) > 0
@@ -54,8 +54,8 @@ func (s *Service) listUsersByName(
 	return found, nil
 }
 
-// collectMatchingUsers returns the matching users sorted by name. If more than maxSorted users match, it returns
-// maxSorted+1 of them, unsorted.
+// collectMatchingUsers returns the matching users sorted by name. If more than maxSortedUsers users match, it returns
+// maxSortedUsers+1 of them, unsorted.
 func (s *Service) collectMatchingUsers(
 	o *state.Organization, q *userQuery, matches func(*directory.User) bool,
 ) ([]*directory.User, error) {
@@ -63,8 +63,8 @@ func (s *Service) collectMatchingUsers(
 	if err != nil {
 		return nil, err
 	}
-	users, _ := paging.Take(collections.Filter(rows, matches), maxSorted+1, func(*directory.User) string { return "" })
-	if len(users) <= maxSorted {
+	users, _ := paging.Take(collections.Filter(rows, matches), maxSortedUsers+1, func(*directory.User) string { return "" })
+	if len(users) <= maxSortedUsers {
 		slices.SortFunc(users, func(a, b *directory.User) int {
 			return cmp.Or(strings.Compare(state.SortName(a), state.SortName(b)), cmp.Compare(a.Number, b.Number))
 		})

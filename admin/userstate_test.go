@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestUpdateUser_onlyOwnersActivate(t *testing.T) {
+func TestUpdateUser_onlyOwnersCanActivateUsers(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	ann := apitest.Run(t, h, api.Do.InviteUser, apitest.AsOperator(org), api.NewUser{Email: "ann@acme.example"}).ID

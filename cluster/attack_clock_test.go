@@ -26,16 +26,16 @@ type skewedCluster struct {
 
 // newSkewedCluster starts three nodes with the same clock skew, which none of them can detect.
 func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
-	w := new(skewedCluster)
-	for i := range w.skew {
-		w.skew[i].Store(int64(skew))
+	c := new(skewedCluster)
+	for i := range c.skew {
+		c.skew[i].Store(int64(skew))
 	}
-	w.Cluster = clustertest.New(t, 3, clustertest.Options{Configure: func(i int, config *cluster.Config) {
-		config.Now = func() time.Time { return time.Now().Add(time.Duration(w.skew[i].Load())) }
-		config.Logger = slog.New(slog.NewTextHandler(&w.logs[i], nil))
+	c.Cluster = clustertest.New(t, 3, clustertest.Options{Configure: func(i int, config *cluster.Config) {
+		config.Now = func() time.Time { return time.Now().Add(time.Duration(c.skew[i].Load())) }
+		config.Logger = slog.New(slog.NewTextHandler(&c.logs[i], nil))
 	}})
-	w.WaitReady()
-	return w
+	c.WaitReady()
+	return c
 }
 
 // otherNodes returns the two nodes other than the given one.
@@ -43,35 +43,35 @@ func otherNodes(node int) []int { return []int{(node + 1) % 3, (node + 2) % 3} }
 
 // awaitOffset waits until a node's metric and status both report the expected offset between the ledger's time and its
 // clock.
-func (w *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) {
+func (c *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) {
 	t.Helper()
-	clustertest.Eventually(t, "the offset of "+w.Name(node)+" is "+want.String(), func() bool {
-		off := metricValue(t, w.Node(node), "domicile_cluster_clock_offset_seconds")
-		return math.Abs(off-want.Seconds()) < 10 && (w.Node(node).Status().ClockOffset-want).Abs() < 10*time.Second
-	}, func() any { return metricValue(t, w.Node(node), "domicile_cluster_clock_offset_seconds") })
+	clustertest.Eventually(t, "the offset of "+c.Name(node)+" is "+want.String(), func() bool {
+		off := metricValue(t, c.Node(node), "domicile_cluster_clock_offset_seconds")
+		return math.Abs(off-want.Seconds()) < 10 && (c.Node(node).Status().ClockOffset-want).Abs() < 10*time.Second
+	}, func() any { return metricValue(t, c.Node(node), "domicile_cluster_clock_offset_seconds") })
 }
 
 // awaitWarning waits until a node has logged the clock skew warning.
-func (w *skewedCluster) awaitWarning(t *testing.T, node int) {
+func (c *skewedCluster) awaitWarning(t *testing.T, node int) {
 	t.Helper()
-	clustertest.Eventually(t, "the log of "+w.Name(node)+" has the warning", w.hasWarned(node), nil)
+	clustertest.Eventually(t, "the log of "+c.Name(node)+" has the warning", c.hasWarned(node), nil)
 }
 
-func (w *skewedCluster) hasWarned(node int) func() bool {
+func (c *skewedCluster) hasWarned(node int) func() bool {
 	return func() bool {
-		return strings.Contains(w.logs[node].String(), "this node's clock differs from the leader's")
+		return strings.Contains(c.logs[node].String(), "this node's clock differs from the leader's")
 	}
 }
 
 // checkServing checks that all nodes stay ready and accept writes, since they cannot know which clock is wrong. It
 // returns the ledger's time.
-func (w *skewedCluster) checkServing(t *testing.T, number int) (at directory.Time) {
+func (c *skewedCluster) checkServing(t *testing.T, number int) (at directory.Time) {
 	t.Helper()
-	for node := range w.skew {
-		if err := w.Node(node).Ready(); err != nil {
-			t.Errorf("%s is not ready: %v", w.Name(node), err)
+	for node := range c.skew {
+		if err := c.Node(node).Ready(); err != nil {
+			t.Errorf("%s is not ready: %v", c.Name(node), err)
 		}
-		at = propose(t, w.Node(node), clustertest.CreateOrganization(number+node)).Created
+		at = propose(t, c.Node(node), clustertest.CreateOrganization(number+node)).Created
 	}
 	return at
 }
@@ -80,21 +80,21 @@ func (w *skewedCluster) checkServing(t *testing.T, number int) (at directory.Tim
 func TestAttack60_follower(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
-			w := newSkewedCluster(t, 0)
-			leader := w.Leader()
+			c := newSkewedCluster(t, 0)
+			leader := c.Leader()
 			node, otherFollower := otherNodes(leader)[0], otherNodes(leader)[1]
-			w.skew[node].Store(int64(skew))
-			w.awaitOffset(t, node, -skew)
-			w.awaitWarning(t, node)
-			w.checkServing(t, 60)
+			c.skew[node].Store(int64(skew))
+			c.awaitOffset(t, node, -skew)
+			c.awaitWarning(t, node)
+			c.checkServing(t, 60)
 			for _, good := range []int{leader, otherFollower} {
-				w.awaitOffset(t, good, 0)
-				if w.hasWarned(good)() {
-					t.Errorf("%s has a correct clock, but logged:\n%s", w.Name(good), w.logs[good].String())
+				c.awaitOffset(t, good, 0)
+				if c.hasWarned(good)() {
+					t.Errorf("%s has a correct clock, but logged:\n%s", c.Name(good), c.logs[good].String())
 				}
 			}
-			w.skew[node].Store(0)
-			w.awaitOffset(t, node, 0)
+			c.skew[node].Store(0)
+			c.awaitOffset(t, node, 0)
 		})
 	}
 }
@@ -103,50 +103,50 @@ func TestAttack60_follower(t *testing.T) {
 // keeps working. A new leader corrects the time, except that the ledger's time never goes backwards.
 func TestAttack60_leader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
-		w := newSkewedCluster(t, -clockSkew)
-		leader := w.Leader()
+		c := newSkewedCluster(t, -clockSkew)
+		leader := c.Leader()
 		for _, node := range otherNodes(leader) {
-			w.skew[node].Store(0)
+			c.skew[node].Store(0)
 		}
 		for _, node := range otherNodes(leader) {
-			w.awaitOffset(t, node, -clockSkew)
-			w.awaitWarning(t, node)
+			c.awaitOffset(t, node, -clockSkew)
+			c.awaitWarning(t, node)
 		}
-		w.checkServing(t, 60)
-		w.replaceLeader(t, leader)
-		w.awaitOffset(t, leader, clockSkew)
+		c.checkServing(t, 60)
+		c.replaceLeader(t, leader)
+		c.awaitOffset(t, leader, clockSkew)
 		for _, node := range otherNodes(leader) {
-			w.awaitOffset(t, node, 0)
+			c.awaitOffset(t, node, 0)
 		}
-		w.checkServing(t, 70)
+		c.checkServing(t, 70)
 	})
 	t.Run("ahead", func(t *testing.T) {
-		w := newSkewedCluster(t, 0)
-		leader := w.Leader()
-		w.skew[leader].Store(int64(clockSkew))
+		c := newSkewedCluster(t, 0)
+		leader := c.Leader()
+		c.skew[leader].Store(int64(clockSkew))
 		for _, node := range otherNodes(leader) {
-			w.awaitOffset(t, node, clockSkew)
-			w.awaitWarning(t, node)
+			c.awaitOffset(t, node, clockSkew)
+			c.awaitWarning(t, node)
 		}
-		before := w.checkServing(t, 60)
-		w.replaceLeader(t, leader)
-		if after := w.checkServing(t, 70); after <= before {
+		before := c.checkServing(t, 60)
+		c.replaceLeader(t, leader)
+		if after := c.checkServing(t, 70); after <= before {
 			t.Errorf("the ledger's time went backwards from %d to %d", before, after)
 		}
 	})
 }
 
 // replaceLeader transfers leadership to another node.
-func (w *skewedCluster) replaceLeader(t *testing.T, leader int) {
+func (c *skewedCluster) replaceLeader(t *testing.T, leader int) {
 	t.Helper()
-	if w.Leader() != leader {
+	if c.Leader() != leader {
 		t.Fatal("the leader has already changed")
 	}
-	if err := w.Node(leader).TransferLeadership(t.Context()); err != nil {
+	if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	clustertest.Eventually(t, "another node leads", func() bool { return w.Leader() != leader }, nil)
-	w.WaitReady()
+	clustertest.Eventually(t, "another node leads", func() bool { return c.Leader() != leader }, nil)
+	c.WaitReady()
 }
 
 // safeBuffer is a buffer that is safe for concurrent use.

@@ -120,14 +120,14 @@ type throttledWriter struct {
 }
 
 // Write implements io.Writer.
-func (s *throttledWriter) Write(p []byte) (int, error) {
-	n, err := s.writer.Write(p)
-	took := time.Since(s.workStart)
-	s.workTime += took
+func (w *throttledWriter) Write(p []byte) (int, error) {
+	n, err := w.writer.Write(p)
+	took := time.Since(w.workStart)
+	w.workTime += took
 	select {
-	case <-s.stopped:
+	case <-w.stopped:
 	case <-time.After(2 * took):
 	}
-	s.workStart = time.Now()
+	w.workStart = time.Now()
 	return n, err
 }

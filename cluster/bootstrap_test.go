@@ -20,25 +20,25 @@ type fakeBootstrapChecks struct {
 	checks  [3]*cluster.BootstrapCheck
 }
 
-func (o *fakeBootstrapChecks) configure(node int, config *cluster.Config) {
-	o.checks[node] = &cluster.BootstrapCheck{Interval: time.Millisecond, Check: func(context.Context) error {
-		o.calls[node].Add(1)
-		if o.objects[node].Load() {
+func (f *fakeBootstrapChecks) configure(node int, config *cluster.Config) {
+	f.checks[node] = &cluster.BootstrapCheck{Interval: time.Millisecond, Check: func(context.Context) error {
+		f.calls[node].Add(1)
+		if f.objects[node].Load() {
 			return errors.New("there are backups")
 		}
 		return nil
 	}}
-	config.BootstrapCheck = o.checks[node]
+	config.BootstrapCheck = f.checks[node]
 }
 
 // awaitBlocked waits until every running node reports the objection, and has had further chances to bootstrap.
-func (o *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
+func (f *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	for _, i := range c.Running() {
-		rounds := o.calls[i].Load() + 2
+		rounds := f.calls[i].Load() + 2
 		clustertest.Eventually(t, "the node reports the objection", func() bool {
-			err := o.checks[i].Err()
-			return err != nil && err.Error() == "there are backups" && o.calls[i].Load() >= rounds
+			err := f.checks[i].Err()
+			return err != nil && err.Error() == "there are backups" && f.calls[i].Load() >= rounds
 		}, func() any { return c.Node(i).Members() })
 		if members := c.Node(i).Members(); len(members) > 0 {
 			t.Fatalf("node %d bootstrapped: %v", i, members)
@@ -47,14 +47,14 @@ func (o *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster)
 }
 
 func TestBootstrap_oneObjectionStopsAllFounders(t *testing.T) {
-	var o fakeBootstrapChecks
-	o.objects[1].Store(true)
-	c := clustertest.New(t, 3, clustertest.Options{Configure: o.configure})
-	o.awaitBlocked(t, c)
+	var f fakeBootstrapChecks
+	f.objects[1].Store(true)
+	c := clustertest.New(t, 3, clustertest.Options{Configure: f.configure})
+	f.awaitBlocked(t, c)
 
-	o.objects[1].Store(false)
+	f.objects[1].Store(false)
 	c.WaitReady()
-	for i, check := range o.checks {
+	for i, check := range f.checks {
 		clustertest.Eventually(t, "the objection is cleared", func() bool { return check.Err() == nil },
 			func() any { return i })
 	}
@@ -86,15 +86,15 @@ func TestBootstrap_waitsForASlowCheck(t *testing.T) {
 }
 
 func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
-	var o fakeBootstrapChecks
-	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: o.configure})
+	var f fakeBootstrapChecks
+	c, backup, _ := newClusterWithBackup(t, 3, clustertest.Options{Configure: f.configure})
 	killAll(c)
 	for i := range 3 {
-		o.objects[i].Store(true)
+		f.objects[i].Store(true)
 		c.Wipe(i)
 		c.Start(i)
 	}
-	o.awaitBlocked(t, c)
+	f.awaitBlocked(t, c)
 
 	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err == nil ||
 		!strings.Contains(err.Error(), "stop the node") {
@@ -102,7 +102,7 @@ func TestBootstrap_restoredAndJoiningNodesAreExempt(t *testing.T) {
 	}
 	c.Stop(0)
 	clustertest.Eventually(t, "no node advises a restore, because an unreachable seed may hold the data",
-		func() bool { return o.checks[1].Err() == nil }, func() any { return o.checks[1].Err() })
+		func() bool { return f.checks[1].Err() == nil }, func() any { return f.checks[1].Err() })
 	if _, err := cluster.Restore(t.Context(), c.Config(0), bytes.NewReader(backup)); err != nil {
 		t.Fatalf("restore into the directory of a node that only waited: %v", err)
 	}

@@ -266,8 +266,8 @@ type voterReport struct {
 	last       uint64 // index of the voter's last log entry; 0 if it did not respond
 }
 
-func (c voterReport) isBetterThan(other voterReport) bool {
-	return c.last > other.last || c.last == other.last && c.id < other.id
+func (r voterReport) isBetterThan(other voterReport) bool {
+	return r.last > other.last || r.last == other.last && r.id < other.id
 }
 
 func (w *crashWatch) fetchReport(ctx context.Context, lost *leader, voter peer.Address, req []byte) voterReport {

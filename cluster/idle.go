@@ -56,33 +56,33 @@ func newRequestKey(args *raft.AppendEntriesRequest) requestKey {
 
 // hold blocks while args would tell the follower nothing new. It returns true if the caller should give Raft a
 // synthetic success response, and false if the request must be sent.
-func (h *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest) bool {
+func (s *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest) bool {
 	if len(args.Entries) > 0 || isHeartbeat(args) {
 		return false
 	}
-	h.mu.Lock()
-	last := h.acks[id]
+	s.mu.Lock()
+	last := s.acks[id]
 	repeated := last.requestKey == newRequestKey(args)
-	if !repeated || id == h.leaving {
-		h.mu.Unlock()
+	if !repeated || id == s.leaving {
+		s.mu.Unlock()
 		return repeated && time.Since(last.at) < maxResponseAge
 	}
-	changed := h.changed
-	h.waiting++
-	h.mu.Unlock()
-	woken := h.wait(changed, args, last.at.Add(maxHold))
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.waiting--
-	last = h.acks[id]
+	changed := s.changed
+	s.waiting++
+	s.mu.Unlock()
+	woken := s.wait(changed, args, last.at.Add(maxHold))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.waiting--
+	last = s.acks[id]
 	return woken && last.requestKey == newRequestKey(args) && time.Since(last.lastAck) < maxResponseAge
 }
 
 // wait blocks until the log or the commit index changes, and returns true. It returns false if the deadline passes or
 // the node stops first.
-func (h *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesRequest, deadline time.Time) bool {
+func (s *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesRequest, deadline time.Time) bool {
 	// This check catches changes from before the request was counted as waiting. Later changes close the channel.
-	if h.stored.Load() != args.PrevLogEntry || h.applied.Load() > args.LeaderCommitIndex {
+	if s.stored.Load() != args.PrevLogEntry || s.applied.Load() > args.LeaderCommitIndex {
 		return true
 	}
 	timer := time.NewTimer(time.Until(deadline))
@@ -91,7 +91,7 @@ func (h *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesR
 	case <-changed:
 		return true
 	case <-timer.C:
-	case <-h.stopped:
+	case <-s.stopped:
 	}
 	return false
 }
@@ -102,50 +102,50 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 }
 
 // recordResponse records a follower's response to a request.
-func (h *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntriesRequest, success bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	last, known := h.acks[id]
+func (s *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntriesRequest, success bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last, known := s.acks[id]
 	switch {
 	case !success || len(args.Entries) > 0:
-		delete(h.acks, id)
+		delete(s.acks, id)
 		if known && isHeartbeat(args) {
-			h.notifyLocked() // Release the request that is held for this follower.
+			s.notifyLocked() // Release the request that is held for this follower.
 		}
 	case !isHeartbeat(args):
-		h.acks[id] = followerAck{requestKey: newRequestKey(args), at: time.Now(), lastAck: time.Now()}
+		s.acks[id] = followerAck{requestKey: newRequestKey(args), at: time.Now(), lastAck: time.Now()}
 	case last.term == args.Term:
 		last.lastAck = time.Now()
-		h.acks[id] = last
+		s.acks[id] = last
 	}
 }
 
 // beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress at that
 // moment, Raft stops replicating without sending the removal, and a held request is almost always in progress. Requests
 // to this follower are therefore not held, and few are sent. Call the returned function when the removal is complete.
-func (h *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
+func (s *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	setLeaving := func(leaving raft.ServerID) {
-		h.mu.Lock()
-		h.leaving = leaving
-		h.mu.Unlock()
-		h.notify()
+		s.mu.Lock()
+		s.leaving = leaving
+		s.mu.Unlock()
+		s.notify()
 	}
 	setLeaving(id)
 	return func() { setLeaving("") }
 }
 
 // notify wakes the held requests after an entry was stored or committed.
-func (h *idleSuppressor) notify() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.notifyLocked()
+func (s *idleSuppressor) notify() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.notifyLocked()
 }
 
 // notifyLocked is like notify, but the caller must hold mu.
-func (h *idleSuppressor) notifyLocked() {
-	if h.waiting > 0 {
-		close(h.changed)
-		h.changed = make(chan struct{})
+func (s *idleSuppressor) notifyLocked() {
+	if s.waiting > 0 {
+		close(s.changed)
+		s.changed = make(chan struct{})
 	}
 }
 

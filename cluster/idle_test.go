@@ -15,51 +15,51 @@ func emptyRequest(entry, commit uint64) *raft.AppendEntriesRequest {
 // A request that a follower has already acknowledged is held until it times out or the log changes.
 func TestIdleSuppressor_holdsRepeatedRequests(t *testing.T) {
 	stopped := make(chan struct{})
-	h := newIdleSuppressor(stopped)
-	h.stored.Store(7)
+	s := newIdleSuppressor(stopped)
+	s.stored.Store(7)
 	for name, request := range map[string]*raft.AppendEntriesRequest{
 		"heartbeat": {Term: 3}, "entries": {Term: 3, PrevLogEntry: 7, PrevLogTerm: 3, Entries: []*raft.Log{{Index: 8}}},
 		"first": emptyRequest(7, 6),
 	} {
-		if h.hold("b-1", request) {
+		if s.hold("b-1", request) {
 			t.Errorf("%s: got a synthetic response", name)
 		}
 	}
-	h.recordResponse("b-1", emptyRequest(7, 6), true)
+	s.recordResponse("b-1", emptyRequest(7, 6), true)
 	start := time.Now()
-	if h.hold("b-1", emptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
+	if s.hold("b-1", emptyRequest(7, 6)) || time.Since(start) < maxHold/2 {
 		t.Errorf("a repeated request was not held: hold returned after %s", time.Since(start))
 	}
 	for name, change := range map[string]func(){
 		"stored": func() {
-			if err := (notifyingLog{LogStore: raft.NewInmemStore(), idle: h}).StoreLog(&raft.Log{Index: 8}); err != nil {
+			if err := (notifyingLog{LogStore: raft.NewInmemStore(), idle: s}).StoreLog(&raft.Log{Index: 8}); err != nil {
 				t.Error(err)
 			}
 		},
 		"committed": func() {
-			h.applied.Store(7)
-			h.notify()
+			s.applied.Store(7)
+			s.notify()
 		},
 	} {
-		h.stored.Store(7)
-		h.applied.Store(6)
-		h.recordResponse("b-1", emptyRequest(7, 6), true)
+		s.stored.Store(7)
+		s.applied.Store(6)
+		s.recordResponse("b-1", emptyRequest(7, 6), true)
 		time.AfterFunc(time.Millisecond, change)
-		if !h.hold("b-1", emptyRequest(7, 6)) {
+		if !s.hold("b-1", emptyRequest(7, 6)) {
 			t.Errorf("%s: the held request was not released", name)
 		}
 	}
 	// A change from before the request was held also releases it.
-	h.recordResponse("b-1", emptyRequest(7, 6), true)
-	if !h.hold("b-1", emptyRequest(7, 6)) {
+	s.recordResponse("b-1", emptyRequest(7, 6), true)
+	if !s.hold("b-1", emptyRequest(7, 6)) {
 		t.Error("a request was held although the commit index had changed")
 	}
 	// A request is not a repetition if the previous one was rejected, went to another follower, or was in another term.
-	h.recordResponse("b-1", emptyRequest(7, 7), false)
-	h.recordResponse("c-1", emptyRequest(7, 7), true)
+	s.recordResponse("b-1", emptyRequest(7, 7), false)
+	s.recordResponse("c-1", emptyRequest(7, 7), true)
 	later := emptyRequest(7, 7)
 	later.Term = 4
-	if h.hold("b-1", emptyRequest(7, 7)) || h.hold("c-1", later) {
+	if s.hold("b-1", emptyRequest(7, 7)) || s.hold("c-1", later) {
 		t.Error("got a synthetic response for a request that the follower has not acknowledged")
 	}
 }
@@ -69,34 +69,34 @@ func TestIdleSuppressor_requiresRecentHeartbeat(t *testing.T) {
 	heartbeat := &raft.AppendEntriesRequest{Term: 3}
 	for name, test := range map[string]struct {
 		ackAge  time.Duration // age of the follower's last acknowledgment
-		respond func(h *idleSuppressor)
+		respond func(s *idleSuppressor)
 		want    bool
 	}{
 		"recent response": {0, func(*idleSuppressor) {}, true},
 		"old response":    {2 * maxResponseAge, func(*idleSuppressor) {}, false},
 		"heartbeat response": {
-			2 * maxResponseAge, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, true) }, true,
+			2 * maxResponseAge, func(s *idleSuppressor) { s.recordResponse("b-1", heartbeat, true) }, true,
 		},
 		"heartbeat response in another term": {
 			2 * maxResponseAge,
-			func(h *idleSuppressor) { h.recordResponse("b-1", &raft.AppendEntriesRequest{Term: 4}, true) }, false,
+			func(s *idleSuppressor) { s.recordResponse("b-1", &raft.AppendEntriesRequest{Term: 4}, true) }, false,
 		},
-		"failed heartbeat": {0, func(h *idleSuppressor) { h.recordResponse("b-1", heartbeat, false) }, false},
+		"failed heartbeat": {0, func(s *idleSuppressor) { s.recordResponse("b-1", heartbeat, false) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newIdleSuppressor(nil)
-			h.stored.Store(7)
-			h.recordResponse("b-1", emptyRequest(7, 6), true)
-			last := h.acks["b-1"]
+			s := newIdleSuppressor(nil)
+			s.stored.Store(7)
+			s.recordResponse("b-1", emptyRequest(7, 6), true)
+			last := s.acks["b-1"]
 			last.lastAck = last.lastAck.Add(-test.ackAge)
-			h.acks["b-1"] = last
+			s.acks["b-1"] = last
 			time.AfterFunc(time.Millisecond, func() {
-				test.respond(h)
-				h.stored.Store(8)
-				h.notify()
+				test.respond(s)
+				s.stored.Store(8)
+				s.notify()
 			})
 			start := time.Now()
-			if got := h.hold("b-1", emptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
+			if got := s.hold("b-1", emptyRequest(7, 6)); got != test.want || time.Since(start) > maxHold/2 {
 				t.Errorf("hold() = %v after %s", got, time.Since(start))
 			}
 		})

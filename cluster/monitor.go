@@ -29,25 +29,25 @@ type monitor struct {
 }
 
 func newMonitor(n *Node) *monitor {
-	g := &monitor{node: n}
-	g.lastResponse.Store(time.Now().UnixNano())
-	return g
+	m := &monitor{node: n}
+	m.lastResponse.Store(time.Now().UnixNano())
+	return m
 }
 
-func (g *monitor) run(ctx context.Context, work *sync.WaitGroup) {
-	work.Go(func() { g.pingLoop(ctx) })
-	work.Go(func() { g.watchDisk(ctx) })
-	work.Go(func() { g.snapshotLoop(ctx) })
+func (m *monitor) run(ctx context.Context, work *sync.WaitGroup) {
+	work.Go(func() { m.pingLoop(ctx) })
+	work.Go(func() { m.watchDisk(ctx) })
+	work.Go(func() { m.snapshotLoop(ctx) })
 	work.Go(func() {
-		if err := raftfix.BackOffElections(ctx, g.node.raft); err != nil {
-			g.node.logger.Error("elections may fail on slow disks", "error", err)
+		if err := raftfix.BackOffElections(ctx, m.node.raft); err != nil {
+			m.node.logger.Error("elections may fail on slow disks", "error", err)
 		}
 	})
 }
 
 // sinceLastResponse returns the time since Raft's main loop last responded.
-func (g *monitor) sinceLastResponse() time.Duration {
-	return time.Since(time.Unix(0, g.lastResponse.Load()))
+func (m *monitor) sinceLastResponse() time.Duration {
+	return time.Since(time.Unix(0, m.lastResponse.Load()))
 }
 
 // pingRaft checks that Raft's main loop still responds. Bootstrapping with an empty configuration fails in every state
@@ -55,16 +55,16 @@ func (g *monitor) sinceLastResponse() time.Duration {
 func pingRaft(r *raft.Raft) raft.Future { return r.BootstrapCluster(raft.Configuration{}) }
 
 // pingLoop pings Raft's main loop periodically and records when it responds.
-func (g *monitor) pingLoop(ctx context.Context) {
+func (m *monitor) pingLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		done := make(chan struct{})
 		go func() {
-			_ = pingRaft(g.node.raft).Error()
+			_ = pingRaft(m.node.raft).Error()
 			close(done)
 		}()
 		select {
 		case <-done:
-			g.lastResponse.Store(time.Now().UnixNano())
+			m.lastResponse.Store(time.Now().UnixNano())
 		case <-ctx.Done():
 			return
 		}
@@ -74,19 +74,19 @@ func (g *monitor) pingLoop(ctx context.Context) {
 
 // watchDisk transfers leadership while this node's disk cannot accept writes. If no other node can take over, this node
 // remains the leader so that reads continue.
-func (g *monitor) watchDisk(ctx context.Context) {
+func (m *monitor) watchDisk(ctx context.Context) {
 	warned := false
 	for pause.For(ctx, monitorInterval/4) == nil {
-		diskErr := g.node.storage.Healthy()
-		if diskErr == nil || g.node.raft.State() != raft.Leader {
+		diskErr := m.node.storage.Healthy()
+		if diskErr == nil || m.node.raft.State() != raft.Leader {
 			warned = false
 			continue
 		}
-		err := g.node.members.handOver(ctx, "")
+		err := m.node.members.handOver(ctx, "")
 		if err == nil {
-			g.node.logger.Info("transferred leadership because the disk cannot accept writes", "reason", diskErr)
+			m.node.logger.Info("transferred leadership because the disk cannot accept writes", "reason", diskErr)
 		} else if !warned {
-			g.node.logger.Warn("the disk cannot accept writes, and the leadership transfer failed", "error", err)
+			m.node.logger.Warn("the disk cannot accept writes, and the leadership transfer failed", "error", err)
 		}
 		warned = err != nil
 	}
@@ -102,17 +102,17 @@ func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 
 // snapshotLoop takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. Raft
 // itself only counts entries, which is a poor measure because an entry holds between 1 and 256 commands.
-func (g *monitor) snapshotLoop(ctx context.Context) {
-	config := g.node.config
-	lastSnapshot, seq := time.Now(), g.node.fsm.View().Seq()
-	for pause.For(ctx, config.SnapshotInterval) == nil && !g.node.divergence.isExcluded() {
-		currentSeq := g.node.fsm.View().Seq()
-		due := g.node.backlog.isSnapshotDue(config.SnapshotInterval, config.SnapshotCost)
+func (m *monitor) snapshotLoop(ctx context.Context) {
+	config := m.node.config
+	lastSnapshot, seq := time.Now(), m.node.fsm.View().Seq()
+	for pause.For(ctx, config.SnapshotInterval) == nil && !m.node.divergence.isExcluded() {
+		currentSeq := m.node.fsm.View().Seq()
+		due := m.node.backlog.isSnapshotDue(config.SnapshotInterval, config.SnapshotCost)
 		if !due && (time.Since(lastSnapshot) <= config.SnapshotMaxAge || currentSeq == seq) {
 			continue
 		}
-		if err := await(ctx, g.node.raft.Snapshot()); err != nil {
-			g.node.logger.Warn("failed to take a snapshot", "error", err)
+		if err := await(ctx, m.node.raft.Snapshot()); err != nil {
+			m.node.logger.Warn("failed to take a snapshot", "error", err)
 			continue
 		}
 		lastSnapshot, seq = time.Now(), currentSeq

@@ -29,35 +29,35 @@ type recordingHandler struct {
 	node     string
 }
 
-func (j recordingHandler) Enabled(_ context.Context, level slog.Level) bool {
+func (h recordingHandler) Enabled(_ context.Context, level slog.Level) bool {
 	return level >= slog.LevelInfo
 }
-func (j recordingHandler) WithAttrs([]slog.Attr) slog.Handler { return j }
-func (j recordingHandler) WithGroup(string) slog.Handler      { return j }
-func (j recordingHandler) Handle(_ context.Context, r slog.Record) error {
-	line := j.node + ": " + r.Message
+func (h recordingHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
+func (h recordingHandler) WithGroup(string) slog.Handler      { return h }
+func (h recordingHandler) Handle(_ context.Context, r slog.Record) error {
+	line := h.node + ": " + r.Message
 	r.Attrs(func(a slog.Attr) bool {
 		line += " " + a.String()
 		return true
 	})
-	j.recorder.mu.Lock()
-	defer j.recorder.mu.Unlock()
-	j.recorder.lines = append(j.recorder.lines, line)
+	h.recorder.mu.Lock()
+	defer h.recorder.mu.Unlock()
+	h.recorder.lines = append(h.recorder.lines, line)
 	return nil
 }
 
 // find returns the lines that contain all of the given substrings.
-func (b *logRecorder) find(substrings ...string) []string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(b.lines), func(line string) bool {
+func (r *logRecorder) find(substrings ...string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(r.lines), func(line string) bool {
 		return slices.ContainsFunc(substrings, func(s string) bool { return !strings.Contains(line, s) })
 	})
 }
 
 // configure directs a node's log to the recorder.
-func (b *logRecorder) configure(_ int, config *cluster.Config) {
-	config.Logger = slog.New(recordingHandler{b, config.Advertise})
+func (r *logRecorder) configure(_ int, config *cluster.Config) {
+	config.Logger = slog.New(recordingHandler{r, config.Advertise})
 }
 
 func isolateFollower(c *clustertest.Cluster) (leader, hung, other int) {

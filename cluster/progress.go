@@ -91,8 +91,8 @@ func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
 	return problem == ""
 }
 
-// checkCanLead returns the reason why a node cannot become the leader now, or "" if it can.
-func (m *membership) checkCanLead(ctx context.Context, server raft.Server) string {
+// leadershipObstacle returns the reason why a node cannot become the leader now, or "" if it can.
+func (m *membership) leadershipObstacle(ctx context.Context, server raft.Server) string {
 	p, problem := m.checkProgress(ctx, server)
 	if problem == "" && p.unwritable {
 		return "has a full or stalled disk"

@@ -209,7 +209,7 @@ type localResult struct {
 // localResponder passes a result to the proposing goroutine. The channel must have capacity for one result.
 type localResponder chan localResult
 
-func (a localResponder) respond(result command.Result, err error) { a <- localResult{result, err} }
+func (r localResponder) respond(result command.Result, err error) { r <- localResult{result, err} }
 
 // forward sends the command to the leader. It stops waiting if the leader changes, because the response may never
 // arrive.

@@ -40,7 +40,7 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	if err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
-	if err := errors.Join(config.checkEmpty(), config.checkFounder(ctx)); err != nil {
+	if err := errors.Join(config.checkDataDirEmpty(), config.checkCanBeSoleFounder(ctx)); err != nil {
 		return storage.BackupSummary{}, fmt.Errorf("restore: %w", err)
 	}
 	identity := config.Credentials.Identity()
@@ -83,9 +83,9 @@ func (c Config) checkNotRemoved(view *state.View) error {
 	return nil
 }
 
-// checkEmpty returns an error if the data directory contains data. It accepts the files of a stopped node that was
+// checkDataDirEmpty returns an error if the data directory contains data. It accepts the files of a stopped node that was
 // still waiting for a cluster.
-func (c Config) checkEmpty() error {
+func (c Config) checkDataDirEmpty() error {
 	if storage.IsUnused(c.DataDir, c.Credentials.Identity()) {
 		return nil
 	}
@@ -101,19 +101,19 @@ func (c Config) checkEmpty() error {
 	return nil
 }
 
-// checkFounder returns an error if restoring on this node could result in two clusters.
-func (c Config) checkFounder(ctx context.Context) error {
+// checkCanBeSoleFounder returns an error if restoring on this node could result in two clusters.
+func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 	if c.Advertise == "" {
 		return errors.New("an advertise address is required")
 	}
 	if len(c.Seeds) > 0 && !slices.Contains(c.Seeds, c.Advertise) {
 		return fmt.Errorf("%s is not among its seeds, so the other, empty nodes could bootstrap a cluster without it; restore on one of the seeds, or add this node to the seeds of every node", c.Advertise)
 	}
-	return c.checkSeedsLost(ctx)
+	return c.checkSeedsHaveNoData(ctx)
 }
 
-// checkSeedsLost returns an error if any seed still holds the region's data. Unreachable seeds are assumed to be lost.
-func (c Config) checkSeedsLost(ctx context.Context) error {
+// checkSeedsHaveNoData returns an error if any seed still holds the region's data. Unreachable seeds are assumed to be lost.
+func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
 		return fmt.Errorf("listen on the peer address (the node must be stopped): %w", err)

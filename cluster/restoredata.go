@@ -43,9 +43,9 @@ func restoreData(
 	}
 	inPlace := sameFile(dir, config.DataDir)
 	if !inPlace {
-		err = config.checkEmpty()
+		err = config.checkDataDirEmpty()
 	}
-	if err := errors.Join(err, config.checkFounder(ctx)); err != nil {
+	if err := errors.Join(err, config.checkCanBeSoleFounder(ctx)); err != nil {
 		return summary, err
 	}
 	disk, err := config.openDisk(dir)

@@ -64,7 +64,7 @@ func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 }
 
 // A read on any node sees every previously acknowledged write, even during leadership transfers.
-func TestRead_yourWritesWhileLeadershipMoves(t *testing.T) {
+func TestRead_seesEarlierWritesDuringLeadershipTransfers(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for round := range 40 {
@@ -80,7 +80,7 @@ func TestRead_yourWritesWhileLeadershipMoves(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-func TestRead_atLeastWaitsForLocalApply(t *testing.T) {
+func TestRead_withMinimumSeqWaitsForLocalApply(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	result := propose(t, c.Node(0), clustertest.CreateOrganization(1))

@@ -181,15 +181,15 @@ type remoteResponder struct {
 	number uint32
 }
 
-func (a *remoteResponder) respond(result command.Result, err error) {
+func (r *remoteResponder) respond(result command.Result, err error) {
 	if err != nil {
-		_ = a.outbox.Put(peer.KindResponse, a.number, encodeFailure(err))
+		_ = r.outbox.Put(peer.KindResponse, r.number, encodeFailure(err))
 		return
 	}
 	w := wire.NewWriter(make([]byte, 0, 64))
 	w.Fixed([]byte{byte(statusOK)})
 	result.Encode(w)
-	_ = a.outbox.Put(peer.KindResponse, a.number, w.Bytes())
+	_ = r.outbox.Put(peer.KindResponse, r.number, w.Bytes())
 }
 
 func (s *session) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.Writer) error {

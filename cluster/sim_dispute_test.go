@@ -99,13 +99,13 @@ func TestDivergence_keepDoesNotWaitForASlowSnapshot(t *testing.T) {
 		if err := diverged.node().Keep(context.Background(), leader.name, "operator"); err != nil {
 			w.t.Fatal(err)
 		}
-		w.mustRecordKeep(leader, leader)
+		w.mustHaveAuditedKeep(leader, leader)
 		w.mustServe(time.Minute, behind)
 	})
 }
 
 // Three of five voters are running. Demoting the one that still lacks the entry would leave no majority.
-func TestDivergence_keepWaitsForAVoterThatTheMajorityNeeds(t *testing.T) {
+func TestDivergence_keepWaitsForVoterNeededForMajority(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
 		leader := w.leader()

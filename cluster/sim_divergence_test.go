@@ -84,7 +84,7 @@ func (w *world) mustServeNothing(m *machine) {
 	}
 }
 
-func (w *world) mustRecordKeep(reader, kept *machine) {
+func (w *world) mustHaveAuditedKeep(reader, kept *machine) {
 	w.t.Helper()
 	if !slices.ContainsFunc(slices.Collect(reader.node().FSM().View().RegionAudit()), func(row *directory.AuditRow) bool {
 		return row.Event == "member.kept" && row.Subject == kept.name && row.Actor == "operator"
@@ -268,7 +268,7 @@ func TestDivergence_withoutAMajorityStopsWritesUntilTheOperatorDecides(t *testin
 		}
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
 		w.mustServe(15*time.Second, leader, absent)
-		w.mustRecordKeep(absent, leader)
+		w.mustHaveAuditedKeep(absent, leader)
 	})
 }
 

@@ -45,40 +45,40 @@ func newInvariants(logger *slog.Logger) *invariants {
 	}
 }
 
-func (v *invariants) reportViolation(format string, args ...any) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.reportViolationLocked(format, args...)
+func (inv *invariants) reportViolation(format string, args ...any) {
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
+	inv.reportViolationLocked(format, args...)
 }
 
-func (v *invariants) reportViolationLocked(format string, args ...any) {
+func (inv *invariants) reportViolationLocked(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	v.logger.Error("SIM violation: " + text)
-	if len(v.recorded) < 5 { // Later violations are mostly consequences of the first ones.
-		v.recorded = append(v.recorded, text)
+	inv.logger.Error("SIM violation: " + text)
+	if len(inv.recorded) < 5 { // Later violations are mostly consequences of the first ones.
+		inv.recorded = append(inv.recorded, text)
 	}
 }
 
-func (v *invariants) violations() []string {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return slices.Clone(v.recorded)
+func (inv *invariants) violations() []string {
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
+	return slices.Clone(inv.recorded)
 }
 
 // checkNode checks that a node's seq has not decreased, and that it has committed the same entries as all other nodes.
-func (v *invariants) checkNode(p *process) {
+func (inv *invariants) checkNode(p *process) {
 	n := p.node.Load()
-	if n == nil || p.killed.Load() || v.expectDivergence.Load() {
+	if n == nil || p.killed.Load() || inv.expectDivergence.Load() {
 		return
 	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
 	if n.DetectsDivergence() {
-		v.reportViolationLocked("%s believes that its data differs", p.machine.name)
+		inv.reportViolationLocked("%s believes that its data differs", p.machine.name)
 	}
 	seq := n.FSM().View().Seq()
 	if seq < p.seq {
-		v.reportViolationLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
+		inv.reportViolationLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
 	}
 	p.seq = seq
 	commit := n.Raft().CommitIndex()
@@ -93,17 +93,17 @@ func (v *invariants) checkNode(p *process) {
 			return // A snapshot has just replaced the entry.
 		}
 		id := entryID{entry.Term, entry.Type, sha256.Sum256(entry.Data)}
-		if other, ok := v.committed[entry.Index]; !ok {
-			v.committed[entry.Index] = id
+		if other, ok := inv.committed[entry.Index]; !ok {
+			inv.committed[entry.Index] = id
 		} else if other != id {
-			v.reportViolationLocked("entry %d is a %s of term %d on %s, and a different %s of term %d elsewhere",
+			inv.reportViolationLocked("entry %d is a %s of term %d on %s, and a different %s of term %d elsewhere",
 				entry.Index, id.kind, id.term, p.machine.name, other.kind, other.term)
 		}
 	}
 }
 
 // checkDisk checks that a crash at this moment would neither lower the node's term nor change its vote in that term.
-func (v *invariants) checkDisk(p *process) {
+func (inv *invariants) checkDisk(p *process) {
 	stable := p.node.Load().Storage().Stable
 	var now diskState // A key that was never written counts as zero.
 	now.term, _ = stable.GetUint64([]byte(storage.CurrentTerm))
@@ -111,56 +111,56 @@ func (v *invariants) checkDisk(p *process) {
 	candidate, _ := stable.Get([]byte("LastVoteCand"))
 	now.candidate = string(candidate)
 
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	before := v.disks[p.machine]
-	v.disks[p.machine] = now
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
+	before := inv.disks[p.machine]
+	inv.disks[p.machine] = now
 	if now.term < before.term {
-		v.reportViolationLocked("the term of %s decreased from %d to %d", p.machine.name, before.term, now.term)
+		inv.reportViolationLocked("the term of %s decreased from %d to %d", p.machine.name, before.term, now.term)
 	}
 	if before.voteTerm == now.term && before.candidate != "" && before.candidate != now.candidate {
-		v.reportViolationLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate,
+		inv.reportViolationLocked("the disk of %s had votes for %s and %s in term %d", p.machine.name, before.candidate,
 			now.candidate, now.term)
 	}
 }
 
-func (v *invariants) resetDisk(m *machine) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	delete(v.disks, m)
+func (inv *invariants) resetDisk(m *machine) {
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
+	delete(inv.disks, m)
 }
 
 // resetRegion resets the checks after a region was restored.
-func (v *invariants) resetRegion() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	clear(v.committed)
-	clear(v.leaders)
-	v.expectDivergence.Store(false)
+func (inv *invariants) resetRegion() {
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
+	clear(inv.committed)
+	clear(inv.leaders)
+	inv.expectDivergence.Store(false)
 }
 
 // checkRequest checks that each term has only one leader, and that the leader neither sends entries of a later term nor
 // commits entries beyond those it has sent.
-func (v *invariants) checkRequest(m message) {
+func (inv *invariants) checkRequest(m message) {
 	args, ok := m.args.(*raft.AppendEntriesRequest)
 	if !ok {
 		return
 	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if leader, ok := v.leaders[args.Term]; ok && leader != m.from {
-		v.reportViolationLocked("%s and %s both lead in term %d", leader, m.from, args.Term)
+	inv.mu.Lock()
+	defer inv.mu.Unlock()
+	if leader, ok := inv.leaders[args.Term]; ok && leader != m.from {
+		inv.reportViolationLocked("%s and %s both lead in term %d", leader, m.from, args.Term)
 	}
-	v.leaders[args.Term] = m.from
+	inv.leaders[args.Term] = m.from
 	index, term := args.PrevLogEntry, args.PrevLogTerm
 	if n := len(args.Entries); n > 0 {
 		index, term = args.Entries[n-1].Index, args.Entries[n-1].Term
 	}
 	if term > args.Term {
-		v.reportViolationLocked("%s sends entry %d of term %d as the leader of term %d", m.from, index, term, args.Term)
+		inv.reportViolationLocked("%s sends entry %d of term %d as the leader of term %d", m.from, index, term, args.Term)
 	}
 	if args.LeaderCommitIndex > index {
-		v.reportViolationLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to,
+		inv.reportViolationLocked("%s tells %s to commit entry %d with a request that ends at %d", m.from, m.to,
 			args.LeaderCommitIndex, index)
 	}
 }

@@ -344,17 +344,17 @@ func newLockedRand(seed, stream uint64) *lockedRand {
 	return &lockedRand{rng: rand.New(rand.NewPCG(seed, stream))}
 }
 
-func (d *lockedRand) float() float64 {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.rng.Float64()
+func (r *lockedRand) float() float64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.rng.Float64()
 }
 
-func (d *lockedRand) chance(p float64) bool { return d.float() < p }
+func (r *lockedRand) chance(p float64) bool { return r.float() < p }
 
 // between returns a random duration from a log-uniform distribution, so that each order of magnitude is equally likely.
-func (d *lockedRand) between(low, high time.Duration) time.Duration {
-	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), d.float()))
+func (r *lockedRand) between(low, high time.Duration) time.Duration {
+	return time.Duration(float64(low) * math.Pow(float64(high)/float64(low), r.float()))
 }
 
-func pick[T any](d *lockedRand, items []T) T { return items[int(d.float()*float64(len(items)))] }
+func pick[T any](r *lockedRand, items []T) T { return items[int(r.float()*float64(len(items)))] }

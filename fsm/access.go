@@ -12,16 +12,16 @@ import (
 
 // changeGrants adds and removes manual grants. It validates the whole command before it writes anything. Access that
 // users get from groups is not affected.
-func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (command.Result, *directory.Error) {
-	if len(p.Drop)+len(p.Put) > directory.MaxGrantsBatch {
+func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (command.Result, *directory.Error) {
+	if len(g.Drop)+len(g.Put) > directory.MaxGrantsBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"at most %d changes can be made in one request", directory.MaxGrantsBatch)
 	}
-	drop, refusal := tx.resolveGrants(o, p.Drop, false)
+	drop, refusal := tx.resolveGrants(o, g.Drop, false)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	put, refusal := tx.resolveGrants(o, p.Put, true)
+	put, refusal := tx.resolveGrants(o, g.Put, true)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
@@ -40,15 +40,15 @@ func changeGrants(tx *txn, o *state.Organization, p *command.ChangeGrants) (comm
 	if !changed {
 		return command.Result{}, nil
 	}
-	tx.auditGrants(p)
+	tx.auditGrants(g)
 	return tx.changedResult(tx.now), nil
 }
 
 // auditGrants records the change in the audit log. The row lists up to two grants of the first user, followed by the
 // number of remaining grants.
-func (tx *txn) auditGrants(p *command.ChangeGrants) {
+func (tx *txn) auditGrants(g *command.ChangeGrants) {
 	const maxListed = 2
-	all := slices.Concat(p.Put, p.Drop)
+	all := slices.Concat(g.Put, g.Drop)
 	var items []string
 	for i, grant := range all {
 		if grant.User != all[0].User || len(items) == maxListed {
@@ -56,7 +56,7 @@ func (tx *txn) auditGrants(p *command.ChangeGrants) {
 			break
 		}
 		item := "+" + string(grant.Role)
-		if i >= len(p.Put) {
+		if i >= len(g.Put) {
 			item = "-" + string(grant.Role)
 		}
 		if grant.Team != "" {

@@ -36,13 +36,13 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 	return tx.changedResult(next.Created), nil
 }
 
-func deleteApplication(tx *txn, p *command.DeleteApplication) (command.Result, *directory.Error) {
-	application, ok := tx.state.Application(p.ID)
+func deleteApplication(tx *txn, a *command.DeleteApplication) (command.Result, *directory.Error) {
+	application, ok := tx.state.Application(a.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", a.ID)
 	}
 	state.Applications.Delete(tx.state, application)
-	tx.auditManual("application.deleted", string(p.ID), "", auditDiff(tx, application, nil, applicationValues)...)
+	tx.auditManual("application.deleted", string(a.ID), "", auditDiff(tx, application, nil, applicationValues)...)
 	return tx.changedResult(application.Created), nil
 }
 

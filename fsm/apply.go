@@ -261,27 +261,27 @@ func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	return checkVersion(expected, current)
 }
 
-func raiseLevel(tx *txn, p *command.RaiseLevel) (command.Result, *directory.Error) {
-	if p.Level > command.MaxLevel {
-		panic(fmt.Sprintf("level %d is higher than this binary supports (%d); run a newer release", p.Level, command.MaxLevel))
+func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Error) {
+	if r.Level > command.MaxLevel {
+		panic(fmt.Sprintf("level %d is higher than this binary supports (%d); run a newer release", r.Level, command.MaxLevel))
 	}
-	if p.Level <= tx.state.Level() {
+	if r.Level <= tx.state.Level() {
 		return command.Result{Version: tx.state.Level()}, nil
 	}
-	if tx.state.Level() < command.FourthLevel && p.Level >= command.FourthLevel {
+	if tx.state.Level() < command.FourthLevel && r.Level >= command.FourthLevel {
 		tx.migrateConvertedUsers()
 	}
 	// Only a new ledger jumps from level 1 in one step. An upgraded ledger starts at the level of its previous release,
 	// and its founding time is unknown.
-	if tx.state.Level() == command.FirstLevel && p.Level >= command.NinthLevel {
+	if tx.state.Level() == command.FirstLevel && r.Level >= command.NinthLevel {
 		tx.state.SetFounded(tx.now)
 	}
-	startsFeed := tx.state.Level() < command.FifthLevel && p.Level >= command.FifthLevel
-	reachesLevel10 := tx.state.Level() < command.TenthLevel && p.Level >= command.TenthLevel
+	startsFeed := tx.state.Level() < command.FifthLevel && r.Level >= command.FifthLevel
+	reachesLevel10 := tx.state.Level() < command.TenthLevel && r.Level >= command.TenthLevel
 	if reachesLevel10 {
 		tx.recordKeyCreators()
 	}
-	tx.state.SetLevel(p.Level)
+	tx.state.SetLevel(r.Level)
 	if startsFeed {
 		tx.state.BeginFeed(tx.seq)
 	}

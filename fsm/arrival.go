@@ -41,24 +41,24 @@ var arrivalEvents = map[directory.ArrivalKind]string{
 	directory.ArrivalRestored: "organization.restored",
 }
 
-func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
-	a, refusal := tx.readStagedArchive(p.Parts)
+func arrive(tx *txn, arr *command.Arrive) (command.Result, *directory.Error) {
+	a, refusal := tx.readStagedArchive(arr.Parts)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	o := a.Organization // not published yet, so its records can still be modified in place
-	o.Record().Slug = cmp.Or(p.Slug, o.Record().Slug)
-	if refusal := tx.validateArrival(a, p.Why); refusal != nil {
+	o.Record().Slug = cmp.Or(arr.Slug, o.Record().Slug)
+	if refusal := tx.validateArrival(a, arr.Reason); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.Why != directory.ArrivalRestored {
+	if arr.Reason != directory.ArrivalRestored {
 		tx.state.DropErasures(tx.organizationID)
 	}
 	tx.seq = tx.state.Adopt(a)
-	if p.Why != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
+	if arr.Reason != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
-	tx.state.Reseal(tx.organizationID, p.Secrets)
+	tx.state.Reseal(tx.organizationID, arr.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) { // no events were missed; any other cursor requires a new snapshot
@@ -70,21 +70,21 @@ func arrive(tx *txn, p *command.Arrive) (command.Result, *directory.Error) {
 			tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: address})
 		}
 	}
-	if p.Why == directory.ArrivalMoved {
+	if arr.Reason == directory.ArrivalMoved {
 		tx.state.RecordArrival(tx.organizationID)
 		tx.enqueueMessage(directory.Message{
-			Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: p.From.Region.Name,
+			Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: arr.From.Region.Name,
 		})
 		state.Moves.Put(tx.state, &directory.Move{
 			Organization: tx.organizationID,
 			State:        directory.MoveArrived,
-			Other:        p.From,
-			Frozen:       p.Frozen,
+			Other:        arr.From,
+			Frozen:       arr.Frozen,
 			Modified:     tx.now,
 			Version:      tx.seq,
 		})
 	}
-	tx.auditTransfer(arrivalEvents[p.Why], o, &p.From)
+	tx.auditTransfer(arrivalEvents[arr.Reason], o, &arr.From)
 	return tx.changedResult(o.Record().Created), nil
 }
 

@@ -18,15 +18,15 @@ import (
 // newRandomRegion returns an FSM at the latest level that has applied the given number of random entries, and the
 // generator of those entries.
 func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
-	f, w := newFSM(t), newGenerator(seed)
-	w.level = command.MaxLevel
-	w.favorConnections = seed%2 == 1
-	w.without = map[command.Kind]bool{command.KindDeleteOrganization: true}
+	f, gen := newFSM(t), newGenerator(seed)
+	gen.level = command.MaxLevel
+	gen.favorConnections = seed%2 == 1
+	gen.without = map[command.Kind]bool{command.KindDeleteOrganization: true}
 	for i := range entries {
-		data, _ := w.entry(f.View())
+		data, _ := gen.entry(f.View())
 		apply(t, f, uint64(i+1), data)
 	}
-	return f, w
+	return f, gen
 }
 
 func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
@@ -42,7 +42,7 @@ func archiveOf(t testing.TB, view *state.View, o *state.Organization) []byte {
 func arrivalCommands(archive []byte) []command.Payload {
 	return []command.Payload{
 		&command.StagePart{Content: string(archive)},
-		&command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}},
+		&command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{{}}},
 	}
 }
 
@@ -58,7 +58,7 @@ func archiveFrames(archive []byte) (frames []string) {
 // snapshot at any step stays in sync with the others.
 func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 	for seed := range uint64(8) {
-		f, w := newRandomRegion(t, seed, 200)
+		f, gen := newRandomRegion(t, seed, 200)
 		twin := cloneViaSnapshot(t, f)
 		step := func(data []byte) []command.Result {
 			apply(t, twin, 1, data)
@@ -108,7 +108,7 @@ func TestArrive_reproducesArchivedOrganization(t *testing.T) {
 			}
 		}
 		for range 40 {
-			data, _ := w.entry(f.View())
+			data, _ := gen.entry(f.View())
 			step(data)
 		}
 	}

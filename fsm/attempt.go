@@ -6,17 +6,17 @@ import (
 	"domicile/fsm/state"
 )
 
-func countAttempt(tx *txn, p *command.CountAttempt) (command.Result, *directory.Error) {
-	if refusal := validateAttempt(tx, p); refusal != nil {
+func countAttempt(tx *txn, ca *command.CountAttempt) (command.Result, *directory.Error) {
+	if refusal := validateAttempt(tx, ca); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.Void {
+	if ca.Void {
 		return command.Result{}, nil
 	}
-	counted := make([]directory.Attempt, len(p.Counts))
+	counted := make([]directory.Attempt, len(ca.Counts))
 	newKeys := 0
-	for i, count := range p.Counts {
-		next := directory.Attempt{Key: count.Key, Expires: p.Expires}
+	for i, count := range ca.Counts {
+		next := directory.Attempt{Key: count.Key, Expires: ca.Expires}
 		if current, ok := tx.state.Attempt(count.Key); !ok {
 			newKeys++
 		} else if !current.Expired(tx.now) {
@@ -42,20 +42,20 @@ func tooManyAttempts() *directory.Error {
 }
 
 // validateAttempt checks the number of keys, their limits and the expiry time, and rejects duplicate keys.
-func validateAttempt(tx *txn, p *command.CountAttempt) *directory.Error {
-	if len(p.Counts) < 1 || len(p.Counts) > directory.MaxAttemptCounts {
+func validateAttempt(tx *txn, ca *command.CountAttempt) *directory.Error {
+	if len(ca.Counts) < 1 || len(ca.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts", "an attempt must be counted against 1 to %d keys",
 			directory.MaxAttemptCounts)
 	}
-	if p.Expires <= tx.now || p.Expires > tx.now+directory.MaxAttemptTTL {
+	if ca.Expires <= tx.now || ca.Expires > tx.now+directory.MaxAttemptTTL {
 		return directory.Errorf(directory.KindInvalid, "expires", "an attempt counter must expire within one day")
 	}
-	for i, count := range p.Counts {
+	for i, count := range ca.Counts {
 		if count.Limit < 1 || count.Limit > directory.MaxAttemptLimit {
 			return directory.Errorf(directory.KindInvalid, "limit", "the limit must be between 1 and %d attempts",
 				directory.MaxAttemptLimit)
 		}
-		for _, other := range p.Counts[:i] {
+		for _, other := range ca.Counts[:i] {
 			if other.Key == count.Key {
 				return directory.Errorf(directory.KindInvalid, "counts", "an attempt must not list the same key twice")
 			}

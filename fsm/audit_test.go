@@ -108,7 +108,7 @@ func TestAudit_isEmptyAtLevelOne(t *testing.T) {
 	}
 }
 
-func TestAudit_bounded(t *testing.T) {
+func TestAudit_isLimitedInSize(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(0)
 	long := strings.Repeat("x", 5000)
 	for i := range directory.MaxAuditRows {

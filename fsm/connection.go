@@ -199,21 +199,21 @@ func writeAlgorithm(tx *txn, o *state.Organization, connection *directory.Connec
 
 // offerAlgorithm records that the identity provider used an algorithm other than the pinned one. The connection keeps
 // its version, because sign-ins are not affected.
-func offerAlgorithm(tx *txn, o *state.Organization, p *command.OfferAlgorithm) (command.Result, *directory.Error) {
-	connection, ok := o.Connection(p.Connection)
+func offerAlgorithm(tx *txn, o *state.Organization, a *command.OfferAlgorithm) (command.Result, *directory.Error) {
+	connection, ok := o.Connection(a.Connection)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", a.Connection)
 	}
-	if p.Algorithm == "" || len(p.Algorithm) > directory.MaxAlgorithm {
+	if a.Algorithm == "" || len(a.Algorithm) > directory.MaxAlgorithm {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "algorithm",
 			"the algorithm name must be 1 to %d characters", directory.MaxAlgorithm)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if connection.Algorithm == "" || p.Algorithm == connection.Algorithm || p.Algorithm == connection.AlgorithmOffered {
+	if connection.Algorithm == "" || a.Algorithm == connection.Algorithm || a.Algorithm == connection.AlgorithmOffered {
 		return result, nil
 	}
 	next := *connection
-	next.AlgorithmOffered = p.Algorithm
+	next.AlgorithmOffered = a.Algorithm
 	tx.state.PutConnection(o, &next)
 	if connection.AlgorithmOffered == "" { // notify only once, even if the identity provider alternates between algorithms
 		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmOffered)
@@ -241,14 +241,14 @@ func pinAlgorithm(tx *txn, o *state.Organization, p *command.PinAlgorithm) (comm
 	return tx.changedResult(connection.Created), nil
 }
 
-func deleteConnection(tx *txn, o *state.Organization, p *command.DeleteConnection) (command.Result, *directory.Error) {
-	connection, ok := o.Connection(p.ID)
+func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnection) (command.Result, *directory.Error) {
+	connection, ok := o.Connection(c.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", c.ID)
 	}
-	disableActiveRequest(tx, o, p.ID)
-	tx.notifyConnectionChange(p.ID, "deleted")
+	disableActiveRequest(tx, o, c.ID)
+	tx.notifyConnectionChange(c.ID, "deleted")
 	tx.state.DeleteConnection(o, connection)
-	tx.audit("connection.deleted", string(p.ID), "", auditDiff(tx, connection, nil, registrationValues)...)
+	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, registrationValues)...)
 	return tx.changedResult(connection.Created), nil
 }

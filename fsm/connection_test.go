@@ -74,9 +74,9 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	n := 0
 	signIn := func(algorithm string) *command.OpenSession {
 		n++
-		p := l.signInCommand(0, n)
-		p.Algorithm = algorithm
-		return p
+		os := l.signInCommand(0, n)
+		os.Algorithm = algorithm
+		return os
 	}
 	offer := func(algorithm string) *command.OfferAlgorithm {
 		return &command.OfferAlgorithm{Connection: "connection", Algorithm: algorithm}
@@ -120,8 +120,8 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	} {
 		ackAllMessages(l)
 		rows := len(slices.Collect(l.organization("acme").Audit()))
-		if p, ok := step.payload.(*command.OpenSession); ok {
-			p.ConnectionVersion = version
+		if os, ok := step.payload.(*command.OpenSession); ok {
+			os.ConnectionVersion = version
 		}
 		r := l.do("acme", step.payload)
 		if got := l.algorithmState(&version); got != step.want || r.Changed != step.changed {
@@ -171,9 +171,9 @@ func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 
 func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	p := l.signInCommand(0, 0)
-	p.Algorithm = "RS256"
-	l.do("acme", p)
+	os := l.signInCommand(0, 0)
+	os.Algorithm = "RS256"
+	l.do("acme", os)
 	if c, _ := l.organization("acme").Connection("connection"); c.Algorithm != "" {
 		t.Errorf("connection %+v", c)
 	}

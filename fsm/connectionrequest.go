@@ -95,31 +95,31 @@ func prepareConnectionRequest(
 }
 
 func stepConnectionRequest(
-	tx *txn, o *state.Organization, p *command.StepConnectionRequest,
+	tx *txn, o *state.Organization, r *command.StepConnectionRequest,
 ) (command.Result, *directory.Error) {
-	old, ok := o.ConnectionRequest(p.ID)
+	old, ok := o.ConnectionRequest(r.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", r.ID)
 	}
-	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(r.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if !old.State.CanTransitionTo(p.To) {
+	if !old.State.CanTransitionTo(r.To) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "state",
-			"cannot change the state of the connection request from %s to %s", old.State, p.To)
+			"cannot change the state of the connection request from %s to %s", old.State, r.To)
 	}
-	if len(p.Note) > directory.MaxNote {
+	if len(r.Note) > directory.MaxNote {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "note", "the note must be at most %d bytes",
 			directory.MaxNote)
 	}
 	next := *old
-	next.State = p.To
+	next.State = r.To
 	next.Modified = tx.now
 	next.Version = tx.seq
-	if p.To == directory.ConnectionRequestReturned || p.To == directory.ConnectionRequestApproved {
-		next.Reviewer, next.Note = tx.actor, p.Note
+	if r.To == directory.ConnectionRequestReturned || r.To == directory.ConnectionRequestApproved {
+		next.Reviewer, next.Note = tx.actor, r.Note
 	}
-	switch p.To {
+	switch r.To {
 	case directory.ConnectionRequestActive:
 		put := activateRequest
 		if old.State == directory.ConnectionRequestDisabled && !isSuperseded(o, old) {
@@ -138,9 +138,9 @@ func stepConnectionRequest(
 	}
 	state.ConnectionRequests.Put(o, &next)
 	tx.enqueueMessage(directory.Message{
-		Kind: directory.MessageConnectionRequest, Subject: string(p.ID), Detail: p.To.String(),
+		Kind: directory.MessageConnectionRequest, Subject: string(r.ID), Detail: r.To.String(),
 	})
-	tx.audit("request."+p.To.String(), string(p.ID), p.Note)
+	tx.audit("request."+r.To.String(), string(r.ID), r.Note)
 	return tx.changedResult(old.Created), nil
 }
 
@@ -244,18 +244,18 @@ func disableActiveRequest(tx *txn, o *state.Organization, id directory.Connectio
 }
 
 func deleteConnectionRequest(
-	tx *txn, o *state.Organization, p *command.DeleteConnectionRequest,
+	tx *txn, o *state.Organization, r *command.DeleteConnectionRequest,
 ) (command.Result, *directory.Error) {
-	request, ok := o.ConnectionRequest(p.ID)
+	request, ok := o.ConnectionRequest(r.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection request %q not found", r.ID)
 	}
 	if request.State == directory.ConnectionRequestActive {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "state",
 			"cannot delete an active connection request; disable it first")
 	}
 	state.ConnectionRequests.Delete(o, request)
-	tx.audit("request.deleted", string(p.ID), "", auditDiff(tx, request, nil, requestValues)...)
+	tx.audit("request.deleted", string(r.ID), "", auditDiff(tx, request, nil, requestValues)...)
 	return tx.changedResult(request.Created), nil
 }
 

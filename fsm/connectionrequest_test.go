@@ -115,14 +115,14 @@ func TestPutConnectionRequest_validatesAndEnforcesLimit(t *testing.T) {
 	}
 	l.mustReject("acme", expecting(first.Version+1), directory.KindStale)
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestReturned)
-	q, _ := l.organization("acme").ConnectionRequest("request")
-	if q.Note != "note" || q.Reviewer != "operator" || q.Author != "operator" {
-		t.Errorf("a returned request: %+v", q)
+	cr, _ := l.organization("acme").ConnectionRequest("request")
+	if cr.Note != "note" || cr.Reviewer != "operator" || cr.Author != "operator" {
+		t.Errorf("a returned request: %+v", cr)
 	}
-	l.do("acme", expecting(q.Version))
-	if q, _ = l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestDraft ||
-		q.Note != "note" || q.ClientID != "changed" || q.Created != l.now {
-		t.Errorf("a changed request: %+v", q)
+	l.do("acme", expecting(cr.Version))
+	if cr, _ = l.organization("acme").ConnectionRequest("request"); cr.State != directory.ConnectionRequestDraft ||
+		cr.Note != "note" || cr.ClientID != "changed" || cr.Created != l.now {
+		t.Errorf("a changed request: %+v", cr)
 	}
 	for i := range directory.MaxConnectionRequests - 1 {
 		l.do("acme", putConnectionRequestCommand(fmt.Sprint(i), fmt.Sprint("connection", i)))
@@ -141,13 +141,13 @@ func TestStepConnectionRequest_activates(t *testing.T) {
 		string(c.ClientSecret) != "secret of request" || c.SecretExpires != testEpoch+1000 {
 		t.Errorf("connection %+v", c)
 	}
-	q, _ := o.ConnectionRequest("request")
-	if q.State != directory.ConnectionRequestActive || len(q.ClientSecret) != 0 || q.SecretExpires != 0 ||
-		q.Version <= c.Version-1 {
-		t.Errorf("request %+v", q)
+	cr, _ := o.ConnectionRequest("request")
+	if cr.State != directory.ConnectionRequestActive || len(cr.ClientSecret) != 0 || cr.SecretExpires != 0 ||
+		cr.Version <= c.Version-1 {
+		t.Errorf("request %+v", cr)
 	}
 	if org := o.Record(); org.AccountKind("glass@mail.more.example") != directory.AccountBreakGlass ||
-		!org.Phone.MayChange || org.Version != q.Version {
+		!org.Phone.MayChange || org.Version != cr.Version {
 		t.Errorf("organization %+v", org)
 	}
 	wantList(t, "messages", l.outboxLines(), "1 request submitted", "1 request approved", "8 glass@mail.more.example ",
@@ -157,7 +157,7 @@ func TestStepConnectionRequest_activates(t *testing.T) {
 
 	l.mustReject("acme", &command.DeleteConnectionRequest{ID: "request"}, directory.KindConflict)
 	l.mustReject("acme", putConnectionRequestCommand("request", "new", func(p *command.PutConnectionRequest) {
-		p.ExpectVersion = q.Version
+		p.ExpectVersion = cr.Version
 	}), directory.KindConflict)
 	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	if c, _ := l.organization("acme").Connection("new"); c.Enabled {
@@ -195,7 +195,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 	// the connection ID now belongs to another organization
 	l.mustReject("acme", step(0, directory.ConnectionRequestActive, ""), directory.KindConflict)
 	l.do("other", &command.DeleteOrganization{})
-	if q, _ := l.organization("acme").ConnectionRequest("request"); q.State != directory.ConnectionRequestApproved ||
+	if cr, _ := l.organization("acme").ConnectionRequest("request"); cr.State != directory.ConnectionRequestApproved ||
 		l.acmeRecord().Phone.MayChange {
 		t.Error("a rejected command changed the state")
 	}
@@ -223,8 +223,8 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 	if string(c.ClientSecret) != "secret of second" || string(c.PreviousSecret) != "secret of first" {
 		t.Errorf("secrets %q and %q", c.ClientSecret, c.PreviousSecret)
 	}
-	if q, _ := o.ConnectionRequest("first"); q.State != directory.ConnectionRequestDisabled {
-		t.Errorf("the first request is %s", q.State)
+	if cr, _ := o.ConnectionRequest("first"); cr.State != directory.ConnectionRequestDisabled {
+		t.Errorf("the first request is %s", cr.State)
 	}
 	if l.fsm.View().SessionCount() != 1 {
 		t.Error("a rotation ended a session")
@@ -252,8 +252,8 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 		t.Error("reactivating the request did not enable its connection")
 	}
 	l.do("acme", &command.DeleteConnection{ID: "connection"})
-	if q, _ := l.organization("acme").ConnectionRequest("fourth"); q.State != directory.ConnectionRequestDisabled {
-		t.Errorf("the request of a deleted connection is %s", q.State)
+	if cr, _ := l.organization("acme").ConnectionRequest("fourth"); cr.State != directory.ConnectionRequestDisabled {
+		t.Errorf("the request of a deleted connection is %s", cr.State)
 	}
 	if err := l.fsm.View().Check(); err != nil {
 		t.Error(err)

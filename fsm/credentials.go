@@ -156,16 +156,16 @@ func validateRecoveryCodes(tx *txn, p *command.PutRecovery) *directory.Error {
 	return nil
 }
 
-func deleteCredentials(tx *txn, o *state.Organization, p *command.DeleteCredentials) (command.Result, *directory.Error) {
-	current, ok := o.Credentials(p.Email)
+func deleteCredentials(tx *txn, o *state.Organization, c *command.DeleteCredentials) (command.Result, *directory.Error) {
+	current, ok := o.Credentials(c.Email)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
 			"this email address has no passkeys or recovery codes")
 	}
-	tx.signInUser = userForCredentials(o, p.Email)
+	tx.signInUser = userForCredentials(o, c.Email)
 	endLocalSessions(tx, o, current)
 	next := directory.Credentials{Organization: current.Organization, Email: current.Email, Created: current.Created}
-	tx.audit("credentials.deleted", p.Email, "")
+	tx.audit("credentials.deleted", c.Email, "")
 	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 

@@ -295,11 +295,11 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 	addresses := []string{"root@acme.example", "one@acme.example", "two@acme.example", "a@acme.example"}
 	for n, address := range addresses {
 		l.do("acme", l.putPasskeyCommand(address, n))
-		p := l.localSignIn(n, address)
+		ols := l.localSignIn(n, address)
 		if address == "a@acme.example" {
-			p.User = "a"
+			ols.User = "a"
 		}
-		l.do("acme", p)
+		l.do("acme", ols)
 	}
 	for n, address := range addresses {
 		l.do("acme", &command.DeleteCredentials{Email: address})
@@ -322,13 +322,13 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	end := l.now + 60_000_000
 	twice := count(0, 3, end)
 	twice.Counts = append(twice.Counts, twice.Counts[0])
-	for name, p := range map[string]*command.CountAttempt{
+	for name, ca := range map[string]*command.CountAttempt{
 		"no key":        {Expires: end},
 		"many keys":     {Counts: make([]command.AttemptCount, directory.MaxAttemptCounts+1), Expires: end},
 		"one key twice": twice, "no limit": count(0, 0, end), "large limit": count(0, directory.MaxAttemptLimit+1, end),
 		"expiry in the past": count(0, 3, l.now), "expiry too far ahead": count(0, 3, l.now+directory.MaxAttemptTTL+1),
 	} {
-		t.Run(name, func(t *testing.T) { l.mustReject("", p, directory.KindInvalid) })
+		t.Run(name, func(t *testing.T) { l.mustReject("", ca, directory.KindInvalid) })
 	}
 	for range 3 {
 		l.do("nowhere", count(0, 3, end))
@@ -358,24 +358,24 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 }
 
 // An attempt for an unknown address is validated like any other, but is not stored.
-func TestCountAttempt_doesNotStoreVoidAttempts(t *testing.T) {
+func TestCountAttempt_doesNotStoreAttemptsForUnknownAddress(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	p := &command.CountAttempt{
+	ca := &command.CountAttempt{
 		Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true,
 	}
 	for range 3 {
-		if r := l.do("", p); r.Changed {
+		if r := l.do("", ca); r.Changed {
 			t.Errorf("result %+v", r)
 		}
 	}
 	if n := state.Attempts.Count(l.fsm.View()); n != 0 {
 		t.Errorf("%d keys are counted", n)
 	}
-	p.Counts[0].Limit = 0
-	l.mustReject("", p, directory.KindInvalid)
+	ca.Counts[0].Limit = 0
+	l.mustReject("", ca, directory.KindInvalid)
 }
 
-func TestCountAttempt_bounded(t *testing.T) {
+func TestCountAttempt_limitsNumberOfCounters(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	end, next := l.now+60_000_000, 0
 	for state.Attempts.Count(l.fsm.View()) < directory.MaxAttempts {

@@ -39,8 +39,8 @@ func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 
 // checkCopyComplete rejects a deletion if the freeze expired while the copy was being saved, because the copy may then
 // be missing writes.
-func (tx *txn) checkCopyComplete(p *command.DeleteOrganization) *directory.Error {
-	if freeze, ok := tx.state.Freeze(tx.organizationID); p.Copy != "" && (!ok || freeze.Seq != p.Frozen) {
+func (tx *txn) checkCopyComplete(d *command.DeleteOrganization) *directory.Error {
+	if freeze, ok := tx.state.Freeze(tx.organizationID); d.Copy != "" && (!ok || freeze.Seq != d.Frozen) {
 		return directory.Errorf(directory.KindStale, "",
 			"the organization started accepting writes again after its copy was saved")
 	}

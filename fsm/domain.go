@@ -38,19 +38,19 @@ func putDomain(tx *txn, o *state.Organization, p *command.PutDomain) (command.Re
 	return tx.changedResult(next.Created), nil
 }
 
-func checkDomain(tx *txn, o *state.Organization, p *command.CheckDomain) (command.Result, *directory.Error) {
-	old, ok := o.Domain(p.Name)
+func checkDomain(tx *txn, o *state.Organization, d *command.CheckDomain) (command.Result, *directory.Error) {
+	old, ok := o.Domain(d.Name)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
-			"the organization has not claimed the domain %q", p.Name)
+			"the organization has not claimed the domain %q", d.Name)
 	}
-	if old.Challenge != p.Challenge {
+	if old.Challenge != d.Challenge {
 		return command.Result{Version: old.Version, Created: old.Created}, nil
 	}
-	next := old.AfterCheck(p.Found, tx.now)
+	next := old.AfterCheck(d.Found, tx.now)
 	next.Version = tx.seq
 	if next.State == directory.DomainVerified {
-		if refusal := checkCanAddDomain(tx, o.Record(), p.Name); refusal != nil {
+		if refusal := checkCanAddDomain(tx, o.Record(), d.Name); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
@@ -116,19 +116,19 @@ func reportDomainStatus(tx *txn, domain *directory.Domain, status string) {
 	})
 }
 
-func deleteDomain(tx *txn, o *state.Organization, p *command.DeleteDomain) (command.Result, *directory.Error) {
-	domain, ok := o.Domain(p.Name)
+func deleteDomain(tx *txn, o *state.Organization, d *command.DeleteDomain) (command.Result, *directory.Error) {
+	domain, ok := o.Domain(d.Name)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
-			"the organization has not claimed the domain %q", p.Name)
+			"the organization has not claimed the domain %q", d.Name)
 	}
 	state.Domains.Delete(o, domain)
 	changed := ""
 	if domain.State == directory.DomainVerified {
-		removeOrganizationDomain(tx, o.Record(), p.Name)
+		removeOrganizationDomain(tx, o.Record(), d.Name)
 		changed = "domains"
 	}
-	tx.audit("domain.deleted", p.Name, changed)
+	tx.audit("domain.deleted", d.Name, changed)
 	return tx.changedResult(domain.Created), nil
 }
 

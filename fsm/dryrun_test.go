@@ -53,19 +53,19 @@ func TestDryRun_matchesRealCommand(t *testing.T) {
 
 // Dry runs on a view, readers of that view, and the writer do not interfere with each other. Run this test with -race.
 func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
-	f, w := newFSM(t), newGenerator(11)
+	f, gen := newFSM(t), newGenerator(11)
 	for i := range 100 {
-		data, _ := w.entry(f.View())
+		data, _ := gen.entry(f.View())
 		apply(t, f, uint64(i+1), data)
 	}
 	view, digest := f.View(), f.View().Digest()
 	var wg sync.WaitGroup
 	for seed := range uint64(3) {
 		wg.Go(func() {
-			w := newGenerator(seed)
-			w.view = view
+			gen := newGenerator(seed)
+			gen.view = view
 			for range 200 {
-				if _, after := DryRun(view, w.command()); after.Check() != nil {
+				if _, after := DryRun(view, gen.command()); after.Check() != nil {
 					t.Errorf("after a dry run: %v", after.Check())
 				}
 			}
@@ -80,7 +80,7 @@ func TestDryRun_isSafeForConcurrentUse(t *testing.T) {
 		}
 	})
 	for i := range 200 {
-		data, _ := w.entry(f.View())
+		data, _ := gen.entry(f.View())
 		apply(t, f, uint64(101+i), data)
 	}
 	wg.Wait()

@@ -71,8 +71,8 @@ func (l *ledger) findMarkers() []string {
 	return marker.FindAllString(snapshot.String(), -1)
 }
 
-// leaveTraces creates the user ann and writes her personal data to every part of the ledger that can hold it.
-func (l *ledger) leaveTraces() {
+// spreadPersonalData creates the user ann and writes her personal data to every part of the ledger that can hold it.
+func (l *ledger) spreadPersonalData() {
 	l.do("acme", &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker One"),
 	})
@@ -110,7 +110,7 @@ func (l *ledger) leaveTraces() {
 		directory.SyncRow{Resource: "Group", ID: "group", Name: "Group", Document: `{"members":[{"display":"Marker Four"}]}`},
 		directory.SyncRow{
 			Resource: "Group", ID: "group", Name: "Group",
-			SyncNote: directory.SyncNote{LeftOut: []string{"members: marker1@acme.example"}},
+			SyncNote: directory.SyncNote{Ignored: []string{"members: marker1@acme.example"}},
 		},
 		directory.SyncRow{Document: `{"Operations":[{"path":"emails[value eq \"marker3b@acme.example\"]"}]}`},
 	)
@@ -118,7 +118,7 @@ func (l *ledger) leaveTraces() {
 		directory.KindConflict)
 }
 
-func TestErasure_leavesNoValue(t *testing.T) {
+func TestErasure_leavesNoPersonalData(t *testing.T) {
 	for name, erase := range map[string]func(*ledger){
 		"by an owner": func(l *ledger) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
@@ -157,7 +157,7 @@ func TestErasure_leavesNoValue(t *testing.T) {
 			l := newLedgerAt(t, command.TenthLevel)
 			// builds the sync log index, which the next erasure must update
 			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
-			l.leaveTraces()
+			l.spreadPersonalData()
 			hashes := l.auditHashes()
 			erase(l)
 			if found := l.findMarkers(); len(found) > 0 {
@@ -198,7 +198,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 
 func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
-	l.leaveTraces()
+	l.spreadPersonalData()
 	before := l.now
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 	l.now += 1_000_000
@@ -218,7 +218,7 @@ func TestErasure_coversRowsThatArriveLate(t *testing.T) {
 	}
 }
 
-func TestErasure_keepsTheDataOfTheNextHolderOfAnAddress(t *testing.T) {
+func TestErasure_keepsDataOfNewUserWithSameAddress(t *testing.T) {
 	const address = "shared@acme.example"
 	for _, deleted := range []bool{false, true} {
 		l := newLedgerAt(t, command.TenthLevel)
@@ -297,7 +297,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 	} {
 		for _, late := range []bool{false, true} {
 			l := newLedgerAt(t, command.TenthLevel)
-			l.leaveTraces()
+			l.spreadPersonalData()
 			c.row.At, c.row.Request = l.now, "wanted"
 			if !late {
 				l.logFailures(c.row)
@@ -343,10 +343,10 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 
 // A restarted node rebuilds the index of the sync log, and dry runs and rolled-back commands index a copy of the log.
 // None of this may affect the result of an erasure.
-func TestErasure_doesNotDependOnTheIndexOfTheSyncLog(t *testing.T) {
+func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
-	l.leaveTraces()
+	l.spreadPersonalData()
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceInvited})
 	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
 	erase := l.command("acme", &command.DeleteUser{ID: "ann", Erase: true})
@@ -451,7 +451,7 @@ func TestErasure_inEarlierTestCopyDoesNotAffectOriginal(t *testing.T) {
 		l.do("", &command.RaiseLevel{Level: level})
 		part := directory.PartIDOf(archive.Bytes())
 		l.do("acme", &command.StagePart{ID: part, Content: archive.String()})
-		l.do("acme", &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{part}})
+		l.do("acme", &command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{part}})
 		l.do("", &command.RaiseLevel{Level: command.TenthLevel})
 		if l.fsm.View().IsErased("acme", userID(0)) {
 			t.Errorf("arrived at level %d: the real person counts as erased", level)
@@ -479,7 +479,7 @@ func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 	}
 }
 
-func TestFormerNames_bounded(t *testing.T) {
+func TestFormerNames_areLimited(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	for i := range directory.MaxFormerNames + 2 {
 		next := testUserFields(0, true)

@@ -183,11 +183,11 @@ func TestFeed_reproducesState(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			f := newFSM(t)
-			w := newGenerator(seed)
+			gen := newGenerator(seed)
 			m := newMirror()
-			w.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
+			gen.level = []uint64{command.FifthLevel, command.MaxLevel}[seed%2]
 			for i := range 400 {
-				data, commands := w.entry(f.View())
+				data, commands := gen.entry(f.View())
 				apply(t, f, uint64(i+1), data)
 				if f.View().Level() < command.FifthLevel {
 					continue
@@ -197,7 +197,7 @@ func TestFeed_reproducesState(t *testing.T) {
 					m.at = directory.EventPosition{Seq: f.View().Seq(), Ordinal: 1 << 31}
 					continue
 				}
-				if w.IntN(40) == 0 {
+				if gen.IntN(40) == 0 {
 					f = cloneViaSnapshot(t, f)
 				}
 				m.catchUp(t, f.View())

@@ -9,25 +9,25 @@ import (
 	"domicile/fsm/state"
 )
 
-func createGroup(tx *txn, o *state.Organization, p *command.CreateGroup) (command.Result, *directory.Error) {
-	if !p.Source.Valid() || p.Source == directory.SourceJIT {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", p.Source)
+func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (command.Result, *directory.Error) {
+	if !g.Source.Valid() || g.Source == directory.SourceJIT {
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", g.Source)
 	}
-	if o.IDInUse(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
+	if o.IDInUse(g.ID) {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", g.ID)
 	}
-	if _, replaced := o.GroupByOrigin(p.ID); replaced {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has replaced group %s", p.ID)
+	if _, replaced := o.GroupByOrigin(g.ID); replaced {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "another group has replaced group %s", g.ID)
 	}
-	if refusal := checkGroupNameAvailable(tx, o, &p.GroupFields, p.ID); refusal != nil {
+	if refusal := checkGroupNameAvailable(tx, o, &g.GroupFields, g.ID); refusal != nil {
 		return command.Result{}, refusal
 	}
-	change, refusal := resolveMemberChange(o, p.Members, nil, p.Staged)
+	change, refusal := resolveMemberChange(o, g.Members, nil, g.Staged)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	group := newGroupRecord(tx, p.ID, &p.GroupFields)
-	group.Source, group.Number, group.Created = p.Source, o.NextNumber(), tx.now
+	group := newGroupRecord(tx, g.ID, &g.GroupFields)
+	group.Source, group.Number, group.Created = g.Source, o.NextNumber(), tx.now
 	tx.succeedFormerGroup(o, group)
 	o.PutGroup(nil, group)
 	tx.syncTeamName(o, group)
@@ -39,39 +39,39 @@ func createGroup(tx *txn, o *state.Organization, p *command.CreateGroup) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-func updateGroup(tx *txn, o *state.Organization, p *command.UpdateGroup) (command.Result, *directory.Error) {
-	if p.Mode > command.MembersReplace {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "unknown members mode %d", p.Mode)
+func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (command.Result, *directory.Error) {
+	if g.Mode > command.MembersReplace {
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "unknown members mode %d", g.Mode)
 	}
-	old, ok := o.Group(p.ID)
+	old, ok := o.Group(g.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "group %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "group %q not found", g.ID)
 	}
-	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(g.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	next := *old
-	if p.Fields != nil {
-		if refusal := checkGroupNameAvailable(tx, o, p.Fields, p.ID); refusal != nil {
+	if g.Fields != nil {
+		if refusal := checkGroupNameAvailable(tx, o, g.Fields, g.ID); refusal != nil {
 			return command.Result{}, refusal
 		}
-		next = *newGroupRecord(tx, p.ID, p.Fields)
+		next = *newGroupRecord(tx, g.ID, g.Fields)
 		next.Source = old.Source
 		next.Number = old.Number
 		next.Created = old.Created
 		next.Former = old.Former
 	}
-	change, refusal := resolveMemberChange(o, p.Add, p.Remove, p.Staged)
+	change, refusal := resolveMemberChange(o, g.Add, g.Remove, g.Staged)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	if _, containsItself := slices.BinarySearch(change.add, old.Number); containsItself {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "a group cannot be a member of itself")
 	}
-	changed := tx.changeMembers(o, old.Number, p.Mode, change)
+	changed := tx.changeMembers(o, old.Number, g.Mode, change)
 	tx.dropStagedChange(o, change.staged)
 	tx.subject = groupSubject(&next)
-	if p.Fields == nil {
+	if g.Fields == nil {
 		tx.subject = tx.subject.withoutDocument()
 	}
 	if !changed && sameGroup(old, &next) {
@@ -132,17 +132,17 @@ func (tx *txn) addMember(o *state.Organization, group, member directory.Number) 
 	return o.AddMember(group, member, tx.membershipStart())
 }
 
-func deleteGroup(tx *txn, o *state.Organization, p *command.DeleteGroup) (command.Result, *directory.Error) {
-	group, ok := o.Group(p.ID)
+func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (command.Result, *directory.Error) {
+	group, ok := o.Group(d.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "group %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "group %q not found", d.ID)
 	}
-	if refusal := checkVersion(p.ExpectVersion, group.Version); refusal != nil {
+	if refusal := checkVersion(d.ExpectVersion, group.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	tx.cause = directory.LossStep{Cause: directory.LossGroupDeleted, Group: group.Number, GroupName: group.DisplayName}
 	touchGroupsOf(tx, o, group.Number)
-	if current, ok := o.Group(p.ID); ok {
+	if current, ok := o.Group(d.ID); ok {
 		tx.syncTeamName(o, current)
 		o.ReleaseTeam(current.Team)
 		members := slices.Collect(o.MembersOf(current.Number))
@@ -151,7 +151,7 @@ func deleteGroup(tx *txn, o *state.Organization, p *command.DeleteGroup) (comman
 		tx.recordMembershipLoss(o, current.Number, members)
 	}
 	tx.subject = groupSubject(group).withoutDocument()
-	tx.auditManual("group.deleted", string(p.ID), group.DisplayName)
+	tx.auditManual("group.deleted", string(d.ID), group.DisplayName)
 	return tx.changedResult(group.Created), nil
 }
 

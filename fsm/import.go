@@ -27,14 +27,14 @@ var importSteps = map[command.Kind]applyFunc{
 	command.KindPutLink:            orgHandler(putLink),
 }
 
-func runImport(tx *txn, p *command.Import) (command.Result, *directory.Error) {
-	if len(p.Steps) > command.MaxImportSteps {
+func runImport(tx *txn, imp *command.Import) (command.Result, *directory.Error) {
+	if len(imp.Steps) > command.MaxImportSteps {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"an import command can have at most %d steps", command.MaxImportSteps)
 	}
 	tx.importing = true
 	var total command.Result
-	for _, step := range p.Steps {
+	for _, step := range imp.Steps {
 		result, refusal := tx.applyImportStep(step)
 		if refusal != nil && total.Version == 0 {
 			return command.Result{}, refusal
@@ -63,14 +63,14 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 // that another organization has imported, or if the identity provider creates a user who matches an imported user that
 // it has not claimed yet. In the second case, the service hands the imported user over to the identity provider
 // instead.
-func (tx *txn) checkImportConflicts(o *state.Organization, p *command.CreateUser) *directory.Error {
-	if tx.importing && tx.state.ImportedAnywhere(p.ID) {
-		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
+func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
+	if tx.importing && tx.state.ImportedAnywhere(c.ID) {
+		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)
 	}
-	if p.Source != directory.SourceSCIM {
+	if c.Source != directory.SourceSCIM {
 		return nil
 	}
-	if user, awaited := o.UserAwaitingSCIM(p.UserNameKey, p.Emails); awaited {
+	if user, awaited := o.UserAwaitingSCIM(c.UserNameKey, c.Emails); awaited {
 		return directory.Errorf(directory.KindConflict, "userName",
 			"user %s was already imported with this user name or email address", user.ID)
 	}

@@ -13,17 +13,17 @@ import (
 // findReplacedUsers returns the existing users that a new user replaces. A provisioned user replaces invited users who
 // never signed in. An invited user replaces a user of the same name whom the identity provider deactivated; an owner
 // must confirm this.
-func (tx *txn) findReplacedUsers(o *state.Organization, p *command.CreateUser) ([]*directory.User, *directory.Error) {
+func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.FourthLevel {
 		return nil, nil
 	}
-	switch p.Source {
+	switch c.Source {
 	case directory.SourceSCIM:
-		return findInvitedUsers(o, p.UserNameKey, p.Emails), nil
+		return findInvitedUsers(o, c.UserNameKey, c.Emails), nil
 	case directory.SourceInvited:
-		holder, replaces := o.UserByName(p.UserNameKey)
+		holder, replaces := o.UserByName(c.UserNameKey)
 		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active
-		if action := tx.recentDeprovisioning(o, p.UserNameKey); !p.Confirmed && (replaces || action != "") {
+		if action := tx.recentDeprovisioning(o, c.UserNameKey); !c.Confirmed && (replaces || action != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
 				"the identity provider recently %s this user; only an owner can invite them again, and must confirm the invitation", cmp.Or(action, "deactivated"))
 		}
@@ -134,30 +134,30 @@ func (tx *txn) invitationGrants(o *state.Organization, p *command.Invitation) ([
 	return grants, checkGrantLimits(o, grants)
 }
 
-func sendInvitation(tx *txn, o *state.Organization, p *command.SendInvitation) (command.Result, *directory.Error) {
-	user, ok := o.User(p.ID)
+func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (command.Result, *directory.Error) {
+	user, ok := o.User(s.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", s.ID)
 	}
-	current, pending := o.Invitation(p.ID)
+	current, pending := o.Invitation(s.ID)
 	switch {
 	case !pending:
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"user %s has no pending invitation; they have already accepted it or were never invited", p.ID)
-	case p.Expires != 0 && p.Expires <= tx.now:
+			"user %s has no pending invitation; they have already accepted it or were never invited", s.ID)
+	case s.Expires != 0 && s.Expires <= tx.now:
 		return command.Result{}, pastExpiryError()
-	case p.ExpectSent != 0 && p.ExpectSent != current.Sent:
+	case s.ExpectSent != 0 && s.ExpectSent != current.Sent:
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "a newer invitation link has already been sent")
 	}
 	next := *current
 	next.Sent = tx.now
-	if p.Expires != 0 {
-		next.Expires = p.Expires
+	if s.Expires != 0 {
+		next.Expires = s.Expires
 	}
 	state.Invitations.Put(o, &next)
 	tx.signInUser = user
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
-	tx.auditManual("user.invited_again", string(p.ID), "")
+	tx.auditManual("user.invited_again", string(s.ID), "")
 	return tx.changedResult(user.Created), nil
 }
 

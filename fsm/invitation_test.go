@@ -32,9 +32,9 @@ func createUserWithEmail(id directory.ResourceID, source directory.Source, addre
 
 // invitationCommand returns a command that invites a user to the team payments. The invitation expires in an hour.
 func (l *ledger) invitationCommand(id directory.ResourceID, address string, grants ...command.Grant) *command.CreateUser {
-	p := createUserWithEmail(id, directory.SourceInvited, address)
-	p.Expires, p.Grants = l.now+60*minute, append(grants, command.Grant{Team: "payments", Role: directory.RoleAdministrator})
-	return p
+	c := createUserWithEmail(id, directory.SourceInvited, address)
+	c.Expires, c.Grants = l.now+60*minute, append(grants, command.Grant{Team: "payments", Role: directory.RoleAdministrator})
+	return c
 }
 
 // describeAccess returns the user's organization role, followed by each team and the user's role in it.
@@ -114,9 +114,9 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	l := newInvitationLedger(t)
 	for i := range 300 {
-		p := createUserWithEmail(userID(i), directory.SourceInvited, fmt.Sprintf("user.%d@acme.example", i))
-		p.Expires = l.now + minute
-		l.do("acme", p)
+		c := createUserWithEmail(userID(i), directory.SourceInvited, fmt.Sprintf("user.%d@acme.example", i))
+		c.Expires = l.now + minute
+		l.do("acme", c)
 	}
 	l.now += minute
 	late := directory.ResourceID("")
@@ -168,25 +168,25 @@ func TestInvitations_rejectInvalidCommands(t *testing.T) {
 		change func(*command.CreateUser)
 		kind   directory.Kind
 	}{
-		"ended": {func(p *command.CreateUser) { p.Expires = l.now }, directory.KindInvalid},
+		"ended": {func(c *command.CreateUser) { c.Expires = l.now }, directory.KindInvalid},
 		"unknown team": {
-			func(p *command.CreateUser) { p.Grants = append(p.Grants, command.Grant{Team: "no", Role: "member"}) },
+			func(c *command.CreateUser) { c.Grants = append(c.Grants, command.Grant{Team: "no", Role: "member"}) },
 			directory.KindNotFound,
 		},
-		"role of a team": {func(p *command.CreateUser) { p.Grants[0].Role = "owner" }, directory.KindInvalid},
+		"role of a team": {func(c *command.CreateUser) { c.Grants[0].Role = "owner" }, directory.KindInvalid},
 		"unknown role": {
-			func(p *command.CreateUser) { p.Grants = append(p.Grants, command.Grant{Role: "billing"}) }, directory.KindInvalid,
+			func(c *command.CreateUser) { c.Grants = append(c.Grants, command.Grant{Role: "billing"}) }, directory.KindInvalid,
 		},
-		"override": {func(p *command.CreateUser) { p.Grants[0].Override = true }, directory.KindConflict},
+		"override": {func(c *command.CreateUser) { c.Grants[0].Override = true }, directory.KindConflict},
 		"many": {
-			func(p *command.CreateUser) { p.Grants = make([]command.Grant, directory.MaxGrantsBatch+1) },
+			func(c *command.CreateUser) { c.Grants = make([]command.Grant, directory.MaxGrantsBatch+1) },
 			directory.KindTooLarge,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := l.invitationCommand("ada", "ada@acme.example")
-			test.change(p)
-			l.mustReject("acme", p, test.kind)
+			c := l.invitationCommand("ada", "ada@acme.example")
+			test.change(c)
+			l.mustReject("acme", c, test.kind)
 			if o := l.organization("acme"); o.GrantCount() != 0 || o.UserCount(directory.SourceInvited) != 0 {
 				t.Error("a rejected command changed the state")
 			}

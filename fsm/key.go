@@ -9,13 +9,13 @@ import (
 	"domicile/fsm/state"
 )
 
-func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error) {
+func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error) {
 	key := &directory.Key{
-		ID:           p.ID,
+		ID:           k.ID,
 		Organization: tx.organizationID,
-		Hash:         p.Hash,
-		Kind:         p.For,
-		KeyFields:    p.KeyFields,
+		Hash:         k.Hash,
+		Kind:         k.KeyKind,
+		KeyFields:    k.KeyFields,
 		Actor:        tx.actor,
 		Created:      tx.now,
 	}
@@ -54,15 +54,15 @@ func createKey(tx *txn, p *command.CreateKey) (command.Result, *directory.Error)
 		state.Keys.Delete(tx.state, other)
 	}
 	state.Keys.Put(tx.state, key)
-	tx.audit("key.created", string(p.ID), key.Name, auditDiff(tx, nil, key, keyValues)...)
+	tx.audit("key.created", string(k.ID), key.Name, auditDiff(tx, nil, key, keyValues)...)
 	return tx.changedResult(tx.now), nil
 }
 
-func openKey(tx *txn, p *command.OpenKey) (command.Result, *directory.Error) {
-	key, ok := tx.state.Key(tx.organizationID, p.ID)
+func openKey(tx *txn, k *command.OpenKey) (command.Result, *directory.Error) {
+	key, ok := tx.state.Key(tx.organizationID, k.ID)
 	switch {
 	case !ok || key.Expired(tx.now) || key.Kind == directory.KeyAPI:
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", k.ID)
 	case key.Opened == 0:
 	case key.Kind == directory.KeyConsoleLink:
 		return command.Result{}, directory.Errorf(directory.KindReplayed, "", "the link has already been used")
@@ -72,20 +72,20 @@ func openKey(tx *txn, p *command.OpenKey) (command.Result, *directory.Error) {
 	next := *key
 	next.Opened = tx.now
 	if next.Kind == directory.KeyConsoleLink {
-		next.Expires = p.Expires
+		next.Expires = k.Expires
 	}
 	state.Keys.Put(tx.state, &next)
-	tx.audit("key.opened", string(p.ID), "")
+	tx.audit("key.opened", string(k.ID), "")
 	return tx.changedResult(key.Created), nil
 }
 
-func deleteKey(tx *txn, p *command.DeleteKey) (command.Result, *directory.Error) {
-	key, ok := tx.state.Key(tx.organizationID, p.ID)
+func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error) {
+	key, ok := tx.state.Key(tx.organizationID, k.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", k.ID)
 	}
 	state.Keys.Delete(tx.state, key)
-	tx.audit("key.deleted", string(p.ID), key.Name, auditDiff(tx, key, nil, keyValues)...)
+	tx.audit("key.deleted", string(k.ID), key.Name, auditDiff(tx, key, nil, keyValues)...)
 	return tx.changedResult(key.Created), nil
 }
 

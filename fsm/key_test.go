@@ -14,7 +14,7 @@ const hour = directory.Time(3_600_000_000)
 // newKeyCommand returns a command that creates a key of the given kind. The hash is derived from n, and the key expires
 // in an hour.
 func (l *ledger) newKeyCommand(id directory.KeyID, n int, kind directory.KeyKind) *command.CreateKey {
-	return &command.CreateKey{ID: id, Hash: testHash(n), For: kind, KeyFields: directory.KeyFields{
+	return &command.CreateKey{ID: id, Hash: testHash(n), KeyKind: kind, KeyFields: directory.KeyFields{
 		Name: "n", Hint: "h", Rights: []string{"people:read"}, Expires: l.fsm.View().At() + hour,
 	}}
 }
@@ -36,7 +36,7 @@ func TestKeys(t *testing.T) {
 		"organization list on an organization's key": func(k *command.CreateKey) {
 			k.Organizations = []directory.OrganizationID{"acme"}
 		},
-		"an unknown kind": func(k *command.CreateKey) { k.For = 9 },
+		"an unknown kind": func(k *command.CreateKey) { k.KeyKind = 9 },
 	} {
 		invalid := l.newKeyCommand("b", 2, directory.KeyAPI)
 		modify(invalid)
@@ -87,7 +87,7 @@ func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 }
 
 // A key beyond the limit is rejected. Expired keys do not count toward the limit.
-func TestKeys_bounded(t *testing.T) {
+func TestKeys_enforceLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
 	for i := range directory.MaxKeys {

@@ -23,10 +23,10 @@ func retainDeletedUser(tx *txn, o *state.Organization, user *directory.User, gro
 	tx.state.PutDeleted(o, deleted)
 }
 
-func restoreUser(tx *txn, o *state.Organization, p *command.RestoreUser) (command.Result, *directory.Error) {
-	deleted, ok := o.DeletedUser(p.ID)
+func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (command.Result, *directory.Error) {
+	deleted, ok := o.DeletedUser(u.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", u.ID)
 	}
 	if holder, taken := o.UserByName(deleted.User.UserNameKey); taken {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "userName",
@@ -47,29 +47,29 @@ func restoreUser(tx *txn, o *state.Organization, p *command.RestoreUser) (comman
 	}
 	tx.state.DropStaleOverrides(o, user.Number)
 	tx.subject = userSubject(&user, user.Attributes.Text())
-	tx.audit("user.restored", string(p.ID), "", auditDiff(tx, nil, &user, userValues)...)
+	tx.audit("user.restored", string(u.ID), "", auditDiff(tx, nil, &user, userValues)...)
 	return tx.changedResult(user.Created), nil
 }
 
-func eraseUser(tx *txn, o *state.Organization, p *command.EraseUser) (command.Result, *directory.Error) {
-	deleted, ok := o.DeletedUser(p.ID)
+func eraseUser(tx *txn, o *state.Organization, u *command.EraseUser) (command.Result, *directory.Error) {
+	deleted, ok := o.DeletedUser(u.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "deleted user %q not found", u.ID)
 	}
 	tx.state.EraseDeleted(o, deleted)
 	tx.subject = userSubject(deleted.User, "")
-	tx.audit("user.erased", string(p.ID), "")
+	tx.audit("user.erased", string(u.ID), "")
 	return tx.changedResult(deleted.User.Created), nil
 }
 
-func convertUsers(tx *txn, o *state.Organization, p *command.ConvertUsers) (command.Result, *directory.Error) {
-	if refusal := validateConversion(o, p.IDs, p.To); refusal != nil {
+func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (command.Result, *directory.Error) {
+	if refusal := validateConversion(o, c.IDs, c.To); refusal != nil {
 		return command.Result{}, refusal
 	}
-	converted := tx.changeUserSource(o, p.IDs, p.To)
+	converted := tx.changeUserSource(o, c.IDs, c.To)
 	tx.subject = syncSubject{resource: "User"}
-	if len(p.IDs) == 1 {
-		user, _ := o.User(p.IDs[0])
+	if len(c.IDs) == 1 {
+		user, _ := o.User(c.IDs[0])
 		tx.subject = userSubject(user, "")
 	}
 	if converted == 0 {

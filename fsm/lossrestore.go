@@ -15,15 +15,15 @@ import (
 
 // restoreLoss restores the access that users lost. It skips deactivated and deleted users, and access that the identity
 // provider has since given back. Repeating the command changes nothing.
-func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (command.Result, *directory.Error) {
-	loss, refusal := findLoss(o, p.Loss, p.Users)
+func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (command.Result, *directory.Error) {
+	loss, refusal := findLoss(o, r.Loss, r.Users)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	if loss.Expired(tx.now) {
-		return command.Result{}, lossNotFoundError(p.Loss)
+		return command.Result{}, lossNotFoundError(r.Loss)
 	}
-	memberships, grants := findRestorable(o, loss, p)
+	memberships, grants := findRestorable(o, loss, r)
 	switch {
 	case o.RestoredCount()+len(memberships) > directory.MaxRestored:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
@@ -48,23 +48,23 @@ func restoreLoss(tx *txn, o *state.Organization, p *command.RestoreLoss) (comman
 		return command.Result{}, nil
 	}
 	o.UpdateLoss(loss.Seq, func(l *directory.Loss) { l.RestoredBy = tx.actor })
-	tx.audit("loss.restored", fmt.Sprint(p.Loss), "")
+	tx.audit("loss.restored", fmt.Sprint(r.Loss), "")
 	return tx.changedResult(loss.Begun), nil
 }
 
 // findRestorable returns the group memberships that a command restores, and the teams and roles that it restores as
 // grants.
 func findRestorable(
-	o *state.Organization, loss *directory.Loss, p *command.RestoreLoss,
+	o *state.Organization, loss *directory.Loss, r *command.RestoreLoss,
 ) (memberships, grants []directory.LossFact) {
-	for _, id := range p.Users {
+	for _, id := range r.Users {
 		user, ok := o.User(id)
 		if !ok || !user.Active {
 			continue
 		}
 		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
 			step, _ := o.LossStep(loss.Seq, fact.Step)
-			if !p.Part.Matches(loss, fact, step) {
+			if !r.Selector.Matches(loss, fact, step) {
 				continue
 			}
 			if fact.Group == directory.LostAccess {
@@ -110,13 +110,13 @@ func (tx *txn) restoreAsGrant(o *state.Organization, loss *directory.Loss, fact 
 	return true
 }
 
-func endRestored(tx *txn, o *state.Organization, p *command.EndRestored) (command.Result, *directory.Error) {
-	loss, refusal := findLoss(o, p.Loss, p.Users)
+func endRestored(tx *txn, o *state.Organization, r *command.EndRestored) (command.Result, *directory.Error) {
+	loss, refusal := findLoss(o, r.Loss, r.Users)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	changed := false
-	for _, id := range p.Users {
+	for _, id := range r.Users {
 		number, ok := o.Number(id)
 		if !ok {
 			deleted, ok := o.DeletedUser(id)
@@ -132,7 +132,7 @@ func endRestored(tx *txn, o *state.Organization, p *command.EndRestored) (comman
 	if !changed {
 		return command.Result{}, nil
 	}
-	tx.audit("loss.restore_ended", fmt.Sprint(p.Loss), "")
+	tx.audit("loss.restore_ended", fmt.Sprint(r.Loss), "")
 	return tx.changedResult(loss.Begun), nil
 }
 

@@ -20,13 +20,13 @@ func (tx *txn) enqueueMessage(m directory.Message) {
 	tx.state.AddMessage(m)
 }
 
-func ackMessages(tx *txn, p *command.AckMessages) (command.Result, *directory.Error) {
-	if len(p.IDs) > command.MaxMessageIDs {
+func ackMessages(tx *txn, m *command.AckMessages) (command.Result, *directory.Error) {
+	if len(m.IDs) > command.MaxMessageIDs {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "ids",
 			"at most %d messages can be acknowledged at once", command.MaxMessageIDs)
 	}
 	changed := false
-	for _, id := range p.IDs {
+	for _, id := range m.IDs {
 		changed = tx.state.AckMessage(id) || changed
 	}
 	return command.Result{Changed: changed}, nil
@@ -34,18 +34,18 @@ func ackMessages(tx *txn, p *command.AckMessages) (command.Result, *directory.Er
 
 // remindSecret queues a reminder that a connection's client secret is about to expire. The connection keeps its
 // version, because sign-ins in progress depend on it.
-func remindSecret(tx *txn, o *state.Organization, p *command.RemindSecret) (command.Result, *directory.Error) {
-	connection, ok := o.Connection(p.Connection)
+func remindSecret(tx *txn, o *state.Organization, s *command.RemindSecret) (command.Result, *directory.Error) {
+	connection, ok := o.Connection(s.Connection)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", p.Connection)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", s.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if p.Stage <= connection.Reminded || p.Stage > connection.RemindersDue(tx.now) {
+	if s.Stage <= connection.Reminded || s.Stage > connection.RemindersDue(tx.now) {
 		// already sent, or meant for the previous secret
 		return result, nil
 	}
 	next := *connection
-	next.Reminded = p.Stage
+	next.Reminded = s.Stage
 	tx.state.PutConnection(o, &next)
 	expires := time.UnixMicro(int64(connection.SecretExpires)).UTC()
 	tx.enqueueMessage(directory.Message{

@@ -152,25 +152,25 @@ func (m *model) applyLifecycle(o *modelOrg, payload command.Payload) command.Res
 	return m.rename(o)
 }
 
-func (m *model) stage(o *modelOrg, p *command.StageMembers) command.Result {
-	rejectIf(p.Change == directory.ChangeID{}, directory.KindInvalid)
-	change := o.staged[p.Change]
+func (m *model) stage(o *modelOrg, s *command.StageMembers) command.Result {
+	rejectIf(s.Change == directory.ChangeID{}, directory.KindInvalid)
+	change := o.staged[s.Change]
 	part := directory.StagedPart{}
 	if len(change.Parts) > 0 {
 		part = change.Parts[0]
 	}
-	for _, id := range p.Add {
+	for _, id := range s.Add {
 		rejectIf(!o.has(id), directory.KindInvalid)
 		part.Add = append(part.Add, o.number(id))
 	}
-	for _, id := range p.Remove {
+	for _, id := range s.Remove {
 		if o.has(id) {
 			part.Remove = append(part.Remove, o.number(id))
 		}
 	}
 	change.Parts = []directory.StagedPart{part}
 	change.Expires = m.at + 120_000_000
-	o.staged[p.Change] = change
+	o.staged[s.Change] = change
 	return m.changedResult(m.at)
 }
 
@@ -247,16 +247,16 @@ func (m *model) restore(o *modelOrg, id directory.ResourceID) command.Result {
 	return m.changedResult(u.Created)
 }
 
-func (m *model) convert(o *modelOrg, p *command.ConvertUsers) command.Result {
-	rejectIf(p.To != directory.SourceSCIM && p.To != directory.SourceInvited, directory.KindInvalid)
-	for _, id := range p.IDs {
+func (m *model) convert(o *modelOrg, c *command.ConvertUsers) command.Result {
+	rejectIf(c.To != directory.SourceSCIM && c.To != directory.SourceInvited, directory.KindInvalid)
+	for _, id := range c.IDs {
 		u, ok := o.users[id]
 		rejectIf(!ok || u.Source == directory.SourceRoot, directory.KindInvalid)
 	}
 	changed := false
-	for _, id := range p.IDs {
-		if u := o.users[id]; u.Source != p.To {
-			u.Source = p.To
+	for _, id := range c.IDs {
+		if u := o.users[id]; u.Source != c.To {
+			u.Source = c.To
 			u.Modified = m.at
 			u.Version = m.seq
 			o.users[id] = u

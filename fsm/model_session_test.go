@@ -106,10 +106,10 @@ func (m *model) applyRegionCommand(payload command.Payload) command.Result {
 		m.applications[p.ID] = next
 		return m.changedResult(next.Created)
 	}
-	p := payload.(*command.DeleteApplication)
-	old, existed := m.applications[p.ID]
+	a := payload.(*command.DeleteApplication)
+	old, existed := m.applications[a.ID]
 	rejectIf(!existed, directory.KindNotFound)
-	delete(m.applications, p.ID)
+	delete(m.applications, a.ID)
 	return m.changedResult(old.Created)
 }
 
@@ -125,32 +125,32 @@ func (m *model) applySessionCommand(id directory.OrganizationID, o *modelOrg, pa
 	case *command.OpenLocalSession:
 		return m.openLocal(id, o, p)
 	}
-	p := payload.(*command.DeleteLink)
-	identity := modelIdentity{p.Connection, p.Issuer, p.Subject}
+	d := payload.(*command.DeleteLink)
+	identity := modelIdentity{d.Connection, d.Issuer, d.Subject}
 	user, ok := o.links[identity]
 	rejectIf(!ok, directory.KindNotFound)
 	delete(o.links, identity)
 	m.endSessions(func(s directory.Session) bool {
-		return s.Organization == id && s.User == user && s.Connection == p.Connection
+		return s.Organization == id && s.User == user && s.Connection == d.Connection
 	})
 	return m.changedResult(o.linkedAt[identity])
 }
 
-func (m *model) applyEndSessions(id directory.OrganizationID, p *command.EndSessions) command.Result {
-	once := p.Once != directory.Hash{}
+func (m *model) applyEndSessions(id directory.OrganizationID, e *command.EndSessions) command.Result {
+	once := e.Once != directory.Hash{}
 	if once {
-		m.checkSingleUse(p.Once, p.OnceExpiry)
+		m.checkSingleUse(e.Once, e.OnceExpiry)
 	}
-	rejectIf(p.Connection == "" && p.Subject+p.ProviderSID != "", directory.KindInvalid)
-	rejectIf(p.All == (p.ID != "" || p.User != "" || p.Connection != ""), directory.KindInvalid)
+	rejectIf(e.Connection == "" && e.Subject+e.ProviderSID != "", directory.KindInvalid)
+	rejectIf(e.All == (e.ID != "" || e.User != "" || e.Connection != ""), directory.KindInvalid)
 	matches := func(want, got string) bool { return want == "" || want == got }
 	ended := m.endSessions(func(s directory.Session) bool {
-		return s.Organization == id && matches(string(p.ID), string(s.ID)) && matches(string(p.User), string(s.User)) &&
-			matches(string(p.Connection), string(s.Connection)) && matches(p.Subject, s.Subject) &&
-			matches(p.ProviderSID, s.ProviderSID)
+		return s.Organization == id && matches(string(e.ID), string(s.ID)) && matches(string(e.User), string(s.User)) &&
+			matches(string(e.Connection), string(s.Connection)) && matches(e.Subject, s.Subject) &&
+			matches(e.ProviderSID, s.ProviderSID)
 	})
 	if once {
-		m.transactions[p.Once] = p.OnceExpiry
+		m.transactions[e.Once] = e.OnceExpiry
 	}
 	if !once && ended == 0 {
 		return command.Result{}
@@ -158,16 +158,16 @@ func (m *model) applyEndSessions(id directory.OrganizationID, p *command.EndSess
 	return m.changedResult(m.at)
 }
 
-func (m *model) joinSession(id directory.OrganizationID, p *command.JoinSession) command.Result {
-	m.checkSingleUse(p.Code, p.CodeExpiry)
-	s, ok := m.sessions[p.Session]
+func (m *model) joinSession(id directory.OrganizationID, j *command.JoinSession) command.Result {
+	m.checkSingleUse(j.Code, j.CodeExpiry)
+	s, ok := m.sessions[j.Session]
 	rejectIf(!ok || s.Organization != id || m.isExpired(s), directory.KindUnauthenticated)
-	_, ok = m.applications[p.Application]
+	_, ok = m.applications[j.Application]
 	rejectIf(!ok, directory.KindNotFound)
-	m.transactions[p.Code] = p.CodeExpiry
-	if !slices.Contains(s.Applications, p.Application) {
-		s.Applications = append(slices.Clone(s.Applications), p.Application)
-		m.sessions[p.Session] = s
+	m.transactions[j.Code] = j.CodeExpiry
+	if !slices.Contains(s.Applications, j.Application) {
+		s.Applications = append(slices.Clone(s.Applications), j.Application)
+		m.sessions[j.Session] = s
 	}
 	return m.changedResult(s.Created)
 }
@@ -325,57 +325,57 @@ func sortedHashes(hashes []directory.Hash) []directory.Hash {
 	})
 }
 
-func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, p *command.OpenLocalSession) command.Result {
-	m.checkSingleUse(p.Challenge, p.ChallengeExpiry)
-	_, taken := m.sessions[p.Hash]
+func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, ols *command.OpenLocalSession) command.Result {
+	m.checkSingleUse(ols.Challenge, ols.ChallengeExpiry)
+	_, taken := m.sessions[ols.Hash]
 	rejectIf(taken, directory.KindConflict)
-	root := p.Email != "" && p.Email == o.record.RootEmail
-	glass := !root && slices.Contains(o.record.BreakGlass, p.Email)
-	user := o.users[p.User]
+	root := ols.Email != "" && ols.Email == o.record.RootEmail
+	glass := !root && slices.Contains(o.record.BreakGlass, ols.Email)
+	user := o.users[ols.User]
 	if !root && !glass {
-		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != p.Email, directory.KindForbidden)
+		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != ols.Email, directory.KindForbidden)
 		for _, c := range o.connections {
 			rejectIf(o.record.SignIn.RequireSSO && c.Enabled &&
-				slices.Contains(o.record.Domains, directory.EmailDomain(p.Email)), directory.KindForbidden)
+				slices.Contains(o.record.Domains, directory.EmailDomain(ols.Email)), directory.KindForbidden)
 		}
 	}
-	c := o.credentials[p.Email]
-	code := slices.Index(c.Recovery, p.Recovery)
-	key := modelPasskeyIndex(c, p.Passkey)
-	rejectIf(p.Recovery != directory.Hash{} && code < 0 || p.Passkey != "" && key < 0, directory.KindForbidden)
+	c := o.credentials[ols.Email]
+	code := slices.Index(c.Recovery, ols.Recovery)
+	key := modelPasskeyIndex(c, ols.Passkey)
+	rejectIf(ols.Recovery != directory.Hash{} && code < 0 || ols.Passkey != "" && key < 0, directory.KindForbidden)
 	if root || glass {
 		owner, exists := o.root()
 		rejectIf(exists && !owner.Active, directory.KindForbidden)
-		rejectIf(!exists && o.isIDTaken(p.User), directory.KindConflict)
-		user = m.ensureRootUser(o, owner, p.User)
+		rejectIf(!exists && o.isIDTaken(ols.User), directory.KindConflict)
+		user = m.ensureRootUser(o, owner, ols.User)
 	}
 	if code >= 0 {
 		c.Recovery = slices.Delete(slices.Clone(c.Recovery), code, code+1)
 	}
 	if key >= 0 {
 		c.Passkeys = slices.Clone(c.Passkeys)
-		c.Passkeys[key].SignCount, c.Passkeys[key].LastUsed = p.SignCount, m.at
+		c.Passkeys[key].SignCount, c.Passkeys[key].LastUsed = ols.SignCount, m.at
 	}
 	if code >= 0 || key >= 0 {
 		m.putCredentials(o, c)
 	}
-	m.transactions[p.Challenge] = p.ChallengeExpiry
+	m.transactions[ols.Challenge] = ols.ChallengeExpiry
 	s := directory.Session{
-		ID: p.ID, Hash: p.Hash, Organization: id, User: user.ID, UserNumber: user.Number, Created: m.at,
-		Expires: m.at + directory.Time(p.Lifetime), Kind: directory.SessionLocal,
+		ID: ols.ID, Hash: ols.Hash, Organization: id, User: user.ID, UserNumber: user.Number, Created: m.at,
+		Expires: m.at + directory.Time(ols.Lifetime), Kind: directory.SessionLocal,
 	}
-	m.setSessionDetails(&s, p.SessionDetails)
+	m.setSessionDetails(&s, ols.SessionDetails)
 	if glass {
-		s.Kind, s.Email, s.Idle, s.Expires = directory.SessionBreakGlass, p.Email, 0, min(s.Expires, m.at+3600_000_000)
-		m.queueMessage(directory.Message{Kind: directory.MessageBreakGlass, Organization: id, Subject: p.Email})
+		s.Kind, s.Email, s.Idle, s.Expires = directory.SessionBreakGlass, ols.Email, 0, min(s.Expires, m.at+3600_000_000)
+		m.queueMessage(directory.Message{Kind: directory.MessageBreakGlass, Organization: id, Subject: ols.Email})
 	}
 	if m.level < 2 {
 		s.Seq = 0
 	}
-	m.sessions[p.Hash] = s
+	m.sessions[ols.Hash] = s
 	address := ""
 	if root || glass {
-		address = p.Email
+		address = ols.Email
 	}
 	m.recordSignIn(o, s, address, false)
 	return m.changedResult(m.at)

@@ -28,13 +28,13 @@ func (m *model) recordSignIn(o *modelOrg, s directory.Session, email string, lin
 	})
 }
 
-func (m *model) recordRefusals(o *modelOrg, p *command.RecordRefusals) command.Result {
-	for _, row := range p.Rows {
+func (m *model) recordRefusals(o *modelOrg, r *command.RecordRefusals) command.Result {
+	for _, row := range r.Rows {
 		rejectIf(row.Reason == "" || row.Method < directory.SignInProvider || row.Method > directory.SignInBreakGlass,
 			directory.KindInvalid)
 	}
 	result := command.Result{}
-	for i, row := range p.Rows {
+	for i, row := range r.Rows {
 		if row.User != "" && o.isUnknownUser(row.User) {
 			continue
 		}
@@ -91,29 +91,29 @@ func (o *modelOrg) compareSignIns(d *state.Organization) error {
 	return nil
 }
 
-func (w *generator) recordRefusals(org directory.OrganizationID) *command.RecordRefusals {
-	p := new(command.RecordRefusals)
-	for range w.IntN(4) {
+func (gen *generator) recordRefusals(org directory.OrganizationID) *command.RecordRefusals {
+	r := new(command.RecordRefusals)
+	for range gen.IntN(4) {
 		row := directory.SignIn{
-			At: w.now + directory.Time(w.IntN(4_000_000)) - 3_000_000, Method: directory.SignInMethod(1 + w.IntN(3)),
-			Reason:    w.name("reason", 3),
-			Reference: w.name("REF", 9), More: w.IntN(3),
-			Connection: directory.ConnectionID(w.name(string(org)+"-connection", 2)),
-			Agent:      "Firefox", Address: w.name("192.0.2.", 9),
+			At: gen.now + directory.Time(gen.IntN(4_000_000)) - 3_000_000, Method: directory.SignInMethod(1 + gen.IntN(3)),
+			Reason:    gen.name("reason", 3),
+			Reference: gen.name("REF", 9), More: gen.IntN(3),
+			Connection: directory.ConnectionID(gen.name(string(org)+"-connection", 2)),
+			Agent:      "Firefox", Address: gen.name("192.0.2.", 9),
 		}
-		switch w.IntN(12) {
+		switch gen.IntN(12) {
 		case 0, 1, 2, 3:
-			row.User = w.resource()
+			row.User = gen.resource()
 		case 4, 5, 6:
-			row.Email = w.address(org)
+			row.Email = gen.address(org)
 		case 7:
-			row.At = w.now - 2*24*3600*1_000_000
+			row.At = gen.now - 2*24*3600*1_000_000
 		case 8:
-			row.Method = directory.SignInMethod(w.IntN(7))
+			row.Method = directory.SignInMethod(gen.IntN(7))
 		case 9:
 			row.Reason = ""
 		}
-		p.Rows = append(p.Rows, row)
+		r.Rows = append(r.Rows, row)
 	}
-	return p
+	return r
 }

@@ -78,11 +78,11 @@ func newModel() *model {
 func TestModel(t *testing.T) {
 	for seed := range uint64(10) {
 		f := newFSM(t)
-		w := newGenerator(100 + seed)
+		gen := newGenerator(100 + seed)
 		m := newModel()
-		w.without = notModeled
+		gen.without = notModeled
 		for i := range 300 {
-			data, commands := w.entry(f.View())
+			data, commands := gen.entry(f.View())
 			results := apply(t, f, uint64(i+1), data)
 			entry, _ := command.DecodeEntry(data)
 			m.begin(entry.At)
@@ -256,13 +256,13 @@ func (m *model) putOrganization(id directory.OrganizationID, f *command.Organiza
 }
 
 func (m *model) applyConnectionCommand(id directory.OrganizationID, o *modelOrg, payload command.Payload) command.Result {
-	if p, ok := payload.(*command.DeleteConnection); ok {
-		connection, ok := o.connections[p.ID]
+	if c, ok := payload.(*command.DeleteConnection); ok {
+		connection, ok := o.connections[c.ID]
 		rejectIf(!ok, directory.KindNotFound)
-		m.notifyOwner(id, p.ID)
-		delete(o.connections, p.ID)
-		maps.DeleteFunc(o.links, func(i modelIdentity, _ directory.ResourceID) bool { return i.connection == p.ID })
-		m.endSessions(func(s directory.Session) bool { return s.Connection == p.ID })
+		m.notifyOwner(id, c.ID)
+		delete(o.connections, c.ID)
+		maps.DeleteFunc(o.links, func(i modelIdentity, _ directory.ResourceID) bool { return i.connection == c.ID })
+		m.endSessions(func(s directory.Session) bool { return s.Connection == c.ID })
 		return m.changedResult(connection.Created)
 	}
 	p := payload.(*command.PutConnection)
@@ -300,18 +300,18 @@ func (m *model) applyUserCommand(id directory.OrganizationID, o *modelOrg, paylo
 		rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != u.Version, directory.KindStale)
 		return m.putUser(id, o, u, &p.UserFields)
 	}
-	p := payload.(*command.DeleteUser)
-	u, ok := o.users[p.ID]
+	d := payload.(*command.DeleteUser)
+	u, ok := o.users[d.ID]
 	rejectIf(!ok, directory.KindNotFound)
-	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != u.Version, directory.KindStale)
+	rejectIf(d.ExpectVersion != 0 && d.ExpectVersion != u.Version, directory.KindStale)
 	rejectIf(u.Source == directory.SourceRoot && m.level >= 2, directory.KindForbidden)
-	if !p.Erase {
+	if !d.Erase {
 		m.retainDeleted(o, u)
 	}
-	m.removeFromGroups(o, p.ID)
-	delete(o.users, p.ID)
-	maps.DeleteFunc(o.links, func(_ modelIdentity, user directory.ResourceID) bool { return user == p.ID })
-	m.endSessions(func(s directory.Session) bool { return s.Organization == id && s.User == p.ID })
+	m.removeFromGroups(o, d.ID)
+	delete(o.users, d.ID)
+	maps.DeleteFunc(o.links, func(_ modelIdentity, user directory.ResourceID) bool { return user == d.ID })
+	m.endSessions(func(s directory.Session) bool { return s.Organization == id && s.User == d.ID })
 	return m.changedResult(u.Created)
 }
 
@@ -381,13 +381,13 @@ func (m *model) applyGroupCommand(o *modelOrg, payload command.Payload) command.
 	case *command.UpdateGroup:
 		return m.updateGroup(o, p)
 	}
-	p := payload.(*command.DeleteGroup)
-	g, ok := o.groups[p.ID]
+	d := payload.(*command.DeleteGroup)
+	g, ok := o.groups[d.ID]
 	rejectIf(!ok, directory.KindNotFound)
-	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != g.Version, directory.KindStale)
-	m.removeFromGroups(o, p.ID)
-	delete(o.groups, p.ID)
-	maps.DeleteFunc(o.members, func(pair modelMember, _ bool) bool { return pair.group == p.ID })
+	rejectIf(d.ExpectVersion != 0 && d.ExpectVersion != g.Version, directory.KindStale)
+	m.removeFromGroups(o, d.ID)
+	delete(o.groups, d.ID)
+	maps.DeleteFunc(o.members, func(pair modelMember, _ bool) bool { return pair.group == d.ID })
 	return m.changedResult(g.Created)
 }
 
@@ -399,38 +399,38 @@ func (m *model) checkGroupNameUnused(o *modelOrg, id directory.ResourceID, f *co
 	}
 }
 
-func (m *model) updateGroup(o *modelOrg, p *command.UpdateGroup) command.Result {
-	rejectIf(p.Mode > command.MembersReplace, directory.KindInvalid)
-	old, ok := o.groups[p.ID]
+func (m *model) updateGroup(o *modelOrg, g *command.UpdateGroup) command.Result {
+	rejectIf(g.Mode > command.MembersReplace, directory.KindInvalid)
+	old, ok := o.groups[g.ID]
 	rejectIf(!ok, directory.KindNotFound)
-	rejectIf(p.ExpectVersion != 0 && p.ExpectVersion != old.Version, directory.KindStale)
+	rejectIf(g.ExpectVersion != 0 && g.ExpectVersion != old.Version, directory.KindStale)
 	next := old
-	if p.Fields != nil {
-		m.checkGroupNameUnused(o, p.ID, p.Fields)
-		next.DisplayName = p.Fields.DisplayName
-		next.DisplayNameKey = p.Fields.DisplayNameKey
-		next.ExternalID = p.Fields.ExternalID
-		next.Attributes = p.Fields.Attributes
+	if g.Fields != nil {
+		m.checkGroupNameUnused(o, g.ID, g.Fields)
+		next.DisplayName = g.Fields.DisplayName
+		next.DisplayNameKey = g.Fields.DisplayNameKey
+		next.ExternalID = g.Fields.ExternalID
+		next.Attributes = g.Fields.Attributes
 	}
-	for _, id := range p.Add {
+	for _, id := range g.Add {
 		rejectIf(!o.has(id), directory.KindInvalid)
 	}
-	add, remove := o.stagedIDs(p.Staged)
-	add, remove = append(add, p.Add...), append(remove, p.Remove...)
-	rejectIf(slices.Contains(add, p.ID), directory.KindInvalid)
-	delete(o.staged, p.Staged)
+	add, remove := o.stagedIDs(g.Staged)
+	add, remove = append(add, g.Add...), append(remove, g.Remove...)
+	rejectIf(slices.Contains(add, g.ID), directory.KindInvalid)
+	delete(o.staged, g.Staged)
 	members := maps.Clone(o.members)
-	if p.Mode == command.MembersReplace {
-		maps.DeleteFunc(members, func(pair modelMember, _ bool) bool { return pair.group == p.ID })
+	if g.Mode == command.MembersReplace {
+		maps.DeleteFunc(members, func(pair modelMember, _ bool) bool { return pair.group == g.ID })
 	}
-	if p.Mode == command.MembersDelta {
+	if g.Mode == command.MembersDelta {
 		for _, id := range remove {
-			delete(members, modelMember{p.ID, id})
+			delete(members, modelMember{g.ID, id})
 		}
 	}
-	if p.Mode != command.MembersKeep {
+	if g.Mode != command.MembersKeep {
 		for _, id := range add {
-			members[modelMember{p.ID, id}] = true
+			members[modelMember{g.ID, id}] = true
 		}
 	}
 	if next == old && maps.Equal(members, o.members) {
@@ -438,48 +438,48 @@ func (m *model) updateGroup(o *modelOrg, p *command.UpdateGroup) command.Result 
 	}
 	o.members = members
 	next.Modified, next.Version = m.at, m.seq
-	o.groups[p.ID] = next
+	o.groups[g.ID] = next
 	return m.changedResult(old.Created)
 }
 
-func (m *model) openSession(id directory.OrganizationID, o *modelOrg, p *command.OpenSession) command.Result {
-	_, used := m.transactions[p.Transaction]
+func (m *model) openSession(id directory.OrganizationID, o *modelOrg, os *command.OpenSession) command.Result {
+	_, used := m.transactions[os.Transaction]
 	rejectIf(used, directory.KindReplayed)
-	rejectIf(p.TransactionExpiry < m.at, directory.KindUnauthenticated)
-	_, taken := m.sessions[p.Hash]
+	rejectIf(os.TransactionExpiry < m.at, directory.KindUnauthenticated)
+	_, taken := m.sessions[os.Hash]
 	rejectIf(taken, directory.KindConflict)
-	connection := o.connections[p.Connection]
-	rejectIf(!connection.Enabled || connection.Version != p.ConnectionVersion, directory.KindForbidden)
-	user := o.users[p.User]
+	connection := o.connections[os.Connection]
+	rejectIf(!connection.Enabled || connection.Version != os.ConnectionVersion, directory.KindForbidden)
+	user := o.users[os.User]
 	rejectIf(!user.Active || user.Source == directory.SourceRoot, directory.KindForbidden)
-	identity := modelIdentity{p.Connection, p.Issuer, p.Subject}
+	identity := modelIdentity{os.Connection, os.Issuer, os.Subject}
 	holder, linked := o.links[identity]
-	rejectIf(linked && holder != p.User, directory.KindConflict)
+	rejectIf(linked && holder != os.User, directory.KindConflict)
 	for other, linkedUser := range o.links {
-		rejectIf(!linked && linkedUser == p.User && other.connection == p.Connection, directory.KindConflict)
+		rejectIf(!linked && linkedUser == os.User && other.connection == os.Connection, directory.KindConflict)
 	}
 	if !linked {
-		o.links[identity], o.linkedAt[identity] = p.User, m.at
+		o.links[identity], o.linkedAt[identity] = os.User, m.at
 	}
-	m.transactions[p.Transaction] = p.TransactionExpiry
-	if m.pinned = m.level >= 2 && p.Algorithm != "" && p.Algorithm != connection.Algorithm; m.pinned {
+	m.transactions[os.Transaction] = os.TransactionExpiry
+	if m.pinned = m.level >= 2 && os.Algorithm != "" && os.Algorithm != connection.Algorithm; m.pinned {
 		if connection.Algorithm != "" {
 			m.notifyOwner(id, connection.ID)
 		}
-		m.pinAlgorithm(o, connection, p.Algorithm)
+		m.pinAlgorithm(o, connection, os.Algorithm)
 	}
 	s := directory.Session{
-		ID: p.ID, Hash: p.Hash, Organization: id, User: p.User, UserNumber: user.Number, Connection: p.Connection,
-		Created: m.at, Expires: m.at + directory.Time(p.Lifetime),
+		ID: os.ID, Hash: os.Hash, Organization: id, User: os.User, UserNumber: user.Number, Connection: os.Connection,
+		Created: m.at, Expires: m.at + directory.Time(os.Lifetime),
 	}
 	if m.level >= 2 {
-		m.setSessionDetails(&s, p.SessionDetails)
-		s.Subject = p.Subject
-		s.ProviderSID = p.ProviderSID
-		s.Context = p.Context
-		s.Authed = p.Authed
+		m.setSessionDetails(&s, os.SessionDetails)
+		s.Subject = os.Subject
+		s.ProviderSID = os.ProviderSID
+		s.Context = os.Context
+		s.AuthTime = os.AuthTime
 	}
-	m.sessions[p.Hash] = s
+	m.sessions[os.Hash] = s
 	m.recordSignIn(o, s, "", !linked)
 	return m.changedResult(m.at)
 }

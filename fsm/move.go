@@ -38,29 +38,29 @@ func (tx *txn) checkNotMoving(kind command.Kind) *directory.Error {
 	return nil
 }
 
-func stepMove(tx *txn, o *state.Organization, p *command.StepMove) (command.Result, *directory.Error) {
+func stepMove(tx *txn, o *state.Organization, m *command.StepMove) (command.Result, *directory.Error) {
 	old := tx.state.Move(tx.organizationID)
-	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(m.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	event, ok := moveSteps[[2]directory.MoveState{old.State, p.To}]
+	event, ok := moveSteps[[2]directory.MoveState{old.State, m.To}]
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
-			"cannot change the state of the move from %s to %s", old.State, p.To)
+			"cannot change the state of the move from %s to %s", old.State, m.To)
 	}
-	next := &directory.Move{Organization: tx.organizationID, State: p.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
-	switch p.To {
+	next := &directory.Move{Organization: tx.organizationID, State: m.To, Other: old.Other, Modified: tx.now, Version: tx.seq}
+	switch m.To {
 	case directory.MoveNone:
 		state.Moves.Delete(tx.state, old)
 	case directory.MoveRequested:
-		next.Other = p.Destination
+		next.Other = m.Destination
 		state.Moves.Put(tx.state, next)
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageMove, Subject: next.Other.Region.Name})
 	case directory.MoveFrozen:
 		next.Frozen = tx.seq
 		state.Moves.Put(tx.state, next)
 	case directory.MoveLeft:
-		next.Frozen, next.Slug, next.NewSlug, next.Domains = old.Frozen, o.Record().Slug, p.Slug, o.Record().Domains
+		next.Frozen, next.Slug, next.NewSlug, next.Domains = old.Frozen, o.Record().Slug, m.Slug, o.Record().Domains
 		next.ReferenceID = o.Record().ReferenceID
 		for connection := range o.Connections() {
 			next.Connections = append(next.Connections, connection.ID)
@@ -70,25 +70,25 @@ func stepMove(tx *txn, o *state.Organization, p *command.StepMove) (command.Resu
 		state.Moves.Put(tx.state, next)
 	}
 	tx.auditTransfer(event, o, &next.Other)
-	if old.State == directory.MoveRequested && p.To == directory.MoveConsented {
+	if old.State == directory.MoveRequested && m.To == directory.MoveConsented {
 		tx.auditKeyCreator()
 	}
 	return tx.changedResult(tx.now), nil
 }
 
-func noteArchive(tx *txn, o *state.Organization, p *command.NoteArchive) (command.Result, *directory.Error) {
+func noteArchive(tx *txn, o *state.Organization, a *command.NoteArchive) (command.Result, *directory.Error) {
 	event := "archive.copied"
-	if !p.Copy {
+	if !a.Copy {
 		event = "archive.taken"
 		move := tx.state.Move(tx.organizationID)
 		if refusal := move.CheckConsent(); refusal != nil {
 			return command.Result{}, refusal
 		}
-		if move.Other != p.For {
+		if move.Other != a.Destination {
 			return command.Result{}, directory.Errorf(directory.KindStale, "", "the destination of the move has changed")
 		}
 	}
-	tx.auditTransfer(event, o, &p.For)
+	tx.auditTransfer(event, o, &a.Destination)
 	return tx.changedResult(tx.now), nil
 }
 

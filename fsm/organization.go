@@ -10,38 +10,38 @@ import (
 	"domicile/fsm/state"
 )
 
-func createOrganization(tx *txn, p *command.CreateOrganization) (command.Result, *directory.Error) {
+func createOrganization(tx *txn, o *command.CreateOrganization) (command.Result, *directory.Error) {
 	if refusal := tx.checkOrganizationAbsent(); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := checkOrganizationUnique(tx, &p.OrganizationFields); refusal != nil {
+	if refusal := checkOrganizationUnique(tx, &o.OrganizationFields); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := validateOrganizationFields(&p.OrganizationFields, nil); refusal != nil {
+	if refusal := validateOrganizationFields(&o.OrganizationFields, nil); refusal != nil {
 		return command.Result{}, refusal
 	}
-	org := newOrganizationRecord(tx, &p.OrganizationFields, tx.now)
+	org := newOrganizationRecord(tx, &o.OrganizationFields, tx.now)
 	writeOrganization(tx, new(directory.Organization), org)
-	tx.audit(eventCreated, p.Slug, p.Name, auditDiff(tx, nil, org, organizationValues)...)
+	tx.audit(eventCreated, o.Slug, o.Name, auditDiff(tx, nil, org, organizationValues)...)
 	return tx.changedResult(tx.now), nil
 }
 
-func updateOrganization(tx *txn, o *state.Organization, p *command.UpdateOrganization) (command.Result, *directory.Error) {
+func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganization) (command.Result, *directory.Error) {
 	old := o.Record()
-	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(u.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := checkOrganizationUnique(tx, &p.OrganizationFields); refusal != nil {
+	if refusal := checkOrganizationUnique(tx, &u.OrganizationFields); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := validateOrganizationFields(&p.OrganizationFields, old.BreakGlass); refusal != nil {
+	if refusal := validateOrganizationFields(&u.OrganizationFields, old.BreakGlass); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.SCIM != old.SCIM && !old.SCIM.CanTransitionTo(p.SCIM) {
+	if u.SCIM != old.SCIM && !old.SCIM.CanTransitionTo(u.SCIM) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "scim",
-			"cannot change the SCIM state from %s to %s", old.SCIM, p.SCIM)
+			"cannot change the SCIM state from %s to %s", old.SCIM, u.SCIM)
 	}
-	next := newOrganizationRecord(tx, &p.OrganizationFields, old.Created)
+	next := newOrganizationRecord(tx, &u.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
 	if next.SCIM != old.SCIM && tx.state.Level() >= command.FourthLevel {
 		next.SCIMSince, next.SCIMNote = tx.now, ""
@@ -68,16 +68,16 @@ func updateOrganization(tx *txn, o *state.Organization, p *command.UpdateOrganiz
 		event = "organization.resumed"
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSuspended, Detail: directory.DetailResumed})
 	}
-	tx.audit(event, p.Slug, strings.Join(changed, ", "), auditDiff(tx, old, next, organizationValues)...)
+	tx.audit(event, u.Slug, strings.Join(changed, ", "), auditDiff(tx, old, next, organizationValues)...)
 	return tx.changedResult(old.Created), nil
 }
 
-func deleteOrganization(tx *txn, o *state.Organization, p *command.DeleteOrganization) (command.Result, *directory.Error) {
-	if refusal := tx.checkCopyComplete(p); refusal != nil {
+func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganization) (command.Result, *directory.Error) {
+	if refusal := tx.checkCopyComplete(d); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if tx.state.Level() >= command.SeventhLevel {
-		tx.state.PutTombstone(o, p.Copy, p.Frozen)
+		tx.state.PutTombstone(o, d.Copy, d.Frozen)
 	}
 	state.Freezes.Delete(tx.state, &directory.Freeze{Organization: tx.organizationID})
 	tx.state.DeleteOrganization(o)

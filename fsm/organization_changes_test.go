@@ -10,7 +10,7 @@ import (
 
 // Every field must be reported when it changes, under the name that released audit rows use. The test fails if a field
 // has no audit tag.
-func TestOrganizationChanges_haveEveryField(t *testing.T) {
+func TestOrganizationChanges_coversEveryField(t *testing.T) {
 	org := new(directory.Organization)
 	var change func(fields reflect.Value)
 	change = func(fields reflect.Value) {

@@ -66,10 +66,10 @@ func TestRollBack_leavesNoTrace(t *testing.T) {
 	for seed := range uint64(3) {
 		plain := newFSM(t)
 		disturbed := newFSM(t)
-		w := newGenerator(seed)
-		w.level = command.MaxLevel
+		gen := newGenerator(seed)
+		gen.level = command.MaxLevel
 		for i := range 300 {
-			data, commands := w.entry(plain.View())
+			data, commands := gen.entry(plain.View())
 			for _, c := range commands {
 				checkpoint := disturbed.state.Publish()
 				handlers[c.Payload.Kind()](newTxn(disturbed.state, &c), c.Payload)

@@ -38,7 +38,7 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
 	}
 	cached.Fetched = at
-	cached.TTL = p.Life
+	cached.TTL = p.TTL
 	next.Version = tx.seq
 	state.Providers.Put(tx.state, &next)
 	return tx.changedResult(0), nil
@@ -54,7 +54,7 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	case len(p.Text) > directory.MaxProviderDocument:
 		return directory.Errorf(directory.KindTooLarge, "", "an identity provider document must be at most %d bytes",
 			directory.MaxProviderDocument)
-	case p.Life < 0 || p.Life > directory.MaxProviderTTL:
+	case p.TTL < 0 || p.TTL > directory.MaxProviderTTL:
 		return directory.Errorf(directory.KindInvalid, "life",
 			"an identity provider document can be cached for at most one day")
 	case len(p.Moves) > directory.MaxProviderMoves:

@@ -65,7 +65,7 @@ func TestPutProvider(t *testing.T) {
 	}
 	l.now += anHour
 	short := l.putProviderCommand(metadata, "", l.now)
-	short.Life = 4 * aMinute
+	short.TTL = 4 * aMinute
 	l.do("", short)
 	l.now += 2 * aMinute
 	l.do("", l.putProviderCommand(metadata, "", l.now))
@@ -104,8 +104,8 @@ func TestPutProvider_rejectsInvalidCommands(t *testing.T) {
 			func(p *command.PutProvider) { p.Text = string(make([]byte, directory.MaxProviderDocument+1)) },
 			directory.KindTooLarge,
 		},
-		"lifetime too long": {func(p *command.PutProvider) { p.Life = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
-		"negative lifetime": {func(p *command.PutProvider) { p.Life = -1 }, directory.KindInvalid},
+		"lifetime too long": {func(p *command.PutProvider) { p.TTL = directory.MaxProviderTTL + 1 }, directory.KindInvalid},
+		"negative lifetime": {func(p *command.PutProvider) { p.TTL = -1 }, directory.KindInvalid},
 		"many moves": {
 			func(p *command.PutProvider) { p.Moves = make([]directory.ProviderMove, 11) }, directory.KindTooLarge,
 		},
@@ -165,7 +165,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 }
 
 // At the limit, issuers that no connection uses are evicted. If all issuers are in use, a new one is rejected.
-func TestPutProvider_bounded(t *testing.T) {
+func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0).raiseToLevel2()
 	put := func(issuer string) *command.PutProvider {
 		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch}

@@ -8,102 +8,102 @@ import (
 )
 
 // accessCommand returns a random command that changes roles, teams, grants or group mappings.
-func (w *generator) accessCommand(org directory.OrganizationID) command.Payload {
-	switch n := w.IntN(40); {
+func (gen *generator) accessCommand(org directory.OrganizationID) command.Payload {
+	switch n := gen.IntN(40); {
 	case n < 4:
-		p := &command.PutRole{ID: w.role(), RoleFields: directory.RoleFields{Name: w.name("Role ", 3)}}
-		if role, ok := w.view.Role(p.ID); ok {
-			p.ExpectVersion = w.expectedVersion(role.Version)
+		p := &command.PutRole{ID: gen.role(), RoleFields: directory.RoleFields{Name: gen.name("Role ", 3)}}
+		if role, ok := gen.view.Role(p.ID); ok {
+			p.ExpectVersion = gen.expectedVersion(role.Version)
 		}
 		return p
 	case n < 5:
-		return &command.DeleteRole{ID: w.role()}
+		return &command.DeleteRole{ID: gen.role()}
 	case n < 11:
-		return w.putTeam(org)
+		return gen.putTeam(org)
 	case n < 13:
-		return &command.DeleteTeam{ID: w.team(org)}
+		return &command.DeleteTeam{ID: gen.team(org)}
 	case n < 18:
-		return w.invite(org)
+		return gen.invite(org)
 	case n < 32:
-		p := new(command.ChangeGrants)
-		for range max(0, w.IntN(4)-1) {
-			p.Drop = append(p.Drop, w.grant(org))
+		g := new(command.ChangeGrants)
+		for range max(0, gen.IntN(4)-1) {
+			g.Drop = append(g.Drop, gen.grant(org))
 		}
-		for range 1 + w.IntN(2) {
-			p.Put = append(p.Put, w.grant(org))
+		for range 1 + gen.IntN(2) {
+			g.Put = append(g.Put, gen.grant(org))
 		}
-		return p
+		return g
 	case n < 37:
-		return w.putAccess(org)
+		return gen.putAccess(org)
 	default:
-		return w.restoreLoss(org)
+		return gen.restoreLoss(org)
 	}
 }
 
 // restoreLoss returns a command that restores part of a recent loss, or that ends such a restoration.
-func (w *generator) restoreLoss(org directory.OrganizationID) command.Payload {
-	p := new(command.RestoreLoss)
-	o, ok := w.view.Organization(org)
+func (gen *generator) restoreLoss(org directory.OrganizationID) command.Payload {
+	r := new(command.RestoreLoss)
+	o, ok := gen.view.Organization(org)
 	if !ok {
-		return p
+		return r
 	}
 	for loss := range o.Losses() {
-		if p.Loss = loss.Seq; w.IntN(2) == 0 {
+		if r.Loss = loss.Seq; gen.IntN(2) == 0 {
 			break
 		}
 	}
 	for user := range o.AllUsers() {
-		if len(p.Users) < directory.MaxLossBatch && w.IntN(4) > 0 {
-			p.Users = append(p.Users, user.ID)
+		if len(r.Users) < directory.MaxLossBatch && gen.IntN(4) > 0 {
+			r.Users = append(r.Users, user.ID)
 		}
 	}
-	switch w.IntN(4) {
+	switch gen.IntN(4) {
 	case 0:
-		return &command.EndRestored{Loss: p.Loss, Users: p.Users}
+		return &command.EndRestored{Loss: r.Loss, Users: r.Users}
 	case 1:
-		p.Part.Until = w.now - directory.Time(w.IntN(60_000_000))
+		r.Selector.Until = gen.now - directory.Time(gen.IntN(60_000_000))
 	case 2:
 		for group := range o.AllGroups() {
-			p.Part.Groups = append(p.Part.Groups, group.Number)
+			r.Selector.Groups = append(r.Selector.Groups, group.Number)
 			break
 		}
 	}
-	return p
+	return r
 }
 
 // invite returns a command that creates or resends an invitation, which may expire before it is accepted.
-func (w *generator) invite(org directory.OrganizationID) command.Payload {
-	if o, ok := w.view.Organization(org); ok && w.IntN(3) == 0 {
+func (gen *generator) invite(org directory.OrganizationID) command.Payload {
+	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) == 0 {
 		for user := range o.Users(directory.SourceInvited, 0) {
 			if _, open := o.Invitation(user.ID); open {
-				return &command.SendInvitation{ID: user.ID, Expires: w.now + directory.Time(w.IntN(60_000_000))}
+				return &command.SendInvitation{ID: user.ID, Expires: gen.now + directory.Time(gen.IntN(60_000_000))}
 			}
 		}
 	}
-	p := &command.CreateUser{ID: w.resource(), Source: directory.SourceInvited, UserFields: w.userFields()}
-	p.Confirmed = w.IntN(2) == 0
-	if grant := w.grant(org); w.IntN(2) == 0 {
+	c := &command.CreateUser{ID: gen.resource(), Source: directory.SourceInvited, UserFields: gen.userFields()}
+	c.Confirmed = gen.IntN(2) == 0
+	if grant := gen.grant(org); gen.IntN(2) == 0 {
 		grant.Override = false
-		p.Grants = append(p.Grants, grant)
+		c.Grants = append(c.Grants, grant)
 	}
-	if w.IntN(3) > 0 {
-		p.Expires = w.now + directory.Time(w.IntN(60_000_000))
+	if gen.IntN(3) > 0 {
+		c.Expires = gen.now + directory.Time(gen.IntN(60_000_000))
 	}
-	return p
+	return c
 }
 
 // role returns the ID of a custom role, or sometimes the built-in administrator role.
-func (w *generator) role() directory.RoleID {
-	if w.IntN(4) == 0 {
+func (gen *generator) role() directory.RoleID {
+	if gen.IntN(4) == 0 {
 		return directory.RoleAdministrator
 	}
-	return directory.RoleID(w.name("role", 3))
+	return directory.RoleID(gen.name("role", 3))
 }
 
 // team returns the ID of a stored team or of a group's automatic team, or sometimes an unknown ID.
-func (w *generator) team(org directory.OrganizationID) directory.TeamID {
-	ids := []directory.TeamID{directory.TeamID(w.name("team", 4))}
-	if o, ok := w.view.Organization(org); ok {
+func (gen *generator) team(org directory.OrganizationID) directory.TeamID {
+	ids := []directory.TeamID{directory.TeamID(gen.name("team", 4))}
+	if o, ok := gen.view.Organization(org); ok {
 		for team := range o.StoredTeamsFromName("") {
 			ids = append(ids, team.ID)
 		}
@@ -111,15 +111,15 @@ func (w *generator) team(org directory.OrganizationID) directory.TeamID {
 			ids = append(ids, directory.AutomaticTeam(org, group.Origin()))
 		}
 	}
-	return ids[w.IntN(len(ids))]
+	return ids[gen.IntN(len(ids))]
 }
 
-func (w *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
-	p := &command.PutTeam{ID: directory.TeamID(w.name("team", 4)), TeamFields: directory.TeamFields{Name: w.name("Group", 8)}}
-	if o, ok := w.view.Organization(org); ok && w.IntN(2) == 0 {
-		p.ID = w.team(org)
+func (gen *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
+	p := &command.PutTeam{ID: directory.TeamID(gen.name("team", 4)), TeamFields: directory.TeamFields{Name: gen.name("Group", 8)}}
+	if o, ok := gen.view.Organization(org); ok && gen.IntN(2) == 0 {
+		p.ID = gen.team(org)
 		if team, ok := o.StoredTeam(p.ID); ok {
-			p.ExpectVersion = w.expectedVersion(team.Version)
+			p.ExpectVersion = gen.expectedVersion(team.Version)
 		}
 	}
 	p.NameKey = directory.Fold(p.Name)
@@ -127,30 +127,30 @@ func (w *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
 }
 
 // grant returns a grant that is usually valid. It favors a few users, so that their grants get replaced and overridden.
-func (w *generator) grant(org directory.OrganizationID) command.Grant {
-	g := command.Grant{User: w.resource(), Role: w.role()}
-	if o, ok := w.view.Organization(org); ok && w.IntN(20) > 0 {
+func (gen *generator) grant(org directory.OrganizationID) command.Grant {
+	g := command.Grant{User: gen.resource(), Role: gen.role()}
+	if o, ok := gen.view.Organization(org); ok && gen.IntN(20) > 0 {
 		for user := range o.AllUsers() {
-			if g.User = user.ID; w.IntN(4) == 0 {
+			if g.User = user.ID; gen.IntN(4) == 0 {
 				break
 			}
 		}
 	}
-	if w.IntN(4) > 0 {
-		g.Team, g.Role, g.Override = w.team(org), directory.RoleMember, w.IntN(2) == 0
-		if w.IntN(2) == 0 {
+	if gen.IntN(4) > 0 {
+		g.Team, g.Role, g.Override = gen.team(org), directory.RoleMember, gen.IntN(2) == 0
+		if gen.IntN(2) == 0 {
 			g.Role = directory.RoleAdministrator
 		}
 	}
-	if w.IntN(3) == 0 {
-		g.Expires = w.now + directory.Time(w.IntN(60_000_000)) - 1_000_000
+	if gen.IntN(3) == 0 {
+		g.Expires = gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000
 	}
 	return g
 }
 
-func (w *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
+func (gen *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
 	p := new(command.PutAccess)
-	o, ok := w.view.Organization(org)
+	o, ok := gen.view.Organization(org)
 	if !ok {
 		return p
 	}
@@ -158,25 +158,25 @@ func (w *generator) putAccess(org directory.OrganizationID) *command.PutAccess {
 	groups := slices.Collect(o.AllGroups())
 	p.ExpectVersion, p.Settings = current.Version, *current
 	s := &p.Settings
-	s.Waiting, s.OwnerByGroup = w.IntN(8) == 0, true
-	if w.IntN(3) == 0 {
-		s.Mode = directory.AccessMode(w.IntN(2))
+	s.Waiting, s.OwnerByGroup = gen.IntN(8) == 0, true
+	if gen.IntN(3) == 0 {
+		s.Mode = directory.AccessMode(gen.IntN(2))
 	}
-	if w.IntN(3) == 0 {
-		s.Auto.Filter = [][]string{nil, {"group1", "group2"}, {"group*"}, {"*3", "group4"}}[w.IntN(4)]
+	if gen.IntN(3) == 0 {
+		s.Auto.Filter = [][]string{nil, {"group1", "group2"}, {"group*"}, {"*3", "group4"}}[gen.IntN(4)]
 	}
-	if w.IntN(3) == 0 {
+	if gen.IntN(3) == 0 {
 		s.Auto.Roles, s.Manual.Teams = nil, nil
 	}
 	if len(groups) > 0 {
-		origin := groups[w.IntN(len(groups))].Origin()
-		s.Auto.Roles = append(slices.Clip(s.Auto.Roles), directory.GroupRole{Group: origin, Role: w.role()})
+		origin := groups[gen.IntN(len(groups))].Origin()
+		s.Auto.Roles = append(slices.Clip(s.Auto.Roles), directory.GroupRole{Group: origin, Role: gen.role()})
 		s.Manual.Teams = append(slices.Clip(s.Manual.Teams), directory.GroupTeam{
-			Group: origin, Team: w.team(org), Role: directory.RoleMember,
+			Group: origin, Team: gen.team(org), Role: directory.RoleMember,
 		})
 	}
-	if w.IntN(10) == 0 {
-		p.Convert = w.resources(org)
+	if gen.IntN(10) == 0 {
+		p.Convert = gen.resources(org)
 	}
 	return p
 }

@@ -8,111 +8,111 @@ import (
 
 // connectionCommand returns a random command for connection requests, domains, applications, signing keys or identity
 // providers.
-func (w *generator) connectionCommand(org directory.OrganizationID) command.Payload {
-	switch n := w.IntN(40); {
+func (gen *generator) connectionCommand(org directory.OrganizationID) command.Payload {
+	switch n := gen.IntN(40); {
 	case n < 6:
-		return w.putConnectionRequest(org)
+		return gen.putConnectionRequest(org)
 	case n < 19:
-		return w.stepConnectionRequest(org)
+		return gen.stepConnectionRequest(org)
 	case n < 20:
-		return &command.DeleteConnectionRequest{ID: w.request()}
+		return &command.DeleteConnectionRequest{ID: gen.request()}
 	case n < 24:
-		return &command.PutDomain{Name: w.domain(), Challenge: w.name("challenge", 3)}
+		return &command.PutDomain{Name: gen.domain(), Challenge: gen.name("challenge", 3)}
 	case n < 31:
-		return w.checkDomain(org)
+		return gen.checkDomain(org)
 	case n < 32:
-		return &command.DeleteDomain{Name: w.domain()}
+		return &command.DeleteDomain{Name: gen.domain()}
 	case n < 35:
-		return w.putApplication()
+		return gen.putApplication()
 	case n < 36:
-		return &command.DeleteApplication{ID: w.application()}
+		return &command.DeleteApplication{ID: gen.application()}
 	case n < 38:
-		return w.putSigningKey()
+		return gen.putSigningKey()
 	default:
-		return w.putProvider()
+		return gen.putProvider()
 	}
 }
 
 // putProvider returns a command that stores a fetched document, usually with the correct hash of the stored copy.
-func (w *generator) putProvider() *command.PutProvider {
+func (gen *generator) putProvider() *command.PutProvider {
 	p := &command.PutProvider{
-		Issuer: w.name("https://idp", 3), Document: directory.ProviderDocument(1 + w.IntN(2)),
-		Fetched: w.now + 60_000_000 - directory.Time(w.IntN(60))*120_000_000, Life: directory.Time(w.IntN(3)) * 300_000_000,
+		Issuer: gen.name("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
+		Fetched: gen.now + 60_000_000 - directory.Time(gen.IntN(60))*120_000_000, TTL: directory.Time(gen.IntN(3)) * 300_000_000,
 	}
-	if stored, ok := w.view.Provider(p.Issuer); ok && w.IntN(5) > 0 {
+	if stored, ok := gen.view.Provider(p.Issuer); ok && gen.IntN(5) > 0 {
 		p.Seen = stored.CachedCopy(p.Document).Hash()
 	}
-	if w.IntN(2) == 0 {
-		p.Text = w.name("document", 3)
+	if gen.IntN(2) == 0 {
+		p.Text = gen.name("document", 3)
 	}
-	if w.IntN(2) == 0 {
-		p.Moves = append(p.Moves, directory.ProviderMove{Endpoint: "jwks_uri", From: w.name("host", 3), To: w.name("host", 3)})
+	if gen.IntN(2) == 0 {
+		p.Moves = append(p.Moves, directory.ProviderMove{Endpoint: "jwks_uri", From: gen.name("host", 3), To: gen.name("host", 3)})
 	}
 	return p
 }
 
 // algorithmCommand returns a command that offers or pins a signing algorithm.
-func (w *generator) algorithmCommand(org directory.OrganizationID) command.Payload {
-	connection := directory.ConnectionID(w.name(string(org)+"-connection", 2))
-	if w.IntN(2) == 0 {
-		return &command.OfferAlgorithm{Connection: connection, Algorithm: w.algorithm()}
+func (gen *generator) algorithmCommand(org directory.OrganizationID) command.Payload {
+	connection := directory.ConnectionID(gen.name(string(org)+"-connection", 2))
+	if gen.IntN(2) == 0 {
+		return &command.OfferAlgorithm{Connection: connection, Algorithm: gen.algorithm()}
 	}
-	return &command.PinAlgorithm{Connection: connection, Algorithm: w.algorithm()}
+	return &command.PinAlgorithm{Connection: connection, Algorithm: gen.algorithm()}
 }
 
 // algorithm returns a token signing algorithm, or occasionally an empty string.
-func (w *generator) algorithm() string {
-	if w.IntN(6) == 0 {
+func (gen *generator) algorithm() string {
+	if gen.IntN(6) == 0 {
 		return ""
 	}
-	return w.name("ES", 3)
+	return gen.name("ES", 3)
 }
 
-func (w *generator) request() directory.ConnectionRequestID {
-	return directory.ConnectionRequestID(w.name("request", 4))
+func (gen *generator) request() directory.ConnectionRequestID {
+	return directory.ConnectionRequestID(gen.name("request", 4))
 }
 
-func (w *generator) domain() string {
-	if w.IntN(20) == 0 {
+func (gen *generator) domain() string {
+	if gen.IntN(20) == 0 {
 		return "Not a domain"
 	}
-	return w.name("d", 4) + ".example"
+	return gen.name("d", 4) + ".example"
 }
 
 // domains returns zero or more domains. Rarely, one of them is invalid or a duplicate.
-func (w *generator) domains() (list []string) {
-	if w.IntN(3) == 0 {
+func (gen *generator) domains() (list []string) {
+	if gen.IntN(3) == 0 {
 		return nil
 	}
 	for _, domain := range []string{"d0.example", "d1.example", "d2.example"} {
-		if w.IntN(2) == 0 {
+		if gen.IntN(2) == 0 {
 			list = append(list, domain)
 		}
 	}
-	if w.IntN(30) == 0 {
-		list = append(list, w.domain())
+	if gen.IntN(30) == 0 {
+		list = append(list, gen.domain())
 	}
 	return list
 }
 
 // breakGlass returns a few addresses in the given domains, and sometimes an invalid address.
-func (w *generator) breakGlass(domains ...string) (list []string) {
-	for range max(0, w.IntN(4)-1) {
+func (gen *generator) breakGlass(domains ...string) (list []string) {
+	for range max(0, gen.IntN(4)-1) {
 		if len(domains) > 0 {
-			list = append(list, w.name("glass", 3)+"@"+domains[w.IntN(len(domains))])
+			list = append(list, gen.name("glass", 3)+"@"+domains[gen.IntN(len(domains))])
 		}
 	}
-	if w.IntN(15) == 0 {
-		list = append(list, w.name("glass", 2))
+	if gen.IntN(15) == 0 {
+		list = append(list, gen.name("glass", 2))
 	}
 	return list
 }
 
-func (w *generator) connectionSettings() directory.ConnectionSettings {
+func (gen *generator) connectionSettings() directory.ConnectionSettings {
 	s := directory.ConnectionSettings{
-		AuthMethod: directory.AuthBasic, MaxAge: int64(w.IntN(2)) * 60, JustInTime: w.IntN(2) == 0,
+		AuthMethod: directory.AuthBasic, MaxAge: int64(gen.IntN(2)) * 60, JustInTime: gen.IntN(2) == 0,
 	}
-	if w.IntN(3) == 0 {
+	if gen.IntN(3) == 0 {
 		s.AuthMethod = directory.AuthPrivateKey
 		s.Scopes = []string{"groups"}
 		s.Prompt = "login"
@@ -120,33 +120,35 @@ func (w *generator) connectionSettings() directory.ConnectionSettings {
 	return s
 }
 
-func (w *generator) secret() seal.Sealed {
-	if w.IntN(3) == 0 {
+func (gen *generator) secret() seal.Sealed {
+	if gen.IntN(3) == 0 {
 		return nil
 	}
-	return seal.Sealed(w.name("sealed", 9))
+	return seal.Sealed(gen.name("sealed", 9))
 }
 
 // secretExpires returns one of only three times, so that updates often leave the expiry unchanged.
-func (w *generator) secretExpires() directory.Time { return testEpoch * directory.Time(w.IntN(3)) / 2 }
+func (gen *generator) secretExpires() directory.Time {
+	return testEpoch * directory.Time(gen.IntN(3)) / 2
+}
 
-func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
+func (gen *generator) putConnectionRequest(org directory.OrganizationID) *command.PutConnectionRequest {
 	p := &command.PutConnectionRequest{
-		ID: w.request(), Connection: directory.ConnectionID(w.name(string(org)+"-connection", 3)),
+		ID: gen.request(), Connection: directory.ConnectionID(gen.name(string(org)+"-connection", 3)),
 	}
-	p.Issuer, p.ClientID, p.ClientSecret = w.name("https://idp", 2), w.name("client", 9), w.secret()
-	p.SecretExpires, p.ConnectionSettings = w.secretExpires(), w.connectionSettings()
-	p.Domains = w.domains()
-	p.BreakGlass, p.Phone.MayChange = w.breakGlass(p.Domains...), w.IntN(2) == 0
-	if o, ok := w.view.Organization(org); ok {
-		if old, ok := o.ConnectionRequest(p.ID); ok && w.IntN(10) > 0 {
+	p.Issuer, p.ClientID, p.ClientSecret = gen.name("https://idp", 2), gen.name("client", 9), gen.secret()
+	p.SecretExpires, p.ConnectionSettings = gen.secretExpires(), gen.connectionSettings()
+	p.Domains = gen.domains()
+	p.BreakGlass, p.Phone.MayChange = gen.breakGlass(p.Domains...), gen.IntN(2) == 0
+	if o, ok := gen.view.Organization(org); ok {
+		if old, ok := o.ConnectionRequest(p.ID); ok && gen.IntN(10) > 0 {
 			p.ExpectVersion, p.Connection = old.Version, old.Connection
 		}
-		if c, ok := o.Connection(p.Connection); ok && w.IntN(3) > 0 { // the same client, perhaps with another method
+		if c, ok := o.Connection(p.Connection); ok && gen.IntN(3) > 0 { // the same client, perhaps with another method
 			p.Issuer, p.ClientID = c.Issuer, c.ClientID
 		}
 	}
-	switch w.IntN(20) {
+	switch gen.IntN(20) {
 	case 0:
 		p.ExpectVersion = 3
 	case 1:
@@ -158,55 +160,55 @@ func (w *generator) putConnectionRequest(org directory.OrganizationID) *command.
 }
 
 // stepConnectionRequest returns a command whose state transition is usually valid.
-func (w *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
-	p := &command.StepConnectionRequest{
-		ID: w.request(), To: directory.ConnectionRequestState(w.IntN(7)), Note: w.name("note ", 3),
+func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *command.StepConnectionRequest {
+	r := &command.StepConnectionRequest{
+		ID: gen.request(), To: directory.ConnectionRequestState(gen.IntN(7)), Note: gen.name("note ", 3),
 	}
-	o, ok := w.view.Organization(org)
+	o, ok := gen.view.Organization(org)
 	if !ok {
-		return p
+		return r
 	}
 	for request := range o.ConnectionRequests() {
-		if _, ok := o.ConnectionRequest(p.ID); ok && w.IntN(3) > 0 {
+		if _, ok := o.ConnectionRequest(r.ID); ok && gen.IntN(3) > 0 {
 			continue
 		}
-		p.ID, p.ExpectVersion = request.ID, w.expectedVersion(request.Version)
-		if w.IntN(5) == 0 {
+		r.ID, r.ExpectVersion = request.ID, gen.expectedVersion(request.Version)
+		if gen.IntN(5) == 0 {
 			continue
 		}
 		for to := directory.ConnectionRequestDraft; to <= directory.ConnectionRequestDisabled; to++ {
 			if request.State.CanTransitionTo(to) {
-				p.To = to // the last allowed state moves the request forward
+				r.To = to // the last allowed state moves the request forward
 			}
 		}
 	}
-	return p
+	return r
 }
 
 // checkDomain returns a command that usually names an existing domain claim and its challenge.
-func (w *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
-	p := &command.CheckDomain{Name: w.domain(), Challenge: "challenge0", Found: w.IntN(3) > 0}
-	if o, ok := w.view.Organization(org); ok {
+func (gen *generator) checkDomain(org directory.OrganizationID) *command.CheckDomain {
+	d := &command.CheckDomain{Name: gen.domain(), Challenge: "challenge0", Found: gen.IntN(3) > 0}
+	if o, ok := gen.view.Organization(org); ok {
 		for domain := range o.Domains() {
-			if w.IntN(2) == 0 {
-				p.Name, p.Challenge = domain.Name, domain.Challenge
+			if gen.IntN(2) == 0 {
+				d.Name, d.Challenge = domain.Name, domain.Challenge
 			}
 		}
 	}
-	return p
+	return d
 }
 
-func (w *generator) putSigningKey() *command.PutSigningKey {
+func (gen *generator) putSigningKey() *command.PutSigningKey {
 	p := &command.PutSigningKey{
-		ID: w.name("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: w.name("public", 9),
+		ID: gen.name("key", 9), Use: directory.KeyIDToken, Private: seal.Sealed("private"), Public: gen.name("public", 9),
 	}
-	if w.IntN(3) == 0 {
-		p.Use = directory.KeyUses()[w.IntN(len(directory.KeyUses()))]
+	if gen.IntN(3) == 0 {
+		p.Use = directory.KeyUses()[gen.IntN(len(directory.KeyUses()))]
 	}
-	if keys := w.view.SigningKeys(p.Use); len(keys) > 0 && w.IntN(8) > 0 {
+	if keys := gen.view.SigningKeys(p.Use); len(keys) > 0 && gen.IntN(8) > 0 {
 		p.Expect = keys[len(keys)-1].ID
 	}
-	if w.IntN(20) == 0 {
+	if gen.IntN(20) == 0 {
 		p.Use = "other"
 	}
 	return p

@@ -5,15 +5,15 @@ import (
 	"domicile/fsm/directory"
 )
 
-func (w *generator) putReferences(org directory.OrganizationID) command.Payload {
-	p := &command.PutReferences{OnlyFirst: w.IntN(5) == 0}
-	for range 1 + w.IntN(2) {
-		user, _ := w.preferExisting(org, w.resource(), w.group())
-		r := directory.Reference{Kind: directory.ReferenceUser, ID: string(user), Value: w.name("row", 6)}
-		if w.IntN(3) == 0 {
-			r.Kind, r.ID = directory.ReferenceTeam, string(w.team(org))
+func (gen *generator) putReferences(org directory.OrganizationID) command.Payload {
+	p := &command.PutReferences{OnlyFirst: gen.IntN(5) == 0}
+	for range 1 + gen.IntN(2) {
+		user, _ := gen.preferExisting(org, gen.resource(), gen.group())
+		r := directory.Reference{Kind: directory.ReferenceUser, ID: string(user), Value: gen.name("row", 6)}
+		if gen.IntN(3) == 0 {
+			r.Kind, r.ID = directory.ReferenceTeam, string(gen.team(org))
 		}
-		if w.IntN(8) == 0 {
+		if gen.IntN(8) == 0 {
 			r.Value = ""
 		}
 		p.References = append(p.References, r)

@@ -40,86 +40,88 @@ func newGenerator(seed uint64) *generator {
 }
 
 // entry returns an encoded log entry with one to eight commands, along with the commands themselves.
-func (w *generator) entry(view *state.View) ([]byte, []command.Command) {
-	w.view = view
-	w.now += directory.Time(w.IntN(4_000_000))
-	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: w.now}
-	if w.IntN(10) == 0 {
+func (gen *generator) entry(view *state.View) ([]byte, []command.Command) {
+	gen.view = view
+	gen.now += directory.Time(gen.IntN(4_000_000))
+	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: gen.now}
+	if gen.IntN(10) == 0 {
 		entry.At -= 5_000_000 // a new leader whose clock is behind
 	}
-	commands := make([]command.Command, 1+w.IntN(8))
+	commands := make([]command.Command, 1+gen.IntN(8))
 	for i := range commands {
-		commands[i] = w.command()
+		commands[i] = gen.command()
 		entry.Commands = append(entry.Commands, commands[i].Encode())
 	}
 	return entry.Encode(), commands
 }
 
-func (w *generator) command() command.Command {
-	if len(w.past) > 0 && w.IntN(12) == 0 {
-		return w.past[max(0, len(w.past)-1-w.IntN(40))]
+func (gen *generator) command() command.Command {
+	if len(gen.past) > 0 && gen.IntN(12) == 0 {
+		return gen.past[max(0, len(gen.past)-1-gen.IntN(40))]
 	}
 	c := command.Command{
-		Deadline:     w.now + directory.Time(w.IntN(30_000_000)),
-		Organization: directory.OrganizationID(w.name("org", 3)),
-		Actor:        w.name("token:", 4),
+		Deadline:     gen.now + directory.Time(gen.IntN(30_000_000)),
+		Organization: directory.OrganizationID(gen.name("org", 3)),
+		Actor:        gen.name("token:", 4),
 	}
 	for i := range c.RequestID {
-		c.RequestID[i] = byte(w.Uint32())
+		c.RequestID[i] = byte(gen.Uint32())
 	}
-	switch w.IntN(30) {
+	switch gen.IntN(30) {
 	case 0:
-		c.Deadline = w.now - directory.Time(w.IntN(10_000_000))
+		c.Deadline = gen.now - directory.Time(gen.IntN(10_000_000))
 	case 1:
-		c.Deadline = w.now + 100_000_000
+		c.Deadline = gen.now + 100_000_000
 	}
-	for c.Payload = w.payload(c.Organization); w.without[c.Payload.Kind()]; {
-		c.Payload = w.payload(c.Organization)
+	for c.Payload = gen.payload(c.Organization); gen.without[c.Payload.Kind()]; {
+		c.Payload = gen.payload(c.Organization)
 	}
-	c.Note = w.note()
-	w.past = append(w.past, c)
+	c.Note = gen.note()
+	gen.past = append(gen.past, c)
 	return c
 }
 
-func (w *generator) name(prefix string, n int) string { return fmt.Sprintf("%s%d", prefix, w.IntN(n)) }
-func (w *generator) hash(n int) directory.Hash        { return directory.Hash{0: byte(w.IntN(n)), 31: 1} }
+func (gen *generator) name(prefix string, n int) string {
+	return fmt.Sprintf("%s%d", prefix, gen.IntN(n))
+}
+func (gen *generator) hash(n int) directory.Hash { return directory.Hash{0: byte(gen.IntN(n)), 31: 1} }
 
 // subject returns one of the user's two subjects at the identity provider, or sometimes another user's.
-func (w *generator) subject(user directory.ResourceID) string {
-	if w.IntN(10) == 0 {
-		user = w.resource()
+func (gen *generator) subject(user directory.ResourceID) string {
+	if gen.IntN(10) == 0 {
+		user = gen.resource()
 	}
-	return w.name(string(user)+"-subject", 2)
+	return gen.name(string(user)+"-subject", 2)
 }
 
 // resource returns the ID of a user, or sometimes of a group.
-func (w *generator) resource() directory.ResourceID {
-	if w.IntN(6) == 0 {
-		return w.group()
+func (gen *generator) resource() directory.ResourceID {
+	if gen.IntN(6) == 0 {
+		return gen.group()
 	}
-	return directory.ResourceID(w.name("user", 12))
+	return directory.ResourceID(gen.name("user", 12))
 }
 
 // group returns the ID of a group, or sometimes of a user.
-func (w *generator) group() directory.ResourceID {
-	if w.IntN(20) == 0 {
-		return directory.ResourceID(w.name("user", 12))
+func (gen *generator) group() directory.ResourceID {
+	if gen.IntN(20) == 0 {
+		return directory.ResourceID(gen.name("user", 12))
 	}
-	return directory.ResourceID(w.name("group", 6))
+	return directory.ResourceID(gen.name("group", 6))
 }
 
 // resources returns a few IDs, usually of existing users and groups.
-func (w *generator) resources(org directory.OrganizationID) []directory.ResourceID {
-	o, ok := w.view.Organization(org)
-	allowUnknown := !ok || w.IntN(4) == 0
+func (gen *generator) resources(org directory.OrganizationID) []directory.ResourceID {
+	o, ok := gen.view.Organization(org)
+	allowUnknown := !ok || gen.IntN(4) == 0
 	var ids []directory.ResourceID
-	for range w.IntN(4) {
-		id := w.resource()
+	for range gen.IntN(4) {
+		id := gen.resource()
 		for range 9 {
 			if allowUnknown || o.IDInUse(id) {
 				break
 			}
-			id = w.resource()
+			id = gen.resource()
 		}
 		ids = append(ids, id)
 	}
@@ -128,8 +130,8 @@ func (w *generator) resources(org directory.OrganizationID) []directory.Resource
 
 // expectedVersion returns a value for ExpectVersion. It is usually 0 (any version) or the current version, and
 // sometimes a wrong one.
-func (w *generator) expectedVersion(current uint64) uint64 {
-	switch w.IntN(6) {
+func (gen *generator) expectedVersion(current uint64) uint64 {
+	switch gen.IntN(6) {
 	case 0:
 		return 3
 	case 1, 2:
@@ -141,10 +143,10 @@ func (w *generator) expectedVersion(current uint64) uint64 {
 
 // versions returns the current versions of a user, a group, a connection and the organization. The version is 0 if the
 // record does not exist.
-func (w *generator) versions(
+func (gen *generator) versions(
 	org directory.OrganizationID, id directory.ResourceID, connection directory.ConnectionID,
 ) (u, g, c, o uint64) {
-	d, ok := w.view.Organization(org)
+	d, ok := gen.view.Organization(org)
 	if !ok {
 		return
 	}
@@ -161,16 +163,16 @@ func (w *generator) versions(
 }
 
 // preferExisting usually returns the IDs of an existing user and group, and otherwise returns the given IDs.
-func (w *generator) preferExisting(org directory.OrganizationID, user, group directory.ResourceID) (u, g directory.ResourceID) {
-	o, ok := w.view.Organization(org)
-	if !ok || w.IntN(3) == 0 {
+func (gen *generator) preferExisting(org directory.OrganizationID, user, group directory.ResourceID) (u, g directory.ResourceID) {
+	o, ok := gen.view.Organization(org)
+	if !ok || gen.IntN(3) == 0 {
 		return user, group
 	}
-	for found := range o.Users(directory.SourceSCIM, w.IntN(o.UserCount(directory.SourceSCIM)+1)) {
+	for found := range o.Users(directory.SourceSCIM, gen.IntN(o.UserCount(directory.SourceSCIM)+1)) {
 		user = found.ID
 		break
 	}
-	for found := range o.Groups(directory.SourceSCIM, w.IntN(o.GroupCount(directory.SourceSCIM)+1)) {
+	for found := range o.Groups(directory.SourceSCIM, gen.IntN(o.GroupCount(directory.SourceSCIM)+1)) {
 		group = found.ID
 		break
 	}
@@ -178,116 +180,116 @@ func (w *generator) preferExisting(org directory.OrganizationID, user, group dir
 }
 
 // session returns the hash of one of the user's sessions, or a random hash if the user has none.
-func (w *generator) session(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
-	if o, ok := w.view.Organization(org); ok {
+func (gen *generator) session(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
+	if o, ok := gen.view.Organization(org); ok {
 		if u, ok := o.User(user); ok {
 			for s := range o.SessionsOf(u.Number) {
 				return s.Hash
 			}
 		}
 	}
-	return w.hash(60)
+	return gen.hash(60)
 }
 
 // sessionID returns a new session ID. As in production, IDs are never reused.
-func (w *generator) sessionID() directory.SessionID {
-	return directory.SessionID(fmt.Sprint("session", len(w.past)))
+func (gen *generator) sessionID() directory.SessionID {
+	return directory.SessionID(fmt.Sprint("session", len(gen.past)))
 }
 
-func (w *generator) payload(org directory.OrganizationID) command.Payload {
-	if _, ok := w.view.Organization(org); !ok && w.IntN(2) == 0 {
-		return &command.CreateOrganization{OrganizationFields: w.organizationFields()}
+func (gen *generator) payload(org directory.OrganizationID) command.Payload {
+	if _, ok := gen.view.Organization(org); !ok && gen.IntN(2) == 0 {
+		return &command.CreateOrganization{OrganizationFields: gen.organizationFields()}
 	}
-	if w.view.Level() < w.level {
-		return &command.RaiseLevel{Level: w.level}
+	if gen.view.Level() < gen.level {
+		return &command.RaiseLevel{Level: gen.level}
 	}
-	if w.view.Level() >= command.EighthLevel && w.IntN(8) == 0 {
-		return w.putReferences(org)
+	if gen.view.Level() >= command.EighthLevel && gen.IntN(8) == 0 {
+		return gen.putReferences(org)
 	}
-	if w.view.Level() >= command.FourthLevel && w.IntN(4) == 0 {
-		return w.accessCommand(org)
+	if gen.view.Level() >= command.FourthLevel && gen.IntN(4) == 0 {
+		return gen.accessCommand(org)
 	}
-	connection := directory.ConnectionID(w.name(string(org)+"-connection", 2))
-	if w.IntN(12) == 0 {
+	connection := directory.ConnectionID(gen.name(string(org)+"-connection", 2))
+	if gen.IntN(12) == 0 {
 		connection = "org0-connection0"
 	}
-	if w.favorConnections && w.IntN(2) == 0 {
-		return w.connectionCommand(org)
+	if gen.favorConnections && gen.IntN(2) == 0 {
+		return gen.connectionCommand(org)
 	}
-	if w.IntN(6) == 0 {
-		return w.provisioningCommand(org)
+	if gen.IntN(6) == 0 {
+		return gen.provisioningCommand(org)
 	}
-	if w.IntN(6) == 0 {
-		return w.lifecycleCommand(org)
+	if gen.IntN(6) == 0 {
+		return gen.lifecycleCommand(org)
 	}
-	if w.IntN(4) == 0 {
-		return w.sessionCommand(org)
+	if gen.IntN(4) == 0 {
+		return gen.sessionCommand(org)
 	}
-	if w.IntN(5) == 0 {
-		return w.connectionCommand(org)
+	if gen.IntN(5) == 0 {
+		return gen.connectionCommand(org)
 	}
-	user, group := w.preferExisting(org, w.resource(), w.group())
-	_, groupVersion, _, _ := w.versions(org, group, connection)
-	userVersion, _, connectionVersion, orgVersion := w.versions(org, user, connection)
-	switch n := w.IntN(100); {
+	user, group := gen.preferExisting(org, gen.resource(), gen.group())
+	_, groupVersion, _, _ := gen.versions(org, group, connection)
+	userVersion, _, connectionVersion, orgVersion := gen.versions(org, user, connection)
+	switch n := gen.IntN(100); {
 	case n < 1:
-		return &command.RaiseLevel{Level: uint64(w.IntN(3))}
+		return &command.RaiseLevel{Level: uint64(gen.IntN(3))}
 	case n < 5:
-		return &command.CreateOrganization{OrganizationFields: w.organizationFields()}
+		return &command.CreateOrganization{OrganizationFields: gen.organizationFields()}
 	case n < 7:
 		return &command.UpdateOrganization{
-			ExpectVersion: w.expectedVersion(orgVersion), OrganizationFields: w.organizationFields(),
+			ExpectVersion: gen.expectedVersion(orgVersion), OrganizationFields: gen.organizationFields(),
 		}
-	case n < 8 && w.IntN(8) == 0:
+	case n < 8 && gen.IntN(8) == 0:
 		return &command.DeleteOrganization{}
 	case n < 12:
-		return w.createToken(org)
+		return gen.createToken(org)
 	case n < 15:
-		return &command.RevokeToken{ID: w.token()}
+		return &command.RevokeToken{ID: gen.token()}
 	case n < 19:
-		return w.putConnection(org, connection, w.expectedVersion(connectionVersion))
+		return gen.putConnection(org, connection, gen.expectedVersion(connectionVersion))
 	case n < 20:
 		return &command.DeleteConnection{ID: connection}
 	case n < 36:
-		return &command.CreateUser{ID: w.resource(), Source: directory.Source(1 + w.IntN(26)/8), UserFields: w.userFields()}
+		return &command.CreateUser{ID: gen.resource(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.userFields()}
 	case n < 47:
-		return &command.ReplaceUser{ID: user, ExpectVersion: w.expectedVersion(userVersion), UserFields: w.userFields()}
+		return &command.ReplaceUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), UserFields: gen.userFields()}
 	case n < 51:
-		return &command.DeleteUser{ID: user, ExpectVersion: w.expectedVersion(userVersion), Erase: w.IntN(2) == 0}
+		return &command.DeleteUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), Erase: gen.IntN(2) == 0}
 	case n < 58:
 		return &command.CreateGroup{
-			ID: w.group(), Source: directory.SourceSCIM, GroupFields: w.groupFields(), Members: w.resources(org),
-			Staged: w.stagedChangeID(org),
+			ID: gen.group(), Source: directory.SourceSCIM, GroupFields: gen.groupFields(), Members: gen.resources(org),
+			Staged: gen.stagedChangeID(org),
 		}
 	case n < 73:
-		return w.updateGroup(org, group, groupVersion)
+		return gen.updateGroup(org, group, groupVersion)
 	case n < 76:
-		return &command.DeleteGroup{ID: group, ExpectVersion: w.expectedVersion(groupVersion)}
+		return &command.DeleteGroup{ID: group, ExpectVersion: gen.expectedVersion(groupVersion)}
 	case n < 95:
 		return &command.OpenSession{
-			ID: w.sessionID(), Hash: w.hash(120), User: user, Connection: connection,
-			ConnectionVersion: connectionVersion, Transaction: w.hash(250), Lifetime: int64(w.IntN(60_000_000)),
-			TransactionExpiry: w.now + directory.Time(w.IntN(20_000_000)) - 1_000_000,
-			Issuer:            "https://idp0", Subject: w.subject(user), SessionDetails: w.sessionDetails(),
-			ProviderSID: w.name("sid", 9),
-			Algorithm:   w.algorithm(),
+			ID: gen.sessionID(), Hash: gen.hash(120), User: user, Connection: connection,
+			ConnectionVersion: connectionVersion, Transaction: gen.hash(250), Lifetime: int64(gen.IntN(60_000_000)),
+			TransactionExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
+			Issuer:            "https://idp0", Subject: gen.subject(user), SessionDetails: gen.sessionDetails(),
+			ProviderSID: gen.name("sid", 9),
+			Algorithm:   gen.algorithm(),
 		}
 	default:
-		return &command.CloseSession{Hash: w.session(org, user)}
+		return &command.CloseSession{Hash: gen.session(org, user)}
 	}
 }
 
 // putConnection returns a command that usually keeps the connection's issuer and client ID, so that it exercises
 // updates that must not end sessions.
-func (w *generator) putConnection(
+func (gen *generator) putConnection(
 	org directory.OrganizationID, id directory.ConnectionID, expect uint64,
 ) *command.PutConnection {
 	p := &command.PutConnection{
-		ID: id, ExpectVersion: expect, Issuer: w.name("https://idp", 2), ClientID: w.name("client", 4),
-		ClientSecret: seal.Sealed(w.name("sealed", 9)), ConnectionSettings: w.connectionSettings(), Enabled: w.IntN(5) > 0,
-		SecretExpires: w.secretExpires(), PreviousSecret: w.secret(), Domains: w.domains(),
+		ID: id, ExpectVersion: expect, Issuer: gen.name("https://idp", 2), ClientID: gen.name("client", 4),
+		ClientSecret: seal.Sealed(gen.name("sealed", 9)), ConnectionSettings: gen.connectionSettings(), Enabled: gen.IntN(5) > 0,
+		SecretExpires: gen.secretExpires(), PreviousSecret: gen.secret(), Domains: gen.domains(),
 	}
-	if o, ok := w.view.Organization(org); ok && w.IntN(3) > 0 {
+	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if stored, ok := o.Connection(id); ok {
 			p.Issuer, p.ClientID = stored.Issuer, stored.ClientID
 		}
@@ -295,67 +297,67 @@ func (w *generator) putConnection(
 	return p
 }
 
-func (w *generator) updateGroup(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
+func (gen *generator) updateGroup(org directory.OrganizationID, id directory.ResourceID, version uint64) *command.UpdateGroup {
 	update := &command.UpdateGroup{
-		ID: id, ExpectVersion: w.expectedVersion(version), Mode: command.MembersMode(w.IntN(3)),
-		Add: w.resources(org), Remove: w.resources(org), Staged: w.stagedChangeID(org),
+		ID: id, ExpectVersion: gen.expectedVersion(version), Mode: command.MembersMode(gen.IntN(3)),
+		Add: gen.resources(org), Remove: gen.resources(org), Staged: gen.stagedChangeID(org),
 	}
-	if w.IntN(40) == 0 {
+	if gen.IntN(40) == 0 {
 		update.Mode = 3
 	}
-	if w.IntN(3) == 0 {
-		fields := w.groupFields()
+	if gen.IntN(3) == 0 {
+		fields := gen.groupFields()
 		update.Fields = &fields
 	}
 	return update
 }
 
-func (w *generator) organizationFields() command.OrganizationFields {
-	f := command.OrganizationFields{Slug: w.name("slug", 4), Name: w.name("Name ", 2), Profile: directory.ProfileStrict}
-	f.SCIM, f.DeletePolicy = directory.ProvisioningState(w.IntN(25)/6), directory.DeletePolicy(w.IntN(20)/9)
-	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = w.IntN(5) == 0, w.IntN(4) == 0, w.name("plan", 3), w.name("idp", 2)
-	if w.IntN(4) > 0 {
-		f.RootEmail = w.name("mail", 3) + "@d0.example"
+func (gen *generator) organizationFields() command.OrganizationFields {
+	f := command.OrganizationFields{Slug: gen.name("slug", 4), Name: gen.name("Name ", 2), Profile: directory.ProfileStrict}
+	f.SCIM, f.DeletePolicy = directory.ProvisioningState(gen.IntN(25)/6), directory.DeletePolicy(gen.IntN(20)/9)
+	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.name("plan", 3), gen.name("idp", 2)
+	if gen.IntN(4) > 0 {
+		f.RootEmail = gen.name("mail", 3) + "@d0.example"
 	}
-	f.BreakGlass = w.breakGlass("d0.example", "d1.example", "d2.example")
-	f.Phone.MayChange, f.SignIn.RequireSSO = w.IntN(2) == 0, w.IntN(4) == 0
-	f.SignIn.SessionIdle = directory.Time(w.IntN(5)) * 60_000_000
+	f.BreakGlass = gen.breakGlass("d0.example", "d1.example", "d2.example")
+	f.Phone.MayChange, f.SignIn.RequireSSO = gen.IntN(2) == 0, gen.IntN(4) == 0
+	f.SignIn.SessionIdle = directory.Time(gen.IntN(5)) * 60_000_000
 	for i := range 3 {
-		if w.IntN(3) > 0 {
+		if gen.IntN(3) > 0 {
 			f.Domains = append(f.Domains, fmt.Sprintf("d%d.example", i))
 		}
 	}
-	if w.view.Level() >= command.EighthLevel && w.IntN(2) == 0 {
-		f.ReferenceID = w.name("customer", 4)
+	if gen.view.Level() >= command.EighthLevel && gen.IntN(2) == 0 {
+		f.ReferenceID = gen.name("customer", 4)
 	}
 	return f
 }
 
-func (w *generator) userFields() command.UserFields {
-	name := w.name("User", 14)
-	if w.IntN(4) == 0 {
-		name = w.name("mail", 6) + "@d0.example" // like the names of users who sign in locally
+func (gen *generator) userFields() command.UserFields {
+	name := gen.name("User", 14)
+	if gen.IntN(4) == 0 {
+		name = gen.name("mail", 6) + "@d0.example" // like the names of users who sign in locally
 	}
 	f := command.UserFields{
-		Active: w.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: w.name("Display ", 2),
-		Attributes: w.name(`{"n":`, 3) + w.extensionAttributes() + "}",
+		Active: gen.IntN(4) > 0, UserName: name, UserNameKey: directory.Fold(name), DisplayName: gen.name("Display ", 2),
+		Attributes: gen.name(`{"n":`, 3) + gen.extensionAttributes() + "}",
 	}
-	if w.IntN(2) == 0 {
-		f.ExternalID = w.name("ext", 5)
+	if gen.IntN(2) == 0 {
+		f.ExternalID = gen.name("ext", 5)
 	}
-	for range w.IntN(3) {
-		f.Emails = append(f.Emails, w.name("mail", 6)+"@d0.example")
+	for range gen.IntN(3) {
+		f.Emails = append(f.Emails, gen.name("mail", 6)+"@d0.example")
 	}
 	return f
 }
 
-func (w *generator) groupFields() command.GroupFields {
-	name := w.name("Group", 8)
+func (gen *generator) groupFields() command.GroupFields {
+	name := gen.name("Group", 8)
 	f := command.GroupFields{
-		DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: w.name(`{"n":`, 2) + w.extensionAttributes() + "}",
+		DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: gen.name(`{"n":`, 2) + gen.extensionAttributes() + "}",
 	}
-	if w.IntN(2) == 0 {
-		f.ExternalID = w.name("ext", 3)
+	if gen.IntN(2) == 0 {
+		f.ExternalID = gen.name("ext", 3)
 	}
 	return f
 }

@@ -8,30 +8,30 @@ import (
 	"domicile/fsm/directory"
 )
 
-func noteNodes(tx *txn, p *command.NoteNodes) (command.Result, *directory.Error) {
-	if len(p.Names) > command.MaxNodes {
+func noteNodes(tx *txn, n *command.NoteNodes) (command.Result, *directory.Error) {
+	if len(n.Names) > command.MaxNodes {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "names",
 			"at most %d nodes can be recorded at once", command.MaxNodes)
 	}
 	var result command.Result
-	for _, name := range p.Names {
+	for _, name := range n.Names {
 		if _, known := tx.state.KnownNode(name); known || !isValidNodeName(name) {
 			continue
 		}
 		tx.state.PutKnownNode(&directory.KnownNode{Name: strings.Clone(name), Joined: tx.now})
 		result = tx.changedResult(tx.now)
 	}
-	tx.auditManual("member.joined", strings.Join(p.Names, ", "), "")
+	tx.auditManual("member.joined", strings.Join(n.Names, ", "), "")
 	return result, nil
 }
 
-func removeNode(tx *txn, p *command.RemoveNode) (command.Result, *directory.Error) {
-	if !isValidNodeName(p.Name) {
+func removeNode(tx *txn, n *command.RemoveNode) (command.Result, *directory.Error) {
+	if !isValidNodeName(n.Name) {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "name",
 			"the node name must be 1 to %d characters", directory.MaxNodeName)
 	}
-	next := directory.KnownNode{Name: strings.Clone(p.Name), Joined: tx.now}
-	if current, known := tx.state.KnownNode(p.Name); known {
+	next := directory.KnownNode{Name: strings.Clone(n.Name), Joined: tx.now}
+	if current, known := tx.state.KnownNode(n.Name); known {
 		if current.Removed != 0 {
 			return command.Result{Created: current.Joined}, nil
 		}
@@ -39,53 +39,53 @@ func removeNode(tx *txn, p *command.RemoveNode) (command.Result, *directory.Erro
 	}
 	next.Removed, next.Actor = tx.now, strings.Clone(tx.actor)
 	tx.state.PutKnownNode(&next)
-	tx.auditManual("member.removed", p.Name, "")
+	tx.auditManual("member.removed", n.Name, "")
 	return tx.changedResult(next.Joined), nil
 }
 
 // allowNode lets a removed node join again. It deletes the node's record, so that the node is recorded as new when it
 // returns.
-func allowNode(tx *txn, p *command.AllowNode) (command.Result, *directory.Error) {
-	if !tx.state.IsNodeRemoved(p.Name) {
+func allowNode(tx *txn, n *command.AllowNode) (command.Result, *directory.Error) {
+	if !tx.state.IsNodeRemoved(n.Name) {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
-			"node %q is not in the list of removed nodes", p.Name)
+			"node %q is not in the list of removed nodes", n.Name)
 	}
-	tx.state.DeleteKnownNode(p.Name)
-	tx.auditManual("member.allowed", p.Name, "")
+	tx.state.DeleteKnownNode(n.Name)
+	tx.auditManual("member.allowed", n.Name, "")
 	return tx.changedResult(0), nil
 }
 
-func keepNode(tx *txn, p *command.KeepNode) (command.Result, *directory.Error) {
-	tx.auditManual("member.kept", p.Name, "")
+func keepNode(tx *txn, n *command.KeepNode) (command.Result, *directory.Error) {
+	tx.auditManual("member.kept", n.Name, "")
 	return tx.changedResult(0), nil
 }
 
 func isValidNodeName(name string) bool { return name != "" && len(name) <= directory.MaxNodeName }
 
-func endQuiet(tx *txn, p *command.EndQuiet) (command.Result, *directory.Error) {
+func endQuiet(tx *txn, q *command.EndQuiet) (command.Result, *directory.Error) {
 	if tx.state.QuietSince() == 0 {
 		return command.Result{}, nil
 	}
 	tx.state.EndQuiet()
-	if p.Drop {
+	if q.Drop {
 		tx.state.DropMessages()
 	}
 	tx.auditManual("region.restored", "", "")
 	return tx.changedResult(0), nil
 }
 
-func noteBackup(tx *txn, p *command.NoteBackup) (command.Result, *directory.Error) {
-	at := min(p.Began, tx.now) // the node's clock may be ahead of the ledger's
+func noteBackup(tx *txn, n *command.NoteBackup) (command.Result, *directory.Error) {
+	at := min(n.Began, tx.now) // the node's clock may be ahead of the ledger's
 	if at <= tx.state.Backup().At {
 		return command.Result{}, nil
 	}
-	tx.state.PutBackup(&directory.Backup{At: at, Actor: strings.Clone(tx.actor), Seq: p.Seq, Size: p.Size})
-	tx.auditManual("backup.taken", fmt.Sprint(p.Seq), "")
+	tx.state.PutBackup(&directory.Backup{At: at, Actor: strings.Clone(tx.actor), Seq: n.Seq, Size: n.Size})
+	tx.auditManual("backup.taken", fmt.Sprint(n.Seq), "")
 	return tx.changedResult(0), nil
 }
 
-func reseal(tx *txn, p *command.Reseal) (command.Result, *directory.Error) {
-	tx.state.Reseal(tx.organizationID, p.Secrets)
+func reseal(tx *txn, r *command.Reseal) (command.Result, *directory.Error) {
+	tx.state.Reseal(tx.organizationID, r.Secrets)
 	tx.audit("secrets.resealed", "", "")
 	return tx.changedResult(0), nil
 }

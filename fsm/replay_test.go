@@ -206,7 +206,7 @@ func (r replay) check(t *testing.T, applied map[command.Kind]int) {
 // write records a new log that consists of the scenario, with one entry per command, followed by random entries.
 func (r replay) write(t *testing.T) {
 	t.Helper()
-	f, w := newFSM(t), newGenerator(2024)
+	f, gen := newFSM(t), newGenerator(2024)
 	var log, digests strings.Builder
 	add := func(data []byte) {
 		apply(t, f, uint64(log.Len()+1), data)
@@ -220,9 +220,9 @@ func (r replay) write(t *testing.T) {
 		}
 		add(entry.Encode())
 	}
-	w.now += 1_000_000
+	gen.now += 1_000_000
 	for range 60 {
-		data, _ := w.entry(f.View())
+		data, _ := gen.entry(f.View())
 		add(data)
 	}
 	for path, text := range map[string]string{r.log(): log.String(), r.digests(): digests.String()} {

@@ -31,19 +31,19 @@ func putRole(tx *txn, p *command.PutRole) (command.Result, *directory.Error) {
 	return tx.changedResult(next.Created), nil
 }
 
-func deleteRole(tx *txn, p *command.DeleteRole) (command.Result, *directory.Error) {
-	role, ok := tx.state.Role(p.ID)
+func deleteRole(tx *txn, r *command.DeleteRole) (command.Result, *directory.Error) {
+	role, ok := tx.state.Role(r.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "role %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "role %q not found", r.ID)
 	}
 	for o := range tx.state.Organizations() {
-		if slices.Contains(usedRoles(o), p.ID) {
+		if slices.Contains(usedRoles(o), r.ID) {
 			return command.Result{}, directory.Errorf(directory.KindConflict, "",
-				"role %q is in use in organization %s", p.ID, o.Record().Slug)
+				"role %q is in use in organization %s", r.ID, o.Record().Slug)
 		}
 	}
 	state.Roles.Delete(tx.state, role)
-	tx.auditManual("role.deleted", string(p.ID), "", auditDiff(tx, role, nil, roleValues)...)
+	tx.auditManual("role.deleted", string(r.ID), "", auditDiff(tx, role, nil, roleValues)...)
 	return tx.changedResult(role.Created), nil
 }
 

@@ -8,49 +8,49 @@ import (
 	"domicile/fsm/state"
 )
 
-func moveRoot(tx *txn, o *state.Organization, p *command.MoveRoot) (command.Result, *directory.Error) {
-	if p.Back != 0 {
-		return revertRootAddress(tx, o, p.Back)
+func moveRoot(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Result, *directory.Error) {
+	if r.RevertSeq != 0 {
+		return revertRootAddress(tx, o, r.RevertSeq)
 	}
-	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "code"); refusal != nil {
+	if refusal := tx.checkSingleUse(r.Challenge, r.ChallengeExpiry, "code"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)
 	creds, ok := o.Credentials(old.RootEmail)
 	switch {
-	case p.From == "" || p.From != old.RootEmail:
+	case r.From == "" || r.From != old.RootEmail:
 		return command.Result{}, directory.Errorf(directory.KindStale, "",
 			"the root user's email address was changed by another request")
-	case !directory.IsASCII(p.To) || directory.Fold(p.To) != p.To || len(p.To) > maxAddress ||
-		directory.EmailDomain(p.To) == "":
+	case !directory.IsASCII(r.To) || directory.Fold(r.To) != r.To || len(r.To) > maxAddress ||
+		directory.EmailDomain(r.To) == "":
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // the root user would be locked out
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
 			"the root user has no passkeys or recovery codes")
-	case !o.IsAvailableForRoot(p.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(p.To):
+	case !o.IsAvailableForRoot(r.To), tx.state.Level() >= command.TenthLevel && o.AddressInUse(r.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email",
 			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "email",
 			"the email address has already been changed %d times in the past week; try again later", len(moves))
 	}
-	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
+	tx.state.UseTransaction(r.Challenge, r.ChallengeExpiry)
 	nextCreds := *creds
-	nextCreds.Email = p.To
+	nextCreds.Email = r.To
 	nextCreds.Links = nil
 	nextCreds.Modified = tx.now
 	nextCreds.Version = tx.seq
 	clearCredentials(tx, o, old.RootEmail)
-	next := setRootAddress(tx, old, p.To,
+	next := setRootAddress(tx, old, r.To,
 		append(moves, directory.RootEmailChange{Seq: tx.seq, From: old.RootEmail, At: tx.now}))
 	tx.state.PutCredentials(o, &nextCreds)
 	if next.AccountKind(old.RootEmail) == directory.AccountBreakGlass {
 		// the old address is now a break-glass account without credentials
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: old.RootEmail})
 	}
-	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: p.To})
-	tx.audit("root.moved", p.To, p.From)
+	tx.enqueueMessage(directory.Message{Kind: directory.MessageRootEmailChanged, Subject: old.RootEmail, Detail: r.To})
+	tx.audit("root.moved", r.To, r.From)
 	return tx.changedResult(old.Created), nil
 }
 

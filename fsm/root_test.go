@@ -124,8 +124,8 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	second := l.do("acme", l.moveRootCommand("eve@evil.example", "eve@other.example", 2)).Seq
 	l.signInRoot("eve@other.example", 3)
 
-	l.mustReject("acme", &command.MoveRoot{Back: 1}, directory.KindStale)
-	l.do("acme", &command.MoveRoot{Back: first})
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: 1}, directory.KindStale)
+	l.do("acme", &command.MoveRoot{RevertSeq: first})
 	o := l.organization("acme")
 	if o.Record().RootEmail != founder || o.CredentialsCount() != 0 || l.fsm.View().SessionCount() != 0 {
 		t.Errorf("the root user is %s, with %d credentials and %d sessions", o.Record().RootEmail, o.CredentialsCount(),
@@ -134,8 +134,8 @@ func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	if messages := l.messages(directory.MessageRootEmailReverted); !strings.Contains(messages, founder+" eve@other.example") {
 		t.Errorf("messages %q", messages)
 	}
-	l.mustReject("acme", &command.MoveRoot{Back: first}, directory.KindStale)  // already reverted
-	l.mustReject("acme", &command.MoveRoot{Back: second}, directory.KindStale) // discarded along with the first move
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)  // already reverted
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale) // discarded along with the first move
 	l.checkAndRestore()
 }
 
@@ -145,7 +145,7 @@ func TestMoveRoot_revertToCurrentAddressEndsSessions(t *testing.T) {
 	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq
 	l.do("acme", l.moveRootCommand("eve@evil.example", founder, 2))
 	l.signInRoot(founder, 3)
-	l.do("acme", &command.MoveRoot{Back: first})
+	l.do("acme", &command.MoveRoot{RevertSeq: first})
 	if o := l.organization("acme"); o.Record().RootEmail != founder || o.CredentialsCount() != 0 ||
 		l.fsm.View().SessionCount() != 0 {
 		t.Errorf("%d credentials and %d sessions are left", o.CredentialsCount(), l.fsm.View().SessionCount())
@@ -160,13 +160,13 @@ func TestMoveRoot_revertExpires(t *testing.T) {
 	l.do("acme", l.moveRootCommand("b@acme.example", "c@acme.example", 3))
 	l.mustReject("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 4), directory.KindTooLarge)
 	l.now += directory.RootEmailRevertPeriod
-	l.mustReject("acme", &command.MoveRoot{Back: first}, directory.KindStale)
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: first}, directory.KindStale)
 	next := l.do("acme", l.moveRootCommand("c@acme.example", "d@acme.example", 5)).Seq
-	l.mustReject("acme", &command.MoveRoot{Back: second}, directory.KindStale)
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: second}, directory.KindStale)
 	if moves := l.organization("acme").Record().RootMoves; len(moves) != 1 {
 		t.Errorf("moves %+v", moves)
 	}
 	l.setRootEmail("operator@acme.example") // the operator's change cannot be reverted
-	l.mustReject("acme", &command.MoveRoot{Back: next}, directory.KindStale)
+	l.mustReject("acme", &command.MoveRoot{RevertSeq: next}, directory.KindStale)
 	l.checkAndRestore()
 }

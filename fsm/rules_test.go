@@ -97,21 +97,21 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 		change func(*command.OpenSession)
 		want   directory.Kind
 	}{
-		"used transaction": {func(p *command.OpenSession) { p.Transaction = testHash(0) }, directory.KindReplayed},
+		"used transaction": {func(os *command.OpenSession) { os.Transaction = testHash(0) }, directory.KindReplayed},
 		"expired transaction": {
-			func(p *command.OpenSession) { p.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated,
+			func(os *command.OpenSession) { os.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated,
 		},
-		"duplicate session hash":  {func(p *command.OpenSession) { p.Hash = testHash(0) }, directory.KindConflict},
-		"other connection":        {func(p *command.OpenSession) { p.Connection = "elsewhere" }, directory.KindForbidden},
-		"changed connection":      {func(p *command.OpenSession) { p.ConnectionVersion-- }, directory.KindForbidden},
-		"unknown user":            {func(p *command.OpenSession) { p.User = "nobody" }, directory.KindForbidden},
-		"root user":               {func(p *command.OpenSession) { p.User = "root" }, directory.KindForbidden},
-		"another user's identity": {func(p *command.OpenSession) { p.Subject = string(userID(0)) }, directory.KindConflict},
+		"duplicate session hash":  {func(os *command.OpenSession) { os.Hash = testHash(0) }, directory.KindConflict},
+		"other connection":        {func(os *command.OpenSession) { os.Connection = "elsewhere" }, directory.KindForbidden},
+		"changed connection":      {func(os *command.OpenSession) { os.ConnectionVersion-- }, directory.KindForbidden},
+		"unknown user":            {func(os *command.OpenSession) { os.User = "nobody" }, directory.KindForbidden},
+		"root user":               {func(os *command.OpenSession) { os.User = "root" }, directory.KindForbidden},
+		"another user's identity": {func(os *command.OpenSession) { os.Subject = string(userID(0)) }, directory.KindConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := l.signInCommand(1, 1)
-			c.change(p)
-			l.mustReject("acme", p, c.want)
+			os := l.signInCommand(1, 1)
+			c.change(os)
+			l.mustReject("acme", os, c.want)
 		})
 	}
 	l.do("acme", l.signInCommand(1, 1))
@@ -120,13 +120,13 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 // A refused sign-in does not consume its transaction, so the user can try again.
 func TestOpenSession_refusalConsumesNothing(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	p := l.signInCommand(0, 0)
-	p.User = "nobody"
-	l.mustReject("acme", p, directory.KindForbidden)
+	os := l.signInCommand(0, 0)
+	os.User = "nobody"
+	l.mustReject("acme", os, directory.KindForbidden)
 	l.do("acme", l.signInCommand(0, 0))
-	p = l.signInCommand(0, 1)
-	p.Transaction = testHash(0)
-	l.mustReject("acme", p, directory.KindReplayed)
+	os = l.signInCommand(0, 1)
+	os.Transaction = testHash(0)
+	l.mustReject("acme", os, directory.KindReplayed)
 }
 
 func TestPutConnection_rules(t *testing.T) {
@@ -212,7 +212,7 @@ func TestGroups_rules(t *testing.T) {
 		return &command.UpdateGroup{ID: "inner", Mode: command.MembersDelta, Add: add, Remove: remove}
 	}
 	ids := func(ids ...directory.ResourceID) []directory.ResourceID { return ids }
-	for name, p := range map[string]*command.UpdateGroup{
+	for name, g := range map[string]*command.UpdateGroup{
 		"present member":    delta(ids(userID(0)), nil),
 		"absent member":     delta(nil, ids(userID(2))),
 		"unknown member":    delta(nil, ids("nobody")),
@@ -221,7 +221,7 @@ func TestGroups_rules(t *testing.T) {
 		"same fields":       {ID: "inner", Fields: &command.GroupFields{DisplayName: "inner", DisplayNameKey: "inner"}},
 		"kept members":      {ID: "inner", Mode: command.MembersKeep, Remove: ids(userID(0))},
 	} {
-		if r := l.do("acme", p); r.Changed || r.Version != inner.Version {
+		if r := l.do("acme", g); r.Changed || r.Version != inner.Version {
 			t.Errorf("%s: %+v, want a no-op at version %d", name, r, inner.Version)
 		}
 	}

@@ -73,17 +73,17 @@ func checkCanCreateSchema(o *state.Organization, p *command.PutSchema) *director
 	return nil
 }
 
-func deleteSchema(tx *txn, o *state.Organization, p *command.DeleteSchema) (command.Result, *directory.Error) {
-	schema, ok := o.Schema(p.URN)
+func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (command.Result, *directory.Error) {
+	schema, ok := o.Schema(s.URN)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "schema %q not found", p.URN)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "schema %q not found", s.URN)
 	}
 	if id, inUse := findResourceUsingSchema(o, schema); inUse {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
 			"the schema is in use; %s %s has values for its attributes", strings.ToLower(schema.Resource), id)
 	}
 	o.DeleteSchema(schema, tx.seq)
-	tx.audit("schema.deleted", p.URN, "")
+	tx.audit("schema.deleted", s.URN, "")
 	return tx.changedResult(schema.Created), nil
 }
 

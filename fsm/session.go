@@ -8,19 +8,19 @@ import (
 	"domicile/fsm/state"
 )
 
-func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(p.Transaction, p.TransactionExpiry, "sign-in"); refusal != nil {
+func openSession(tx *txn, o *state.Organization, os *command.OpenSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(os.Transaction, os.TransactionExpiry, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.checkSessionHashUnused(p.Hash); refusal != nil {
+	if refusal := tx.checkSessionHashUnused(os.Hash); refusal != nil {
 		return command.Result{}, refusal
 	}
-	connection, ok := o.Connection(p.Connection)
-	if !ok || !connection.Enabled || connection.Version != p.ConnectionVersion {
+	connection, ok := o.Connection(os.Connection)
+	if !ok || !connection.Enabled || connection.Version != os.ConnectionVersion {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection",
 			"the connection changed during the sign-in")
 	}
-	user, ok := o.User(p.User)
+	user, ok := o.User(os.User)
 	if !ok || !user.Active || user.Source == directory.SourceRoot || o.InvitationExpired(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user is not allowed to sign in")
 	}
@@ -28,22 +28,22 @@ func openSession(tx *txn, o *state.Organization, p *command.OpenSession) (comman
 		return command.Result{}, suspendedError()
 	}
 	linked, refusal := linkIdentity(tx, o, &directory.Link{
-		Connection: p.Connection, Issuer: p.Issuer, Subject: p.Subject, User: p.User,
+		Connection: os.Connection, Issuer: os.Issuer, Subject: os.Subject, User: os.User,
 	})
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	tx.state.UseTransaction(p.Transaction, p.TransactionExpiry)
-	pinSignInAlgorithm(tx, o, connection, p.Algorithm)
-	session := directory.Session{ID: p.ID, Hash: p.Hash, Connection: p.Connection, Expires: tx.now + directory.Time(p.Lifetime)}
+	tx.state.UseTransaction(os.Transaction, os.TransactionExpiry)
+	pinSignInAlgorithm(tx, o, connection, os.Algorithm)
+	session := directory.Session{ID: os.ID, Hash: os.Hash, Connection: os.Connection, Expires: tx.now + directory.Time(os.Lifetime)}
 	if tx.state.Level() >= command.SecondLevel {
-		setSessionDetails(&session, &p.SessionDetails)
-		session.Subject = p.Subject
-		session.ProviderSID = p.ProviderSID
-		session.Context = p.Context
-		session.Authed = p.Authed
+		setSessionDetails(&session, &os.SessionDetails)
+		session.Subject = os.Subject
+		session.ProviderSID = os.ProviderSID
+		session.Context = os.Context
+		session.AuthTime = os.AuthTime
 	}
-	tx.logSignIn(o, tx.createSession(o, user, session), "", p.Measures, linked)
+	tx.logSignIn(o, tx.createSession(o, user, session), "", os.Measures, linked)
 	return tx.changedResult(tx.now), nil
 }
 
@@ -118,8 +118,8 @@ func (tx *txn) createSession(o *state.Organization, user *directory.User, sessio
 	return &session
 }
 
-func closeSession(tx *txn, p *command.CloseSession) (command.Result, *directory.Error) {
-	session, ok := tx.state.Session(p.Hash)
+func closeSession(tx *txn, s *command.CloseSession) (command.Result, *directory.Error) {
+	session, ok := tx.state.Session(s.Hash)
 	if !ok || session.Organization != tx.organizationID {
 		return command.Result{}, nil
 	}
@@ -127,63 +127,63 @@ func closeSession(tx *txn, p *command.CloseSession) (command.Result, *directory.
 	return tx.changedResult(session.Created), nil
 }
 
-func endSessions(tx *txn, o *state.Organization, p *command.EndSessions) (command.Result, *directory.Error) {
-	once := p.Once != directory.Hash{}
+func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (command.Result, *directory.Error) {
+	once := e.Once != directory.Hash{}
 	if once {
-		if refusal := tx.checkSingleUse(p.Once, p.OnceExpiry, "logout"); refusal != nil {
+		if refusal := tx.checkSingleUse(e.Once, e.OnceExpiry, "logout"); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	if refusal := validateSessionSelector(p); refusal != nil {
+	if refusal := validateSessionSelector(e); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if once {
-		tx.state.UseTransaction(p.Once, p.OnceExpiry)
+		tx.state.UseTransaction(e.Once, e.OnceExpiry)
 	}
-	ended := deleteSelectedSessions(tx, o, p)
+	ended := deleteSelectedSessions(tx, o, e)
 	if !once && ended == 0 {
 		return command.Result{}, nil
 	}
-	tx.auditEndedSessions(p)
+	tx.auditEndedSessions(e)
 	return tx.changedResult(tx.now), nil
 }
 
 // auditEndedSessions records in the audit log whose sessions were ended and why. It skips users who sign themselves
 // out, here or at their identity provider, because those rows would crowd out all others.
-func (tx *txn) auditEndedSessions(p *command.EndSessions) {
+func (tx *txn) auditEndedSessions(e *command.EndSessions) {
 	subject := "all"
 	switch {
-	case p.ID != "" && p.User != "", p.Subject != "", p.ProviderSID != "":
+	case e.ID != "" && e.User != "", e.Subject != "", e.ProviderSID != "":
 		return
-	case p.ID != "":
-		subject = string(p.ID)
-	case p.User != "":
-		subject = string(p.User)
-	case p.Connection != "":
-		subject = string(p.Connection)
+	case e.ID != "":
+		subject = string(e.ID)
+	case e.User != "":
+		subject = string(e.User)
+	case e.Connection != "":
+		subject = string(e.Connection)
 	}
-	tx.audit("sessions.ended", subject, p.Cause)
+	tx.audit("sessions.ended", subject, e.Cause)
 }
 
 // validateSessionSelector checks that the command selects either all sessions or specific ones, but not both.
-func validateSessionSelector(p *command.EndSessions) *directory.Error {
-	hasFilter := p.ID != "" || p.User != "" || p.Connection != ""
+func validateSessionSelector(e *command.EndSessions) *directory.Error {
+	hasFilter := e.ID != "" || e.User != "" || e.Connection != ""
 	switch {
-	case p.Connection == "" && (p.Subject != "" || p.ProviderSID != ""):
+	case e.Connection == "" && (e.Subject != "" || e.ProviderSID != ""):
 		return directory.Errorf(directory.KindInvalid, "connection",
 			"a connection is required to select sessions by subject or identity provider session")
-	case p.All == hasFilter:
+	case e.All == hasFilter:
 		return directory.Errorf(directory.KindInvalid, "", "specify either a session, user or connection, or all sessions")
 	}
 	return nil
 }
 
 // deleteSelectedSessions ends the sessions that the command selects and returns their number.
-func deleteSelectedSessions(tx *txn, o *state.Organization, p *command.EndSessions) int {
-	if p.All {
+func deleteSelectedSessions(tx *txn, o *state.Organization, e *command.EndSessions) int {
+	if e.All {
 		return tx.state.DeleteAllSessions(o)
 	}
-	ended := findMatchingSessions(tx, o, p)
+	ended := findMatchingSessions(tx, o, e)
 	for _, session := range ended {
 		tx.state.DeleteSession(session)
 	}
@@ -191,38 +191,38 @@ func deleteSelectedSessions(tx *txn, o *state.Organization, p *command.EndSessio
 }
 
 // findMatchingSessions returns the sessions that match every field that is set in p. It uses the most selective index.
-func findMatchingSessions(tx *txn, o *state.Organization, p *command.EndSessions) []*directory.Session {
+func findMatchingSessions(tx *txn, o *state.Organization, e *command.EndSessions) []*directory.Session {
 	var candidates []*directory.Session
 	switch {
-	case p.ID != "":
-		if session, ok := tx.state.SessionByID(p.ID); ok {
+	case e.ID != "":
+		if session, ok := tx.state.SessionByID(e.ID); ok {
 			candidates = append(candidates, session)
 		}
-	case p.User != "":
-		if user, ok := o.User(p.User); ok {
+	case e.User != "":
+		if user, ok := o.User(e.User); ok {
 			candidates = slices.Collect(o.SessionsOf(user.Number))
 		}
 	default:
-		return o.ConnectionSessions(p.Connection, p.Subject, p.ProviderSID)
+		return o.ConnectionSessions(e.Connection, e.Subject, e.ProviderSID)
 	}
 	differs := func(want, got string) bool {
 		return want != "" && directory.Truncate(want, directory.MaxSessionText) != got
 	}
 	return slices.DeleteFunc(candidates, func(s *directory.Session) bool {
-		return s.Organization != tx.organizationID || p.User != "" && s.User != p.User ||
-			p.Connection != "" && s.Connection != p.Connection ||
-			differs(p.Subject, s.Subject) || differs(p.ProviderSID, s.ProviderSID)
+		return s.Organization != tx.organizationID || e.User != "" && s.User != e.User ||
+			e.Connection != "" && s.Connection != e.Connection ||
+			differs(e.Subject, s.Subject) || differs(e.ProviderSID, s.ProviderSID)
 	})
 }
 
-func touchSessions(tx *txn, p *command.TouchSessions) (command.Result, *directory.Error) {
-	if len(p.Uses) > command.MaxSessionUses {
+func touchSessions(tx *txn, s *command.TouchSessions) (command.Result, *directory.Error) {
+	if len(s.Uses) > command.MaxSessionUses {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
 			command.MaxSessionUses)
 	}
 	changed := false
-	for i := range p.Uses {
-		changed = touchSession(tx, &p.Uses[i]) || changed
+	for i := range s.Uses {
+		changed = touchSession(tx, &s.Uses[i]) || changed
 	}
 	return command.Result{Changed: changed}, nil
 }
@@ -245,20 +245,20 @@ func touchSession(tx *txn, use *command.SessionUse) bool {
 	return true
 }
 
-func joinSession(tx *txn, o *state.Organization, p *command.JoinSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(p.Code, p.CodeExpiry, "authorization code"); refusal != nil {
+func joinSession(tx *txn, o *state.Organization, j *command.JoinSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(j.Code, j.CodeExpiry, "authorization code"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	session, ok := tx.state.Session(p.Session)
+	session, ok := tx.state.Session(j.Session)
 	if !ok || session.Organization != tx.organizationID || session.Expired(tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "session", "the session has ended")
 	}
-	application, ok := tx.state.Application(p.Application)
+	application, ok := tx.state.Application(j.Application)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", p.Application)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "application %q not found", j.Application)
 	}
-	tx.state.UseTransaction(p.Code, p.CodeExpiry)
-	if !slices.Contains(session.Applications, p.Application) {
+	tx.state.UseTransaction(j.Code, j.CodeExpiry)
+	if !slices.Contains(session.Applications, j.Application) {
 		next := *session
 		next.Applications = append(slices.Clone(session.Applications), application.ID)
 		if excess := len(next.Applications) - directory.MaxSessionApplications; excess > 0 {
@@ -267,26 +267,26 @@ func joinSession(tx *txn, o *state.Organization, p *command.JoinSession) (comman
 		session = &next
 		state.Sessions.Put(o, session)
 	}
-	if p.Chain {
+	if j.Chain {
 		state.Sessions.Put(o, session.WithChain(directory.RefreshChain{ID: tx.seq, Application: application.ID}))
 	}
 	return tx.changedResult(session.Created), nil
 }
 
-func rotateRefresh(tx *txn, o *state.Organization, p *command.RotateRefresh) (command.Result, *directory.Error) {
-	session, ok := tx.state.Session(p.Session)
+func rotateRefresh(tx *txn, o *state.Organization, r *command.RotateRefresh) (command.Result, *directory.Error) {
+	session, ok := tx.state.Session(r.Session)
 	if !ok || session.Organization != tx.organizationID || session.Expired(tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "session", "the session has ended")
 	}
-	chain, ok := session.Chain(p.Application, p.Chain)
+	chain, ok := session.Chain(r.Application, r.Chain)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "chain",
 			"the refresh token is no longer valid")
 	}
-	if used, ok := chain.InGracePeriod(p.Turn, tx.now); ok {
+	if used, ok := chain.InGracePeriod(r.TokenIndex, tx.now); ok {
 		return command.Result{Modified: used}, nil
 	}
-	if p.Turn != chain.Turn {
+	if r.TokenIndex != chain.TokenIndex {
 		state.Sessions.Put(o, session.WithoutChain(chain.ID))
 		return command.Result{Changed: true}, nil
 	}
@@ -294,8 +294,8 @@ func rotateRefresh(tx *txn, o *state.Organization, p *command.RotateRefresh) (co
 	return tx.changedResult(session.Created), nil
 }
 
-func deleteLink(tx *txn, o *state.Organization, p *command.DeleteLink) (command.Result, *directory.Error) {
-	link, ok := o.Link(p.Connection, p.Issuer, p.Subject)
+func deleteLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
+	link, ok := o.Link(d.Connection, d.Issuer, d.Subject)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "the identity is not linked to any user")
 	}
@@ -304,6 +304,6 @@ func deleteLink(tx *txn, o *state.Organization, p *command.DeleteLink) (command.
 		tx.signInUser = user
 		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
 	}
-	tx.audit("link.deleted", string(p.Connection), "")
+	tx.audit("link.deleted", string(d.Connection), "")
 	return tx.changedResult(link.Created), nil
 }

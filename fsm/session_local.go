@@ -12,24 +12,24 @@ import (
 // name, the root user's ID, which is unpredictable, is appended to it.
 const rootKey = "\x00root"
 
-func openLocalSession(tx *txn, o *state.Organization, p *command.OpenLocalSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, "sign-in"); refusal != nil {
+func openLocalSession(tx *txn, o *state.Organization, ols *command.OpenLocalSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(ols.Challenge, ols.ChallengeExpiry, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.checkSessionHashUnused(p.Hash); refusal != nil {
+	if refusal := tx.checkSessionHashUnused(ols.Hash); refusal != nil {
 		return command.Result{}, refusal
 	}
-	kind, refusal := authorizeLocalSignIn(tx, o, p)
+	kind, refusal := authorizeLocalSignIn(tx, o, ols)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	used, refusal := useCredentials(tx, o, p)
+	used, refusal := useCredentials(tx, o, ols)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	user, _ := o.User(p.User)
+	user, _ := o.User(ols.User)
 	if kind != directory.AccountInvited {
-		if user, refusal = ensureRootUser(tx, o, p.User); refusal != nil {
+		if user, refusal = ensureRootUser(tx, o, ols.User); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
@@ -37,22 +37,22 @@ func openLocalSession(tx *txn, o *state.Organization, p *command.OpenLocalSessio
 	if used != nil {
 		tx.state.PutCredentials(o, used)
 	}
-	tx.state.UseTransaction(p.Challenge, p.ChallengeExpiry)
+	tx.state.UseTransaction(ols.Challenge, ols.ChallengeExpiry)
 	session := directory.Session{
-		ID: p.ID, Hash: p.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(p.Lifetime),
+		ID: ols.ID, Hash: ols.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(ols.Lifetime),
 	}
-	setSessionDetails(&session, &p.SessionDetails)
+	setSessionDetails(&session, &ols.SessionDetails)
 	if kind == directory.AccountBreakGlass {
 		session.Kind = directory.SessionBreakGlass
-		session.Email = p.Email
+		session.Email = ols.Email
 		session.Idle = 0
 		session.Expires = min(session.Expires, tx.now+directory.BreakGlassLifetime)
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageBreakGlass, Subject: p.Email})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageBreakGlass, Subject: ols.Email})
 	}
 	address := ""
 	if kind != directory.AccountInvited {
-		address = p.Email
-		tx.audit("session."+session.Kind.String(), address, string(p.ID))
+		address = ols.Email
+		tx.audit("session."+session.Kind.String(), address, string(ols.ID))
 	}
 	tx.logSignIn(o, tx.createSession(o, user, session), address, "", false)
 	return tx.changedResult(tx.now), nil
@@ -68,16 +68,16 @@ func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 // authorizeLocalSignIn returns the kind of account that signs in with the email address. It rejects unknown addresses,
 // and invited users who must sign in through the identity provider.
 func authorizeLocalSignIn(
-	tx *txn, o *state.Organization, p *command.OpenLocalSession,
+	tx *txn, o *state.Organization, ols *command.OpenLocalSession,
 ) (directory.AccountKind, *directory.Error) {
-	kind, user := o.AccountKind(p.Email)
+	kind, user := o.AccountKind(ols.Email)
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
 	}
-	if kind == directory.AccountNone || user.ID != p.User || !user.Active || o.InvitationExpired(user, tx.now) {
+	if kind == directory.AccountNone || user.ID != ols.User || !user.Active || o.InvitationExpired(user, tx.now) {
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address is not allowed to sign in here")
 	}
-	if o.RequiresSSO(p.Email) {
+	if o.RequiresSSO(ols.Email) {
 		return 0, directory.Errorf(directory.KindForbidden, "email",
 			"this email address must sign in through the identity provider")
 	}
@@ -89,30 +89,30 @@ func authorizeLocalSignIn(
 
 // useCredentials returns the credentials as they are after the sign-in, with the recovery code removed or the passkey's
 // counter updated. It returns nil if the command uses neither.
-func useCredentials(tx *txn, o *state.Organization, p *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
-	recovery := p.Recovery != directory.Hash{}
-	if !recovery && p.Passkey == "" {
+func useCredentials(tx *txn, o *state.Organization, ols *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
+	recovery := ols.Recovery != directory.Hash{}
+	if !recovery && ols.Passkey == "" {
 		return nil, nil
 	}
 	next := directory.Credentials{}
-	if current, ok := o.Credentials(p.Email); ok {
+	if current, ok := o.Credentials(ols.Email); ok {
 		next = *current
 	}
 	next.Modified, next.Version = tx.now, tx.seq
 	if recovery {
-		index := slices.Index(next.Recovery, p.Recovery)
+		index := slices.Index(next.Recovery, ols.Recovery)
 		if index < 0 {
 			return nil, directory.Errorf(directory.KindForbidden, "recovery", "the recovery code is not valid")
 		}
 		next.Recovery = slices.Delete(slices.Clone(next.Recovery), index, index+1)
 	}
-	if p.Passkey != "" {
-		index := passkeyIndex(&next, p.Passkey)
+	if ols.Passkey != "" {
+		index := passkeyIndex(&next, ols.Passkey)
 		if index < 0 {
 			return nil, directory.Errorf(directory.KindForbidden, "passkey", "the passkey is not registered for this account")
 		}
 		next.Passkeys = slices.Clone(next.Passkeys)
-		next.Passkeys[index].SignCount, next.Passkeys[index].LastUsed = p.SignCount, tx.now
+		next.Passkeys[index].SignCount, next.Passkeys[index].LastUsed = ols.SignCount, tx.now
 	}
 	return &next, nil
 }

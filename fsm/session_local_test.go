@@ -111,27 +111,27 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		change func(*command.OpenLocalSession)
 		want   directory.Kind
 	}{
-		"used challenge": {func(p *command.OpenLocalSession) { p.Challenge = testHash(20_000) }, directory.KindReplayed},
+		"used challenge": {func(ols *command.OpenLocalSession) { ols.Challenge = testHash(20_000) }, directory.KindReplayed},
 		"expired challenge": {
-			func(p *command.OpenLocalSession) { p.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated,
+			func(ols *command.OpenLocalSession) { ols.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated,
 		},
-		"duplicate hash": {func(p *command.OpenLocalSession) { p.Hash = testHash(0) }, directory.KindConflict},
-		"outsider":       {func(p *command.OpenLocalSession) { p.Email = "eve@acme.example" }, directory.KindForbidden},
-		"empty address":  {func(p *command.OpenLocalSession) { p.Email = "" }, directory.KindForbidden},
+		"duplicate hash": {func(ols *command.OpenLocalSession) { ols.Hash = testHash(0) }, directory.KindConflict},
+		"outsider":       {func(ols *command.OpenLocalSession) { ols.Email = "eve@acme.example" }, directory.KindForbidden},
+		"empty address":  {func(ols *command.OpenLocalSession) { ols.Email = "" }, directory.KindForbidden},
 		"provisioned": {
-			func(p *command.OpenLocalSession) { p.Email, p.User = "user.0@acme.example", userID(0) }, directory.KindForbidden,
+			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "user.0@acme.example", userID(0) }, directory.KindForbidden,
 		},
 		"wrong user ID": {
-			func(p *command.OpenLocalSession) { p.Email, p.User = "ann@acme.example", userID(0) }, directory.KindForbidden,
+			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "ann@acme.example", userID(0) }, directory.KindForbidden,
 		},
-		"unknown recovery code": {func(p *command.OpenLocalSession) { p.Recovery = testHash(501) }, directory.KindForbidden},
-		"another's code":        {func(p *command.OpenLocalSession) { p.Recovery = testHash(500) }, directory.KindForbidden},
-		"unknown passkey":       {func(p *command.OpenLocalSession) { p.Passkey = "key" }, directory.KindForbidden},
+		"unknown recovery code": {func(ols *command.OpenLocalSession) { ols.Recovery = testHash(501) }, directory.KindForbidden},
+		"another's code":        {func(ols *command.OpenLocalSession) { ols.Recovery = testHash(500) }, directory.KindForbidden},
+		"unknown passkey":       {func(ols *command.OpenLocalSession) { ols.Passkey = "key" }, directory.KindForbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := l.localSignIn(1, "root@acme.example")
-			c.change(p)
-			l.mustReject("acme", p, c.want)
+			ols := l.localSignIn(1, "root@acme.example")
+			c.change(ols)
+			l.mustReject("acme", ols, c.want)
 		})
 	}
 	l.mustReject("nowhere", l.localSignIn(1, "root@acme.example"), directory.KindNotFound)
@@ -143,9 +143,9 @@ func TestOpenLocalSession_invited(t *testing.T) {
 	l.invite("ann", "ann@acme.example")
 	l.invite("bob", "bob@elsewhere.example")
 	signInAs := func(n int, id directory.ResourceID, address string) *command.OpenLocalSession {
-		p := l.localSignIn(n, address)
-		p.User = id
-		return p
+		ols := l.localSignIn(n, address)
+		ols.User = id
+		return ols
 	}
 	l.do("acme", signInAs(0, "ann", "ann@acme.example"))
 	if s, _ := l.fsm.View().Session(testHash(0)); s.User != "ann" || s.Kind != directory.SessionLocal {
@@ -195,9 +195,9 @@ func TestOpenLocalSession_credentials(t *testing.T) {
 	l.do("acme", &command.PutPasskey{
 		Email: "root@acme.example", Handle: "other", Passkey: directory.Passkey{ID: "key", PublicKey: "cose", SignCount: 3},
 	})
-	p := l.localSignIn(0, "root@acme.example")
-	p.Recovery = testHash(500)
-	l.do("acme", p)
+	ols := l.localSignIn(0, "root@acme.example")
+	ols.Recovery = testHash(500)
+	l.do("acme", ols)
 	next := l.localSignIn(1, "root@acme.example")
 	next.Recovery = testHash(500)
 	l.mustReject("acme", next, directory.KindForbidden)

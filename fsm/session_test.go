@@ -71,26 +71,26 @@ func (l *ledger) checkAndRestore() {
 
 // detailedSignIn is like signInCommand, but also sets the identity provider's session ID and other optional details.
 func (l *ledger) detailedSignIn(i, n int) *command.OpenSession {
-	p := l.signInCommand(i, n)
-	p.ProviderSID = fmt.Sprint("sid-", n)
-	p.Context = "urn:mfa"
-	p.Authed = l.now - 1
-	p.SessionDetails = command.SessionDetails{
+	os := l.signInCommand(i, n)
+	os.ProviderSID = fmt.Sprint("sid-", n)
+	os.Context = "urn:mfa"
+	os.AuthTime = l.now - 1
+	os.SessionDetails = command.SessionDetails{
 		Idle: 600_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox", Address: "192.0.2.7",
 	}
-	return p
+	return os
 }
 
 func TestOpenSession_keepsDetails(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	p := l.detailedSignIn(0, 0)
-	p.Methods = append(p.Methods, make([]string, 20)...)
-	p.Agent, p.Address = strings.Repeat("x", 300), strings.Repeat("é", 200)
-	r := l.do("acme", p)
+	os := l.detailedSignIn(0, 0)
+	os.Methods = append(os.Methods, make([]string, 20)...)
+	os.Agent, os.Address = strings.Repeat("x", 300), strings.Repeat("é", 200)
+	r := l.do("acme", os)
 	l.checkAndRestore()
 	got, _ := l.fsm.View().Session(testHash(0))
 	if got.Seq != r.Seq || got.Subject != string(userID(0)) || got.ProviderSID != "sid-0" || got.Context != "urn:mfa" ||
-		got.Authed != l.now-1 || got.Idle != 600_000_000 || got.Kind != directory.SessionSSO {
+		got.AuthTime != l.now-1 || got.Idle != 600_000_000 || got.Kind != directory.SessionSSO {
 		t.Errorf("session %+v", got)
 	}
 	if len(got.Methods) != directory.MaxSessionMethods || len(got.Agent) > directory.MaxSessionText ||
@@ -175,17 +175,17 @@ func TestEndSessions_rules(t *testing.T) {
 	l.do("acme", l.detailedSignIn(0, 0))
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	l.mustReject("nowhere", &command.EndSessions{All: true}, directory.KindNotFound)
-	for name, p := range map[string]command.EndSessions{
+	for name, e := range map[string]command.EndSessions{
 		"no selector":                {Cause: "owner"},
 		"all and one":                {All: true, ID: "session-0"},
 		"subject without connection": {User: userID(0), Subject: "subject"},
 		"sid without connection":     {All: true, ProviderSID: "sid-0"},
 	} {
-		t.Run(name, func(t *testing.T) { l.mustReject("acme", &p, directory.KindInvalid) })
+		t.Run(name, func(t *testing.T) { l.mustReject("acme", &e, directory.KindInvalid) })
 	}
-	for _, p := range []command.EndSessions{{All: true}, {ID: "session-0"}, {Connection: "connection"}} {
-		if r := l.do("other", &p); r.Changed {
-			t.Errorf("another organization ended a session with %+v", p)
+	for _, e := range []command.EndSessions{{All: true}, {ID: "session-0"}, {Connection: "connection"}} {
+		if r := l.do("other", &e); r.Changed {
+			t.Errorf("another organization ended a session with %+v", e)
 		}
 	}
 	once := command.EndSessions{Connection: "connection", ProviderSID: "sid-0", Once: testHash(77), OnceExpiry: l.now - 1}
@@ -334,12 +334,12 @@ func TestDeleteLink(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	l.do("acme", l.detailedSignIn(0, 0))
 	l.do("acme", l.detailedSignIn(1, 1))
-	p := command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: "nobody"}
-	l.mustReject("nowhere", &p, directory.KindNotFound)
-	l.mustReject("acme", &p, directory.KindNotFound)
-	p.Subject = string(userID(0))
-	l.do("acme", &p)
-	l.mustReject("acme", &p, directory.KindNotFound)
+	d := command.DeleteLink{Connection: "connection", Issuer: "https://idp.example", Subject: "nobody"}
+	l.mustReject("nowhere", &d, directory.KindNotFound)
+	l.mustReject("acme", &d, directory.KindNotFound)
+	d.Subject = string(userID(0))
+	l.do("acme", &d)
+	l.mustReject("acme", &d, directory.KindNotFound)
 	if got := l.sessions(); got != "session-1" {
 		t.Errorf("remaining sessions are %q", got)
 	}

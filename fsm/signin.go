@@ -27,19 +27,19 @@ func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, emai
 	}.Truncate(), tx.now, tx.state.Level())
 }
 
-func recordRefusals(tx *txn, o *state.Organization, p *command.RecordRefusals) (command.Result, *directory.Error) {
-	if len(p.Rows) > directory.MaxRefusalBatch {
+func recordRefusals(tx *txn, o *state.Organization, r *command.RecordRefusals) (command.Result, *directory.Error) {
+	if len(r.Rows) > directory.MaxRefusalBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows",
 			"at most %d refused sign-ins can be recorded at once", directory.MaxRefusalBatch)
 	}
-	for i := range p.Rows {
-		if !p.Rows[i].IsRefusal() || !p.Rows[i].Method.Valid() {
+	for i := range r.Rows {
+		if !r.Rows[i].IsRefusal() || !r.Rows[i].Method.Valid() {
 			return command.Result{}, directory.Errorf(directory.KindInvalid, "rows",
 				"a refused sign-in must have a reason and a sign-in method")
 		}
 	}
 	written := false
-	for i, row := range p.Rows {
+	for i, row := range r.Rows {
 		if row.User != "" && !isExistingOrRestorable(o, row.User) {
 			continue // the user has since been erased, so drop the row
 		}

@@ -29,7 +29,7 @@ func (l *ledger) signIns() (rows []string) {
 
 // Each new session adds a row with the user and the sign-in method. The first sign-in also records that it linked the
 // account.
-func TestSignIns_oneForEachSession(t *testing.T) {
+func TestSignIns_recordOneRowPerSession(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.detailedSignIn(0, 0))
 	l.now++
@@ -39,10 +39,10 @@ func TestSignIns_oneForEachSession(t *testing.T) {
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
 	invited := l.localSignIn(2, "user.0@acme.example")
 	invited.User = userID(0)
-	for _, p := range []*command.OpenLocalSession{
+	for _, ols := range []*command.OpenLocalSession{
 		invited, l.localSignIn(3, "root@acme.example"), l.localSignIn(4, "glass@acme.example"),
 	} {
-		l.do("acme", p)
+		l.do("acme", ols)
 	}
 	want := []string{
 		"break_glass root-1 session-4 glass@acme.example Safari", "local root-1 session-3 root@acme.example Safari",
@@ -120,7 +120,7 @@ func TestRecordRefusals(t *testing.T) {
 
 // An erased user is removed from the sign-in log, however the erasure happens. A deleted user who can still be restored
 // stays in it.
-func TestSignIns_erased(t *testing.T) {
+func TestSignIns_areRemovedOnErasure(t *testing.T) {
 	for name, erase := range map[string]func(l *ledger){
 		"at once": func(l *ledger) { l.do("acme", &command.DeleteUser{ID: userID(0), Erase: true}) },
 		"later":   func(l *ledger) { l.do("acme", &command.EraseUser{ID: userID(0)}) },
@@ -157,7 +157,7 @@ func TestSignIns_erased(t *testing.T) {
 }
 
 // There is no sign-in log at level 1.
-func TestSignIns_notInLevelOne(t *testing.T) {
+func TestSignIns_areNotLoggedAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.do("acme", l.signInCommand(0, 0))
 	if got := l.signIns(); len(got) > 0 {

@@ -8,18 +8,18 @@ import (
 	"domicile/fsm/state"
 )
 
-func stageMembers(tx *txn, o *state.Organization, p *command.StageMembers) (command.Result, *directory.Error) {
-	if p.Change == (directory.ChangeID{}) {
+func stageMembers(tx *txn, o *state.Organization, s *command.StageMembers) (command.Result, *directory.Error) {
+	if s.Change == (directory.ChangeID{}) {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "change", "a staged change ID is required")
 	}
-	add, refusal := memberNumbers(o, p.Add)
+	add, refusal := memberNumbers(o, s.Add)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	part := directory.StagedPart{Add: add, Remove: knownNumbers(o, p.Remove)}
-	next := &directory.StagedChange{ID: p.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
+	part := directory.StagedPart{Add: add, Remove: knownNumbers(o, s.Remove)}
+	next := &directory.StagedChange{ID: s.Change, Organization: tx.organizationID, Expires: tx.now + directory.StagedTTL}
 	changes, numbers := o.StagedCounts()
-	if old, ok := o.StagedChange(p.Change); ok {
+	if old, ok := o.StagedChange(s.Change); ok {
 		next.Parts = slices.Clip(old.Parts) // make the append below copy the shared slice
 		changes--
 	}

@@ -58,32 +58,32 @@ func (tx *txn) appendSyncRow(row directory.SyncRow) {
 	o.AppendSync(&row, tx.now, tx.state.Level())
 }
 
-func appendSyncLog(tx *txn, _ *state.Organization, p *command.AppendSyncLog) (command.Result, *directory.Error) {
-	if len(p.Rows) > directory.MaxSyncBatch {
+func appendSyncLog(tx *txn, _ *state.Organization, a *command.AppendSyncLog) (command.Result, *directory.Error) {
+	if len(a.Rows) > directory.MaxSyncBatch {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "rows",
 			"at most %d sync log rows can be appended at once", directory.MaxSyncBatch)
 	}
-	for _, row := range p.Rows {
+	for _, row := range a.Rows {
 		if row.Actor == "" {
 			row.Actor = tx.actor
 		}
 		tx.appendSyncRow(row.Truncate().Clone())
 	}
-	if len(p.Rows) == 0 {
+	if len(a.Rows) == 0 {
 		return command.Result{}, nil
 	}
 	return tx.changedResult(tx.now), nil
 }
 
-func markNotified(tx *txn, o *state.Organization, p *command.MarkNotified) (command.Result, *directory.Error) {
+func markNotified(tx *txn, o *state.Organization, n *command.MarkNotified) (command.Result, *directory.Error) {
 	counts := o.SyncCounts()
-	if p.Failures > counts.Failures {
+	if n.Failures > counts.Failures {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "failures",
-			"only %d failures have been recorded, not %d", counts.Failures, p.Failures)
+			"only %d failures have been recorded, not %d", counts.Failures, n.Failures)
 	}
-	if p.Failures <= counts.Notified {
+	if n.Failures <= counts.Notified {
 		return command.Result{}, nil
 	}
-	o.SetNotified(p.Failures, tx.now)
+	o.SetNotified(n.Failures, tx.now)
 	return tx.changedResult(tx.now), nil
 }

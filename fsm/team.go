@@ -61,20 +61,20 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 	return nil
 }
 
-func deleteTeam(tx *txn, o *state.Organization, p *command.DeleteTeam) (command.Result, *directory.Error) {
-	if group, fromGroup := teamSourceGroup(o, p.ID); fromGroup {
+func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.Result, *directory.Error) {
+	if group, fromGroup := teamSourceGroup(o, d.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "",
 			"this team is created from the identity provider group %q; delete that group or exclude it with the group filter", group.DisplayName)
 	}
-	team, ok := o.StoredTeam(p.ID)
+	team, ok := o.StoredTeam(d.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "team %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "team %q not found", d.ID)
 	}
-	if o.Rules().Settings().MapsToTeam(p.ID) {
+	if o.Rules().Settings().MapsToTeam(d.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "",
 			"groups are mapped to this team in manual mode; remove those mappings first")
 	}
-	tx.audit("team.deleted", string(p.ID), team.Name)
+	tx.audit("team.deleted", string(d.ID), team.Name)
 	tx.state.DeleteTeam(o, team)
 	return tx.changedResult(team.Created), nil
 }

@@ -12,25 +12,25 @@ import (
 // maxIP is the maximum length of an IP address string, including its zone.
 const maxIP = 64
 
-func createToken(tx *txn, o *state.Organization, p *command.CreateToken) (command.Result, *directory.Error) {
-	if refusal := validateTokenSet(p.Tokens); refusal != nil {
+func createToken(tx *txn, o *state.Organization, ct *command.CreateToken) (command.Result, *directory.Error) {
+	if refusal := validateTokenSet(ct.Tokens); refusal != nil {
 		return command.Result{}, refusal
 	}
-	for i := range p.Tokens {
-		if refusal := validateNewToken(tx, o, &p.Tokens[i], p.Tokens[:i]); refusal != nil {
+	for i := range ct.Tokens {
+		if refusal := validateNewToken(tx, o, &ct.Tokens[i], ct.Tokens[:i]); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	if refusal := checkAuthorizationUnused(tx, p); refusal != nil {
+	if refusal := checkAuthorizationUnused(tx, ct); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.Consume != (directory.Hash{}) {
-		tx.state.UseTransaction(p.Consume, p.ConsumeExpiry)
+	if ct.Consume != (directory.Hash{}) {
+		tx.state.UseTransaction(ct.Consume, ct.ConsumeExpiry)
 	}
-	for i := range p.Tokens {
-		addToken(tx, o, &p.Tokens[i])
+	for i := range ct.Tokens {
+		addToken(tx, o, &ct.Tokens[i])
 	}
-	if first := &p.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth tokens are issued hourly and are not audited
+	if first := &ct.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth tokens are issued hourly and are not audited
 		tx.audit("token.created", string(first.ID), first.Name)
 	}
 	return tx.changedResult(tx.now), nil
@@ -81,13 +81,13 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 
 // checkAuthorizationUnused checks that the authorization being exchanged for the tokens, if any, has not been used and
 // has not expired.
-func checkAuthorizationUnused(tx *txn, p *command.CreateToken) *directory.Error {
+func checkAuthorizationUnused(tx *txn, ct *command.CreateToken) *directory.Error {
 	switch {
-	case p.Consume == directory.Hash{}:
+	case ct.Consume == directory.Hash{}:
 		return nil
-	case tx.state.TransactionUsed(p.Consume):
+	case tx.state.TransactionUsed(ct.Consume):
 		return directory.Errorf(directory.KindReplayed, "", "the authorization has already been used")
-	case p.ConsumeExpiry < tx.now:
+	case ct.ConsumeExpiry < tx.now:
 		return directory.Errorf(directory.KindUnauthenticated, "", "the authorization has expired; start again")
 	}
 	return nil
@@ -109,30 +109,30 @@ func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
 	})
 }
 
-func revokeToken(tx *txn, o *state.Organization, p *command.RevokeToken) (command.Result, *directory.Error) {
-	token, ok := o.Token(p.ID)
+func revokeToken(tx *txn, o *state.Organization, r *command.RevokeToken) (command.Result, *directory.Error) {
+	token, ok := o.Token(r.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "token %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "token %q not found", r.ID)
 	}
 	state.Tokens.Delete(o, token)
-	tx.audit("token.revoked", string(p.ID), "")
+	tx.audit("token.revoked", string(r.ID), "")
 	return tx.changedResult(token.Created), nil
 }
 
-func touchTokens(tx *txn, p *command.TouchTokens) (command.Result, *directory.Error) {
-	if len(p.Uses) > command.MaxTokenUses {
+func touchTokens(tx *txn, tt *command.TouchTokens) (command.Result, *directory.Error) {
+	if len(tt.Uses) > command.MaxTokenUses {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
 			command.MaxTokenUses)
 	}
-	for i := range p.Uses {
-		if len(p.Uses[i].IP) > maxIP {
+	for i := range tt.Uses {
+		if len(tt.Uses[i].IP) > maxIP {
 			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip",
 				"the IP address must be at most %d characters", maxIP)
 		}
 	}
 	changed := false
-	for i := range p.Uses {
-		changed = touchToken(tx, &p.Uses[i]) || touchKey(tx, &p.Uses[i]) || changed
+	for i := range tt.Uses {
+		changed = touchToken(tx, &tt.Uses[i]) || touchKey(tx, &tt.Uses[i]) || changed
 	}
 	return command.Result{Changed: changed}, nil
 }

@@ -65,39 +65,39 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 		change func(*command.CreateToken)
 		want   directory.Kind
 	}{
-		"none": {func(p *command.CreateToken) { p.Tokens = nil }, directory.KindInvalid},
+		"none": {func(ct *command.CreateToken) { ct.Tokens = nil }, directory.KindInvalid},
 		"three": {
-			func(p *command.CreateToken) { p.Tokens = append(p.Tokens, bearerTokenCommand("a", 1).Tokens[0]) },
+			func(ct *command.CreateToken) { ct.Tokens = append(ct.Tokens, bearerTokenCommand("a", 1).Tokens[0]) },
 			directory.KindInvalid,
 		},
-		"bearers": {func(p *command.CreateToken) {
-			p.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
+		"bearers": {func(ct *command.CreateToken) {
+			ct.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
 		}, directory.KindInvalid},
 		"refresh first": {
-			func(p *command.CreateToken) { p.Tokens[0], p.Tokens[1] = p.Tokens[1], p.Tokens[0] }, directory.KindInvalid,
+			func(ct *command.CreateToken) { ct.Tokens[0], ct.Tokens[1] = ct.Tokens[1], ct.Tokens[0] }, directory.KindInvalid,
 		},
-		"unknown kind": {func(p *command.CreateToken) { p.Tokens[1].Kind = 3 }, directory.KindInvalid},
-		"two clients":  {func(p *command.CreateToken) { p.Tokens[1].Client = "other" }, directory.KindInvalid},
-		"same ID":      {func(p *command.CreateToken) { p.Tokens[1].ID = p.Tokens[0].ID }, directory.KindConflict},
-		"same hash":    {func(p *command.CreateToken) { p.Tokens[1].Hash = p.Tokens[0].Hash }, directory.KindConflict},
-		"bearer's client": {func(p *command.CreateToken) {
-			p.Tokens = p.Tokens[:1]
-			p.Tokens[0].Kind = 0
+		"unknown kind": {func(ct *command.CreateToken) { ct.Tokens[1].Kind = 3 }, directory.KindInvalid},
+		"two clients":  {func(ct *command.CreateToken) { ct.Tokens[1].Client = "other" }, directory.KindInvalid},
+		"same ID":      {func(ct *command.CreateToken) { ct.Tokens[1].ID = ct.Tokens[0].ID }, directory.KindConflict},
+		"same hash":    {func(ct *command.CreateToken) { ct.Tokens[1].Hash = ct.Tokens[0].Hash }, directory.KindConflict},
+		"bearer's client": {func(ct *command.CreateToken) {
+			ct.Tokens = ct.Tokens[:1]
+			ct.Tokens[0].Kind = 0
 		}, directory.KindInvalid},
-		"without a client": {func(p *command.CreateToken) {
-			p.Tokens = p.Tokens[:1]
-			p.Tokens[0].Client = ""
+		"without a client": {func(ct *command.CreateToken) {
+			ct.Tokens = ct.Tokens[:1]
+			ct.Tokens[0].Client = ""
 		}, directory.KindNotFound},
-		"unknown client": {func(p *command.CreateToken) {
-			p.Tokens = p.Tokens[:1]
-			p.Tokens[0].Client = "other"
+		"unknown client": {func(ct *command.CreateToken) {
+			ct.Tokens = ct.Tokens[:1]
+			ct.Tokens[0].Client = "other"
 		}, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSCIMClientLedger(t)
-			p := tokenPairCommand(1)
-			c.change(p)
-			l.mustReject("acme", p, c.want)
+			ct := tokenPairCommand(1)
+			c.change(ct)
+			l.mustReject("acme", ct, c.want)
 			if len(l.tokens(directory.TokenAccess, "client")) != 0 {
 				t.Error("a rejected command created a token")
 			}
@@ -113,9 +113,9 @@ func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	l.do("acme", createUserCommand(0))
 	code := func(n int, transaction directory.Hash) *command.CreateToken {
-		p := tokenPairCommand(n)
-		p.Consume, p.ConsumeExpiry = transaction, l.now+1000
-		return p
+		ct := tokenPairCommand(n)
+		ct.Consume, ct.ConsumeExpiry = transaction, l.now+1000
+		return ct
 	}
 	taken := code(1, testHash(1))
 	taken.Tokens[0].Client, taken.Tokens[1].Client = "other", "other"
@@ -192,9 +192,9 @@ func TestTokens_sweep(t *testing.T) {
 		org := directory.OrganizationID(fmt.Sprint("org-", o))
 		l.do(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(org)}})
 		for n := range 80 {
-			p := bearerTokenCommand(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
-			p.Tokens[0].Expires = l.now + 5_000_000
-			l.do(org, p)
+			ct := bearerTokenCommand(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
+			ct.Tokens[0].Expires = l.now + 5_000_000
+			l.do(org, ct)
 		}
 	}
 	left := func() (byHash, byID int) {
@@ -283,11 +283,11 @@ func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: testEpoch,
 		IP: "2001:0db8:85a3:0000:0000:8a2e:0370:7334%en0",
 	}
-	p := new(command.TouchTokens)
+	tt := new(command.TouchTokens)
 	for range command.MaxTokenUses {
-		p.Uses = append(p.Uses, use)
+		tt.Uses = append(tt.Uses, use)
 	}
-	c := newLedger(t).command("", p)
+	c := newLedger(t).command("", tt)
 	if n := len(c.Encode()); n > command.MaxEntryBytes {
 		t.Errorf("%d bytes", n)
 	}

@@ -21,13 +21,13 @@ type history struct {
 func recordHistory(t *testing.T, seed uint64, length int) history {
 	t.Helper()
 	var h history
-	f, w := newFSM(t), newGenerator(seed)
-	w.favorConnections = seed >= 5 && seed < 8
+	f, gen := newFSM(t), newGenerator(seed)
+	gen.favorConnections = seed >= 5 && seed < 8
 	for i := range length {
 		if seed >= 8 && i == length/5 { // raise the level midway, so that existing data is migrated
-			w.level = []uint64{command.FourthLevel, command.FifthLevel, command.MaxLevel}[seed%3]
+			gen.level = []uint64{command.FourthLevel, command.FifthLevel, command.MaxLevel}[seed%3]
 		}
-		data, _ := w.entry(f.View())
+		data, _ := gen.entry(f.View())
 		h.entries = append(h.entries, data)
 		h.results = append(h.results, apply(t, f, uint64(i+1), data))
 		h.digests = append(h.digests, f.View().Digest())

@@ -51,7 +51,7 @@ func (l *ledger) wantUnverified(unverified bool, links ...directory.ConnectionID
 	}
 }
 
-func TestUnverified_takeoverDropsOnlyItsLinks(t *testing.T) {
+func TestUnverified_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
 	for name, takeover := range map[string]func(*ledger) command.Payload{
 		"SCIM": func(*ledger) command.Payload {
 			return &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true}

@@ -9,36 +9,36 @@ import (
 	"domicile/fsm/state"
 )
 
-func createUser(tx *txn, o *state.Organization, p *command.CreateUser) (command.Result, *directory.Error) {
-	if !p.Source.Valid() || p.Source == directory.SourceJIT && tx.state.Level() < command.SecondLevel {
-		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", p.Source)
+func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.Result, *directory.Error) {
+	if !c.Source.Valid() || c.Source == directory.SourceJIT && tx.state.Level() < command.SecondLevel {
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", c.Source)
 	}
-	if o.IDInUse(p.ID) {
-		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", p.ID)
+	if o.IDInUse(c.ID) {
+		return command.Result{}, directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)
 	}
-	if refusal := tx.checkImportConflicts(o, p); refusal != nil {
+	if refusal := tx.checkImportConflicts(o, c); refusal != nil {
 		return command.Result{}, refusal
 	}
-	replaced, refusal := tx.findReplacedUsers(o, p)
+	replaced, refusal := tx.findReplacedUsers(o, c)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	if !slices.ContainsFunc(replaced, func(u *directory.User) bool { return u.UserNameKey == p.UserNameKey }) {
-		if refusal := checkUserNameAvailable(o, &p.UserFields, p.ID); refusal != nil {
+	if !slices.ContainsFunc(replaced, func(u *directory.User) bool { return u.UserNameKey == c.UserNameKey }) {
+		if refusal := checkUserNameAvailable(o, &c.UserFields, c.ID); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	grants, refusal := tx.invitationGrants(o, &p.Invitation)
+	grants, refusal := tx.invitationGrants(o, &c.Invitation)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	user := newUserRecord(tx, p.ID, &p.UserFields)
-	user.Source, user.Created = p.Source, tx.now
+	user := newUserRecord(tx, c.ID, &c.UserFields)
+	user.Source, user.Created = c.Source, tx.now
 	if refusal := tx.checkRootAddressReserved(o, nil, user); refusal != nil {
 		return command.Result{}, refusal
 	}
 	user.Number = o.NextNumber()
-	user.EmailUnverified = p.EmailUnverified
+	user.EmailUnverified = c.EmailUnverified
 	for _, old := range replaced {
 		tx.supersedeUser(o, old, user)
 	}
@@ -50,9 +50,9 @@ func createUser(tx *txn, o *state.Organization, p *command.CreateUser) (command.
 	if tx.importing {
 		tx.recordImportedUser(o, user)
 	} else {
-		tx.createInvitation(o, user, p.Expires)
+		tx.createInvitation(o, user, c.Expires)
 	}
-	tx.subject = userSubject(user, p.Attributes)
+	tx.subject = userSubject(user, c.Attributes)
 	if user.Source == directory.SourceInvited && tx.state.Level() >= command.SecondLevel {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
@@ -81,65 +81,65 @@ func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User
 	tx.audit(event, string(user.ID), detail, auditDiff(tx, nil, user, userValues)...)
 }
 
-func replaceUser(tx *txn, o *state.Organization, p *command.ReplaceUser) (command.Result, *directory.Error) {
-	old, ok := o.User(p.ID)
+func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (command.Result, *directory.Error) {
+	old, ok := o.User(u.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", u.ID)
 	}
-	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(u.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if p.UserNameKey != old.UserNameKey {
-		if refusal := checkUserNameAvailable(o, &p.UserFields, p.ID); refusal != nil {
+	if u.UserNameKey != old.UserNameKey {
+		if refusal := checkUserNameAvailable(o, &u.UserFields, u.ID); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	next := newUserRecord(tx, p.ID, &p.UserFields)
+	next := newUserRecord(tx, u.ID, &u.UserFields)
 	next.Source = old.Source
 	if refusal := tx.checkRootAddressReserved(o, old, next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	adopted := p.Adopt && old.Source != directory.SourceRoot &&
-		tx.changeUserSource(o, []directory.ResourceID{p.ID}, directory.SourceSCIM) > 0
+	adopted := u.Adopt && old.Source != directory.SourceRoot &&
+		tx.changeUserSource(o, []directory.ResourceID{u.ID}, directory.SourceSCIM) > 0
 	if adopted {
-		old, _ = o.User(p.ID)
-		tx.audit("user.handed_over", string(p.ID), "", directory.AuditChange{Field: "source", New: "scim"})
+		old, _ = o.User(u.ID)
+		tx.audit("user.handed_over", string(u.ID), "", directory.AuditChange{Field: "source", New: "scim"})
 	}
 	next.Source = old.Source
 	next.Number = old.Number
 	next.Created = old.Created
-	if p.VerifyEmail {
-		markLinksVerified(o, p.ID)
+	if u.VerifyEmail {
+		markLinksVerified(o, u.ID)
 	}
-	next.EmailUnverified = !p.VerifyEmail && isEmailUnverified(o, old, next.Email())
+	next.EmailUnverified = !u.VerifyEmail && isEmailUnverified(o, old, next.Email())
 	if sameUser(old, next) && !adopted {
-		tx.subject = userSubject(old, p.Attributes)
+		tx.subject = userSubject(old, u.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
-	tx.subject = userSubject(next, p.Attributes)
+	tx.subject = userSubject(next, u.Attributes)
 	if old.Active && !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
 		tx.cancelInvitations(o, old)
 		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
 	}
-	tx.auditManual("user.changed", string(p.ID), "", auditDiff(tx, old, next, userValues)...)
+	tx.auditManual("user.changed", string(u.ID), "", auditDiff(tx, old, next, userValues)...)
 	return tx.changedResult(old.Created), nil
 }
 
-func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Result, *directory.Error) {
-	old, ok := o.User(p.ID)
+func moveUser(tx *txn, o *state.Organization, u *command.MoveUser) (command.Result, *directory.Error) {
+	old, ok := o.User(u.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", u.ID)
 	}
-	if refusal := checkVersion(p.ExpectVersion, old.Version); refusal != nil {
+	if refusal := checkVersion(u.ExpectVersion, old.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.validateEmailChange(o, old, &p.UserFields); refusal != nil {
+	if refusal := tx.validateEmailChange(o, old, &u.UserFields); refusal != nil {
 		return command.Result{}, refusal
 	}
-	next := newUserRecord(tx, p.ID, &p.UserFields)
+	next := newUserRecord(tx, u.ID, &u.UserFields)
 	next.Source = old.Source
 	next.Number = old.Number
 	next.Created = old.Created
@@ -151,7 +151,7 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
 	tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous address may belong to someone else
-	if invitation, pending := o.Invitation(p.ID); pending {
+	if invitation, pending := o.Invitation(u.ID); pending {
 		resent := *invitation
 		resent.Sent = tx.now
 		state.Invitations.Put(o, &resent)
@@ -161,8 +161,8 @@ func moveUser(tx *txn, o *state.Organization, p *command.MoveUser) (command.Resu
 	if next.Source == directory.SourceInvited {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: next.UserNameKey})
 	}
-	tx.subject = userSubject(next, p.Attributes)
-	tx.audit("user.moved", string(p.ID), "", auditDiff(tx, old, next, userValues)...)
+	tx.subject = userSubject(next, u.Attributes)
+	tx.audit("user.moved", string(u.ID), "", auditDiff(tx, old, next, userValues)...)
 	return tx.changedResult(old.Created), nil
 }
 
@@ -193,27 +193,27 @@ func (tx *txn) validateEmailChange(o *state.Organization, user *directory.User, 
 	return checkUserNameAvailable(o, f, user.ID)
 }
 
-func deleteUser(tx *txn, o *state.Organization, p *command.DeleteUser) (command.Result, *directory.Error) {
-	user, ok := o.User(p.ID)
+func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.Result, *directory.Error) {
+	user, ok := o.User(d.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", d.ID)
 	}
-	if refusal := checkVersion(p.ExpectVersion, user.Version); refusal != nil {
+	if refusal := checkVersion(d.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if user.Source == directory.SourceRoot && tx.state.Level() >= command.SecondLevel {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "", "the root user cannot be deleted")
 	}
-	tx.removeUser(o, user, p.Erase)
+	tx.removeUser(o, user, d.Erase)
 	tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeleted}, directory.LostAccount, user)
-	if !p.KeepInvitations {
+	if !d.KeepInvitations {
 		tx.cancelInvitations(o, user)
 	}
 	tx.subject = userSubject(user, "")
-	if p.Erase {
-		tx.auditManual("user.erased", string(p.ID), "")
+	if d.Erase {
+		tx.auditManual("user.erased", string(d.ID), "")
 	} else {
-		tx.auditManual("user.deleted", string(p.ID), "", auditDiff(tx, user, nil, userValues)...)
+		tx.auditManual("user.deleted", string(d.ID), "", auditDiff(tx, user, nil, userValues)...)
 	}
 	return tx.changedResult(user.Created), nil
 }

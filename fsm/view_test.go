@@ -27,10 +27,10 @@ func TestView_immutable(t *testing.T) {
 			}
 		})
 	}
-	f, w := newFSM(t), newGenerator(7)
+	f, gen := newFSM(t), newGenerator(7)
 	var sampled []published
 	for i := range 400 {
-		data, _ := w.entry(f.View())
+		data, _ := gen.entry(f.View())
 		apply(t, f, uint64(i+1), data)
 		m := published{f.View(), f.View().Digest()}
 		views <- m

@@ -50,7 +50,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	default:
 		next.Cursor = tx.state.EventsBefore(0)
 	}
-	if p.Moves {
+	if p.SetCursor {
 		next.WebhookProgress = next.WithAttempts(p.From, 0, nil)
 	}
 	state.Webhooks.Put(tx.state, next)
@@ -58,32 +58,32 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	return tx.changedResult(next.Created), nil
 }
 
-func deleteWebhook(tx *txn, p *command.DeleteWebhook) (command.Result, *directory.Error) {
-	webhook, ok := tx.state.Webhook(tx.organizationID, p.ID)
+func deleteWebhook(tx *txn, w *command.DeleteWebhook) (command.Result, *directory.Error) {
+	webhook, ok := tx.state.Webhook(tx.organizationID, w.ID)
 	if !ok {
-		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", p.ID)
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "webhook %q not found", w.ID)
 	}
 	state.Webhooks.Delete(tx.state, webhook)
-	tx.audit("webhook.deleted", string(p.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookValues)...)
+	tx.audit("webhook.deleted", string(w.ID), webhook.Name, auditDiff(tx, webhook, nil, webhookValues)...)
 	return tx.changedResult(webhook.Created), nil
 }
 
 // ackWebhook records a webhook's delivery progress. It sends one alert email if the same event keeps failing for a long
 // time, or if the receiver reports that it no longer exists, which also pauses the webhook.
-func ackWebhook(tx *txn, p *command.AckWebhook) (command.Result, *directory.Error) {
-	old, ok := tx.state.Webhook(tx.organizationID, p.ID)
-	if !ok || old.Cursor != p.Before {
+func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Error) {
+	old, ok := tx.state.Webhook(tx.organizationID, w.ID)
+	if !ok || old.Cursor != w.Before {
 		return command.Result{}, nil
 	}
-	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && p.Cursor == move.Event().EventPosition {
+	if move := tx.state.Move(tx.organizationID); move.State == directory.MoveLeft && w.Cursor == move.Event().EventPosition {
 		state.Webhooks.Delete(tx.state, old) // the webhook was kept only to deliver this event
 		return tx.changedResult(old.Created), nil
 	}
 	next := *old
-	next.WebhookProgress = old.WithAttempts(p.Cursor, p.Failing, p.Tries)
-	next.Resume = p.Resume
+	next.WebhookProgress = old.WithAttempts(w.Cursor, w.Failing, w.Attempts)
+	next.Resume = w.Resume
 	if tx.state.Level() >= command.SixthLevel && !next.Paused &&
-		slices.ContainsFunc(p.Tries, func(d directory.Delivery) bool { return d.IsGone() }) {
+		slices.ContainsFunc(w.Attempts, func(d directory.Delivery) bool { return d.IsGone() }) {
 		next.Paused = true
 		next.Gone = tx.now
 		next.Notified = true

@@ -19,38 +19,38 @@ const pathAccount = "/account"
 
 // accountRoutes returns the routes of the account page, where users manage their own sessions and phone number.
 // Passkeys have a separate page.
-func (a *server) accountRoutes() []route {
-	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
+func (ser *server) accountRoutes() []route {
+	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
 	return []route{
-		{http.MethodGet, pathAccount, classSignIn, a.getAccount, nil},
-		{http.MethodPost, pathAccount, classSignIn, throttle(a.postAccount), nil},
+		{http.MethodGet, pathAccount, classSignIn, ser.getAccount, nil},
+		{http.MethodPost, pathAccount, classSignIn, throttle(ser.postAccount), nil},
 	}
 }
 
 // getAccount handles GET /account.
-func (a *server) getAccount(c *gin.Context) error {
-	principal, err := a.currentUser(c)
+func (ser *server) getAccount(c *gin.Context) error {
+	principal, err := ser.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
-		notice, _ := a.popFlash(c)
-		return a.renderAccount(c, principal, http.StatusOK, notice, false)
+		notice, _ := ser.popFlash(c)
+		return ser.renderAccount(c, principal, http.StatusOK, notice, false)
 	case directory.KindUnauthenticated:
 		return redirect(c, withReturnTo(pathLogin, pathAccount))
 	default:
-		return a.renderUnavailable(c, true)
+		return ser.renderUnavailable(c, true)
 	}
 }
 
 // renderAccount renders the user's account page. codeSent indicates that a confirmation code was just sent to the
 // user's phone.
-func (a *server) renderAccount(c *gin.Context, principal oidc.Principal, status int, notice string, codeSent bool) error {
-	sessions, err := a.SignIn.Sessions(c.Request.Context(), principal)
+func (ser *server) renderAccount(c *gin.Context, principal oidc.Principal, status int, notice string, codeSent bool) error {
+	sessions, err := ser.SignIn.Sessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
 	page := ui.Account{
-		Frame:  a.frame("Your account"),
-		Keys:   a.Local != nil && principal.Kind == directory.SessionLocal,
+		Frame:  ser.frame("Your account"),
+		Keys:   ser.Local != nil && principal.Kind == directory.SessionLocal,
 		Notice: notice,
 		Sent:   codeSent,
 	}
@@ -65,48 +65,48 @@ func (a *server) renderAccount(c *gin.Context, principal oidc.Principal, status 
 			Current: s.ID == principal.Session.ID,
 		})
 	}
-	if a.Phone != nil {
+	if ser.Phone != nil {
 		call, err := newPhoneCall(principal, nil)
 		if err != nil {
 			return err
 		}
-		number, err := a.Phone.Get(c.Request.Context(), call)
+		number, err := ser.Phone.Get(c.Request.Context(), call)
 		if err != nil {
 			return err
 		}
 		page.Phone = &ui.Phone{Number: number.Number, Confirmed: number.Confirmed, Own: number.Own, MayChange: number.MayChange}
 	}
-	return a.render(c, status, page)
+	return ser.render(c, status, page)
 }
 
 // postAccount handles POST /account. The form field "do" selects the action.
-func (a *server) postAccount(c *gin.Context) error {
-	formValue, handled, err := a.parseForm(c)
+func (ser *server) postAccount(c *gin.Context) error {
+	formValue, handled, err := ser.parseForm(c)
 	if handled {
 		return err
 	}
-	principal, err := a.currentUser(c)
+	principal, err := ser.currentUser(c)
 	if directory.KindOf(err) == directory.KindUnauthenticated {
 		return redirect(c, withReturnTo(pathLogin, pathAccount))
 	} else if err != nil {
-		return a.renderUnavailable(c, false)
+		return ser.renderUnavailable(c, false)
 	}
-	text, err := a.runAccountAction(c, principal, formValue)
+	text, err := ser.runAccountAction(c, principal, formValue)
 	dirErr, ok := errors.AsType[*directory.Error](err)
 	switch {
 	case ok && slices.Contains(correctableKinds, dirErr.Kind):
-		return a.renderAccount(c, principal, toHTTPError(err).status,
-			ui.ToSentence(a.language(c).Translate(dirErr.Message())), formValue("do") == "confirm")
+		return ser.renderAccount(c, principal, toHTTPError(err).status,
+			ui.ToSentence(ser.language(c).Translate(dirErr.Message())), formValue("do") == "confirm")
 	case err != nil:
 		return err
 	case formValue("do") == "code":
-		return a.renderAccount(c, principal, http.StatusOK, text, true)
+		return ser.renderAccount(c, principal, http.StatusOK, text, true)
 	}
-	a.setFlash(c, text)
+	ser.setFlash(c, text)
 	return redirect(c, pathAccount)
 }
 
-func (a *server) runAccountAction(
+func (ser *server) runAccountAction(
 	c *gin.Context, principal oidc.Principal, formValue func(string) string,
 ) (notice string, err error) {
 	ctx := c.Request.Context()
@@ -116,29 +116,29 @@ func (a *server) runAccountAction(
 	}
 	switch formValue("do") {
 	case "end":
-		return "The session has ended.", a.SignIn.EndSession(ctx, principal, directory.SessionID(formValue("session")))
+		return "The session has ended.", ser.SignIn.EndSession(ctx, principal, directory.SessionID(formValue("session")))
 	case "end-others":
-		_, err := a.SignIn.EndOtherSessions(ctx, principal)
+		_, err := ser.SignIn.EndOtherSessions(ctx, principal)
 		return "All other sessions have ended.", err
 	}
-	if a.Phone == nil {
+	if ser.Phone == nil {
 		return "", unknownActionError()
 	}
 	switch formValue("do") {
 	case "phone":
-		_, err = a.Phone.SetNumber(ctx, call, api.PhoneChoice{Number: formValue("number")})
+		_, err = ser.Phone.SetNumber(ctx, call, api.PhoneChoice{Number: formValue("number")})
 		return "Your phone number was changed.", err
 	case "no-phone":
-		_, err = a.Phone.ResetNumber(ctx, call)
+		_, err = ser.Phone.ResetNumber(ctx, call)
 		return "Your phone number was removed.", err
 	case "code":
-		challenge, _, err := a.Phone.SendCode(ctx, call)
+		challenge, _, err := ser.Phone.SendCode(ctx, call)
 		if err == nil {
-			a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeTTL)
+			ser.setCookie(c, ser.cookieName(phoneCookie), challenge, phone.CodeTTL)
 		}
 		return "We sent a code to your phone.", err
 	case "confirm":
-		_, err = a.Phone.Confirm(ctx, call, cookieValue(c.Request, a.cookieName(phoneCookie)),
+		_, err = ser.Phone.Confirm(ctx, call, cookieValue(c.Request, ser.cookieName(phoneCookie)),
 			api.PhoneConfirmation{Code: formValue("code")})
 		return "Your phone number is confirmed.", err
 	default:

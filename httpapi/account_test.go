@@ -11,44 +11,44 @@ import (
 
 // A break-glass session shows the holder of the break-glass address, not the root user.
 func TestBreakGlass_showsWhoSignedIn(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	checkIdentity := func(name, email string) {
 		t.Helper()
-		user := o.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: "/api/v1/session", session: e.breakGlass})["user"].(map[string]any)
+		user := env.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: "/api/v1/session", session: f.breakGlass})["user"].(map[string]any)
 		if user["displayName"] != name || user["email"] != email {
 			t.Errorf("signed in as %v, want %s, %s", user, name, email)
 		}
 		for _, path := range []string{"/", "/logout"} {
-			page := o.do(adminRequest{method: "GET", path: path, session: e.breakGlass})
+			page := env.do(adminRequest{method: "GET", path: path, session: f.breakGlass})
 			if page.status != http.StatusOK || !strings.Contains(page.body, name) || strings.Contains(page.body, "root@") {
 				t.Errorf("%s: %d\n%s", path, page.status, page.body)
 			}
 		}
 	}
 	checkIdentity("help@acme.example", "help@acme.example")
-	e.create("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
+	f.create("/users", `{"email":"help@acme.example","display_name":"Helen Help"}`)
 	checkIdentity("Helen Help", "help@acme.example")
 }
 
 // A break-glass session starts on the page for repairing single sign-on.
 func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	if got := o.do(adminRequest{method: "GET", path: "/", session: e.breakGlass}); got.status != http.StatusOK ||
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	if got := env.do(adminRequest{method: "GET", path: "/", session: f.breakGlass}); got.status != http.StatusOK ||
 		!strings.Contains(got.body, "Replace secret") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
-	done := o.do(adminRequest{
-		method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin", contentType: formContentType,
-		body: url.Values{"do": {"replace-secret"}, "connection": {e.params["connection"]}, "client_secret": {"new"}}.Encode(),
+	done := env.do(adminRequest{
+		method: "POST", path: "/console/acme/sign-in", session: f.breakGlass, site: "same-origin", contentType: formContentType,
+		body: url.Values{"do": {"replace-secret"}, "connection": {f.params["connection"]}, "client_secret": {"new"}}.Encode(),
 	})
 	if done.status != http.StatusOK {
 		t.Fatalf("%d\n%s", done.status, done.body)
 	}
-	if rotated := o.mustDo(http.StatusOK, adminRequest{
-		method: "GET", path: e.path + "/connections/" + e.params["connection"],
+	if rotated := env.mustDo(http.StatusOK, adminRequest{
+		method: "GET", path: f.path + "/connections/" + f.params["connection"],
 	}); rotated["rotating"] != true {
 		t.Errorf("%v", rotated)
 	}
@@ -56,33 +56,33 @@ func TestBreakGlass_canReplaceClientSecret(t *testing.T) {
 
 // Users can end their sessions and change their phone number on the account page.
 func TestAccount_managesSessionsAndPhoneNumber(t *testing.T) {
-	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
-	b, otherBrowser := s.testEnv.browser(), s.testEnv.browser()
-	s.testEnv.signIn(otherBrowser, appUserEmail)
-	s.testEnv.signIn(b, appUserEmail)
-	accountURL := s.testEnv.server.URL + "/account"
+	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
+	b, otherBrowser := env.testEnv.browser(), env.testEnv.browser()
+	env.testEnv.signIn(otherBrowser, appUserEmail)
+	env.testEnv.signIn(b, appUserEmail)
+	accountURL := env.testEnv.server.URL + "/account"
 	submit := func(status int, wantText string, fields ...string) {
 		t.Helper()
 		form := url.Values{}
 		for i := 0; i < len(fields); i += 2 {
 			form.Set(fields[i], fields[i+1])
 		}
-		resp := s.testEnv.do(b, http.MethodPost, accountURL, form)
+		resp := env.testEnv.do(b, http.MethodPost, accountURL, form)
 		if resp.status == http.StatusSeeOther {
-			resp = s.testEnv.get(b, accountURL)
+			resp = env.testEnv.get(b, accountURL)
 		}
 		if resp.status != status || !strings.Contains(resp.body, wantText) {
 			t.Errorf("%v: %d, want %d with %q\n%s", fields, resp.status, status, wantText, resp.body)
 		}
 	}
 	submit(http.StatusOK, "All other sessions have ended.", "do", "end-others")
-	s.testEnv.wantSignedIn(otherBrowser, false)
-	s.testEnv.wantSignedIn(b, true)
+	env.testEnv.wantSignedIn(otherBrowser, false)
+	env.testEnv.wantSignedIn(b, true)
 	submit(http.StatusBadRequest, `role="status"`, "do", "phone", "number", "<b>")
 	submit(http.StatusOK, chosenPhone[1:], "do", "phone", "number", "+44 20 7946 0958")
 	submit(http.StatusOK, "Code sent to your phone", "do", "code")
 	submit(http.StatusBadRequest, "Code sent to your phone", "do", "confirm", "code", "1")
-	submit(http.StatusOK, "Your phone number is confirmed.", "do", "confirm", "code", s.phoneSender.messages[0].Code)
+	submit(http.StatusOK, "Your phone number is confirmed.", "do", "confirm", "code", env.phoneSender.messages[0].Code)
 	submit(http.StatusOK, idpPhone[1:], "do", "no-phone")
 	submit(http.StatusNotFound, `role="status"`, "do", "end", "session", "nothing")
 	submit(http.StatusBadRequest, "does not support this action", "do", "nothing")

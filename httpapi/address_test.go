@@ -10,11 +10,11 @@ import (
 // The client address is recognized in every format that trusted proxies use, and other headers are ignored. Rate
 // limiting one client does not affect others, and a client cannot evade the limit by sending its own header.
 func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
-	o := newRateLimitedEnv(t)
+	env := newRateLimitedEnv(t)
 	newSender := func(header string) func(headers ...string) int {
-		o.parts.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
-		o.parts.ClientHeader = header
-		o.replaceNodes(1)
+		env.parts.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+		env.parts.ClientHeader = header
+		env.replaceNodes(1)
 		return func(headers ...string) int {
 			r := httptest.NewRequest(http.MethodGet, "/auth/start?rd=/", http.NoBody)
 			r.RemoteAddr = "127.0.0.1:9"
@@ -22,7 +22,7 @@ func TestClientAddress_comesOnlyFromConfiguredHeader(t *testing.T) {
 				r.Header.Add(headers[i], headers[i+1])
 			}
 			w := httptest.NewRecorder()
-			o.nodes[0].ServeHTTP(w, r)
+			env.nodes[0].ServeHTTP(w, r)
 			return w.Code
 		}
 	}

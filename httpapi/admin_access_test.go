@@ -11,14 +11,14 @@ import (
 // A request with an outdated preview digest is rejected. The error includes the current preview, whose digest can be
 // used to retry.
 func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme")
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme")
 	acme := directory.OrganizationID(path[len(organizationsPath)+1:])
-	o.ledger.MustApply(acme, &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
+	env.ledger.MustApply(acme, &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}",
 	}})
 	createGroup := func(name string, members ...directory.ResourceID) {
-		o.ledger.MustApply(acme, &command.CreateGroup{
+		env.ledger.MustApply(acme, &command.CreateGroup{
 			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
 			Members: members, GroupFields: command.GroupFields{
 				DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
@@ -26,12 +26,12 @@ func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 		})
 	}
 	createGroup("Sales", "ada")
-	digest := o.mustDo(http.StatusOK, adminRequest{
+	digest := env.mustDo(http.StatusOK, adminRequest{
 		method: "POST", path: path + "/access/preview", body: `{"mode":"manual"}`,
 	})["preview"].(string)
 	createGroup("Design", "ada")
 	put := adminRequest{method: "PUT", path: path + "/access", body: `{"mode":"manual","preview":"` + digest + `"}`}
-	current := o.wantProblem(put, http.StatusConflict, "preview")["access_preview"].(map[string]any)
+	current := env.wantProblem(put, http.StatusConflict, "preview")["access_preview"].(map[string]any)
 	want := []map[string]any{
 		{"id": string(directory.AutomaticTeam(acme, "Design")), "name": "Design", "change": "gone", "gain": 0, "lose": 1},
 		{"id": string(directory.AutomaticTeam(acme, "Sales")), "name": "Sales", "change": "gone", "gain": 0, "lose": 1},
@@ -40,7 +40,7 @@ func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 		t.Errorf("current preview = %v", current)
 	}
 	put.body = `{"mode":"manual","preview":"` + current["preview"].(string) + `"}`
-	if got := o.mustDo(http.StatusOK, put); got["mode"] != "manual" {
+	if got := env.mustDo(http.StatusOK, put); got["mode"] != "manual" {
 		t.Errorf("with the new digest: %v", got)
 	}
 }

@@ -13,10 +13,10 @@ const newApplication = `{"name":"Billing","redirect_uris":["https://billing.exam
 
 // An application can be created, updated and deleted. Its secret is returned only on creation.
 func TestApplications_createUpdateDelete(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	body := `{"name":" Billing ","redirect_uris":["https://billing.example/callback","http://localhost:9000/"],` +
 		`"post_logout_redirect_uris":["https://billing.example/"],"backchannel_logout_uri":"https://billing.example/logout"}`
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: body})
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: body})
 	secret, _ := created["client_secret"].(string)
 	id, _ := created["id"].(string)
 	if !strings.HasPrefix(secret, "dom_us_app_") || created["name"] != "Billing" ||
@@ -24,21 +24,21 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 		created["public"] != false || created["rotating"] != false {
 		t.Errorf("created application = %v", created)
 	}
-	got := o.do(adminRequest{method: "GET", path: applicationsPath + "/" + id})
+	got := env.do(adminRequest{method: "GET", path: applicationsPath + "/" + id})
 	if got.status != http.StatusOK || strings.Contains(got.body, secret) || strings.Contains(got.body, "secret") {
 		t.Errorf("%d %s", got.status, got.body)
 	}
-	list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: applicationsPath})
+	list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: applicationsPath})
 	if all, _ := list["applications"].([]any); len(all) != 1 {
 		t.Errorf("listed %v", list)
 	}
-	changed := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: applicationsPath + "/" + id, body: newApplication})
+	changed := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: applicationsPath + "/" + id, body: newApplication})
 	if changed["backchannel_logout_uri"] != created["backchannel_logout_uri"] ||
 		len(changed["post_logout_redirect_uris"].([]any)) != 1 ||
 		len(changed["redirect_uris"].([]any)) != 1 || changed["created_at"] != created["created_at"] {
 		t.Errorf("changed %v", changed)
 	}
-	emptied := o.mustDo(http.StatusOK, adminRequest{
+	emptied := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: applicationsPath + "/" + id,
 		body: strings.TrimSuffix(newApplication, "}") +
 			`,"post_logout_redirect_uris":[],"backchannel_logout_uri":""}`,
@@ -46,7 +46,7 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 	if emptied["backchannel_logout_uri"] != "" || len(emptied["post_logout_redirect_uris"].([]any)) != 0 {
 		t.Errorf("emptied %v", emptied)
 	}
-	if a := o.do(adminRequest{method: "DELETE", path: applicationsPath + "/" + id}); a.status != http.StatusNoContent {
+	if a := env.do(adminRequest{method: "DELETE", path: applicationsPath + "/" + id}); a.status != http.StatusNoContent {
 		t.Errorf("deleted: %d", a.status)
 	}
 	for _, a := range []adminRequest{
@@ -56,49 +56,49 @@ func TestApplications_createUpdateDelete(t *testing.T) {
 		{method: "POST", path: applicationsPath + "/" + id + "/finish-rotation"},
 		{method: "GET", path: applicationsPath + "/" + strings.Repeat("x", 200)},
 	} {
-		o.wantProblem(a, http.StatusNotFound, "")
+		env.wantProblem(a, http.StatusNotFound, "")
 	}
-	if strings.Contains(o.logs.String(), secret) {
+	if strings.Contains(env.logs.String(), secret) {
 		t.Error("the secret is in the logs")
 	}
 }
 
 // A secret is rotated in two steps. A public application has no secret to rotate.
 func TestApplications_rotatesSecretInTwoSteps(t *testing.T) {
-	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
+	env := newAdminEnv(t)
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)
 	rotate := adminRequest{method: "POST", path: path + "/rotate-secret"}
 	finish := adminRequest{method: "POST", path: path + "/finish-rotation"}
-	rotated := o.mustDo(http.StatusOK, rotate)
+	rotated := env.mustDo(http.StatusOK, rotate)
 	if rotated["client_secret"] == created["client_secret"] || rotated["client_secret"] == "" || rotated["rotating"] != true {
 		t.Errorf("rotated %v", rotated)
 	}
-	o.wantProblem(rotate, http.StatusConflict, "")
+	env.wantProblem(rotate, http.StatusConflict, "")
 	for range 2 { // finishing is idempotent
-		if done := o.mustDo(http.StatusOK, finish); done["rotating"] != false || done["client_secret"] != nil {
+		if done := env.mustDo(http.StatusOK, finish); done["rotating"] != false || done["client_secret"] != nil {
 			t.Errorf("finished %v", done)
 		}
 	}
-	o.mustDo(http.StatusOK, rotate)
+	env.mustDo(http.StatusOK, rotate)
 
-	public := o.mustDo(http.StatusCreated, adminRequest{
+	public := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: applicationsPath, body: strings.Replace(newApplication, "{", `{"public":true,`, 1),
 	})
 	if public["client_secret"] != nil || public["public"] != true {
 		t.Errorf("public %v", public)
 	}
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{
 		method: "POST", path: applicationsPath + "/" + public["id"].(string) + "/rotate-secret",
 	}, http.StatusConflict, "")
 }
 
 // Invalid input is rejected with an error that names the field. Requests without a valid token are rejected with 401.
 func TestApplications_rejectsInvalidRequests(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	with := func(field string) string { return strings.Replace(newApplication, "{", "{"+field+",", 1) }
 	uris := func(uri string) string { return `{"name":"B","redirect_uris":["` + uri + `"]}` }
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
 	for name, test := range map[string]struct {
 		body   string
 		status int
@@ -131,21 +131,21 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 		"huge":             {with(`"x":"` + strings.Repeat("x", 70_000) + `"`), http.StatusRequestEntityTooLarge, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.t = t
+			env.t = t
 			contentType := "application/json"
 			if test.body == "" {
 				contentType = "text/plain"
 			}
-			o.wantProblem(adminRequest{
+			env.wantProblem(adminRequest{
 				method: "POST", path: applicationsPath, body: test.body, contentType: contentType,
 			}, test.status, test.field)
 		})
 	}
-	o.t = t
+	env.t = t
 	path := applicationsPath + "/" + created["id"].(string)
 	// the field is immutable
-	o.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`},
+	env.wantProblem(adminRequest{method: "PUT", path: path, body: with(`"public":true`)}, http.StatusBadRequest, "public")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/rotate-secret", body: `{"client_secret":"mine"}`},
 		http.StatusBadRequest, "")
 	for _, token := range []string{"-", "Bearer wrong", "Basic eDp5"} {
 		for _, a := range []adminRequest{
@@ -157,20 +157,20 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 			{method: "POST", path: path + "/rotate-secret", token: token},
 			{method: "POST", path: path + "/finish-rotation", token: token},
 		} {
-			o.wantProblem(a, http.StatusUnauthorized, "")
+			env.wantProblem(a, http.StatusUnauthorized, "")
 		}
 	}
 }
 
 // Of several concurrent requests to rotate a secret, exactly one succeeds.
 func TestApplications_concurrentRotationSucceedsOnce(t *testing.T) {
-	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
+	env := newAdminEnv(t)
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})
 	path := applicationsPath + "/" + created["id"].(string)
 	statuses := make([]int, 16)
 	var wg sync.WaitGroup
 	for i := range statuses {
-		wg.Go(func() { statuses[i] = o.do(adminRequest{method: "POST", path: path + "/rotate-secret"}).status })
+		wg.Go(func() { statuses[i] = env.do(adminRequest{method: "POST", path: path + "/rotate-secret"}).status })
 	}
 	wg.Wait()
 	rotated := 0

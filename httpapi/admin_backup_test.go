@@ -21,13 +21,13 @@ import (
 )
 
 // enableBackups configures a backup location for the region and returns its directory.
-func (o *adminEnv) enableBackups() string {
-	dir := o.t.TempDir()
-	o.parts.Backups = &backup.Store{
+func (env *adminEnv) enableBackups() string {
+	dir := env.t.TempDir()
+	env.parts.Backups = &backup.Store{
 		Location: backup.Directory{Path: dir, AllowLocalDisk: true}, Identity: admintest.Identity,
 		Open: func(r io.Reader) (io.Reader, error) { return r, nil },
 	}
-	o.replaceNodes(1)
+	env.replaceNodes(1)
 	return dir
 }
 
@@ -46,15 +46,15 @@ func parseBackupName(t *testing.T, got reply) string {
 }
 
 func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
-	o := newAdminEnv(t)
-	dir := o.enableBackups()
+	env := newAdminEnv(t)
+	dir := env.enableBackups()
 	names := map[string]bool{
-		parseBackupName(t, o.do(createBackupRequest)): true, parseBackupName(t, o.do(createBackupRequest)): true,
+		parseBackupName(t, env.do(createBackupRequest)): true, parseBackupName(t, env.do(createBackupRequest)): true,
 	}
 	replies, succeeded := make([]reply, 8), 2
 	var requests sync.WaitGroup
 	for i := range replies {
-		requests.Go(func() { replies[i] = o.do(createBackupRequest) })
+		requests.Go(func() { replies[i] = env.do(createBackupRequest) })
 	}
 	requests.Wait()
 	for _, got := range replies {
@@ -70,10 +70,10 @@ func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
 }
 
 func TestCreateBackup_reportsErrors(t *testing.T) {
-	o := newAdminEnv(t)
-	o.wantProblem(createBackupRequest, http.StatusConflict, "")
-	dir := o.enableBackups()
-	reader := o.mustDo(http.StatusCreated, adminRequest{
+	env := newAdminEnv(t)
+	env.wantProblem(createBackupRequest, http.StatusConflict, "")
+	dir := env.enableBackups()
+	reader := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/keys", body: `{"name":"Reader","rights":["region:read"]}`,
 	})
 	for name, test := range map[string]struct {
@@ -87,26 +87,26 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	} {
 		a := createBackupRequest
 		a.token, a.body = test.token, test.body
-		if got := o.do(a); got.status != test.want {
+		if got := env.do(a); got.status != test.want {
 			t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 		}
 	}
-	o.cluster.Fail(errors.New("injected fault"))
-	if problem := o.wantProblem(createBackupRequest, http.StatusServiceUnavailable,
+	env.cluster.Fail(errors.New("injected fault"))
+	if problem := env.wantProblem(createBackupRequest, http.StatusServiceUnavailable,
 		""); !strings.Contains(problem["detail"].(string), "injected fault") {
 		t.Errorf("a failed backup: %v", problem)
 	}
-	o.cluster.Fail(nil)
+	env.cluster.Fail(nil)
 
-	view, err := o.ledger.View(t.Context(), state.Local())
+	view, err := env.ledger.View(t.Context(), state.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 	var snapshot bytes.Buffer
-	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), o.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
+	if err := errors.Join(view.WithQuiet(1).Snapshot(&snapshot), env.ledger.FSM.Restore(io.NopCloser(&snapshot))); err != nil {
 		t.Fatal(err)
 	}
-	if problem := o.wantProblem(createBackupRequest, http.StatusConflict,
+	if problem := env.wantProblem(createBackupRequest, http.StatusConflict,
 		""); !strings.Contains(problem["detail"].(string), "quiet") {
 		t.Errorf("in quiet mode: %v", problem)
 	}
@@ -117,7 +117,7 @@ func TestCreateBackup_reportsErrors(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if problem := o.wantProblem(adminRequest{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable,
+	if problem := env.wantProblem(adminRequest{method: "GET", path: "/api/v1/backups"}, http.StatusServiceUnavailable,
 		""); !strings.Contains(problem["detail"].(string), "no such file") {
 		t.Errorf("a missing directory: %v", problem)
 	}
@@ -134,18 +134,18 @@ func (c clusterWithWarnings) Describe(_ context.Context, member directory.Member
 }
 
 func TestConsole_showsBackupWarnings(t *testing.T) {
-	o := newAdminEnv(t)
-	o.parts.Operator = clusterWithWarnings{
-		o.cluster, map[string][]string{
+	env := newAdminEnv(t)
+	env.parts.Operator = clusterWithWarnings{
+		env.cluster, map[string][]string{
 			"us-1": {"data_volume", "earlier_backups"}, "us-2": {"unchecked"}, "us-3": {"data_volume"},
 		},
 	}
-	o.enableBackups()
+	env.enableBackups()
 	for language, texts := range map[string][]string{
 		"en": {"same volume as the data of us-1, us-3,", "run this on us-2:", "backups of an earlier region"},
 		"de": {"wie die Daten von us-1, us-3 und", "dieser Befehl auf us-2:", "Backups einer früheren Region"},
 	} {
-		page := o.do(adminRequest{method: "GET", path: "/region", linkCookie: o.signInAsOperator(), language: language}).body
+		page := env.do(adminRequest{method: "GET", path: "/region", linkCookie: env.signInAsOperator(), language: language}).body
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
 				t.Errorf("the page does not contain %q", text)

@@ -17,30 +17,30 @@ import (
 )
 
 // newEventsFixture creates an organization with one group that has two users.
-func newEventsFixture(t *testing.T) (o *adminEnv, path string, organization directory.OrganizationID) {
-	o = newAdminEnv(t)
-	path = o.createOrganization("acme")
+func newEventsFixture(t *testing.T) (env *adminEnv, path string, organization directory.OrganizationID) {
+	env = newAdminEnv(t)
+	path = env.createOrganization("acme")
 	organization = directory.OrganizationID(path[len(organizationsPath)+1:])
 	for _, name := range []string{"ada", "alan"} {
-		o.ledger.MustApply(organization, &command.CreateUser{
+		env.ledger.MustApply(organization, &command.CreateUser{
 			ID:     directory.ResourceID(name),
 			Source: directory.SourceSCIM, UserFields: command.UserFields{
 				Active: true, UserName: name, UserNameKey: name, DisplayName: strings.ToUpper(name), Attributes: "{}",
 			},
 		})
 	}
-	o.ledger.MustApply(organization, &command.CreateGroup{
+	env.ledger.MustApply(organization, &command.CreateGroup{
 		ID: "sales", Source: directory.SourceSCIM, Members: []directory.ResourceID{"ada", "alan"},
 		GroupFields: command.GroupFields{DisplayName: "Sales", DisplayNameKey: "sales", ExternalID: "sales"},
 	})
-	return o, path, organization
+	return env, path, organization
 }
 
-func (o *adminEnv) listEvents(path string) (page api.Events) {
-	o.t.Helper()
-	got := o.do(adminRequest{method: "GET", path: path})
+func (env *adminEnv) listEvents(path string) (page api.Events) {
+	env.t.Helper()
+	got := env.do(adminRequest{method: "GET", path: path})
 	if err := json.Unmarshal([]byte(got.body), &page); err != nil || got.status != http.StatusOK {
-		o.t.Fatalf("%s: %d %v\n%s", path, got.status, err, got.body)
+		env.t.Fatalf("%s: %d %v\n%s", path, got.status, err, got.body)
 	}
 	return page
 }
@@ -81,69 +81,69 @@ team.member.added Sales alan member`
 
 // With any page size, each event is returned once and in order. The cursor of the last page leads to later events.
 func TestEvents_paginatesInOrder(t *testing.T) {
-	o, path, organization := newEventsFixture(t)
+	env, path, organization := newEventsFixture(t)
 	for _, size := range []string{"1", "2", "3", "1000"} {
 		var all []api.Event
 		page := api.Events{More: true}
 		for after := ""; page.More; after = page.Next {
-			page = o.listEvents(path + "/events?page_size=" + size + "&after=" + after)
+			page = env.listEvents(path + "/events?page_size=" + size + "&after=" + after)
 			all = append(all, page.Events...)
 		}
 		if got := formatEvents(all); got != firstEvents {
 			t.Fatalf("in pages of %s:\n%s", size, got)
 		}
 	}
-	last := o.listEvents(path + "/events")
-	if again := o.listEvents(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next ||
+	last := env.listEvents(path + "/events")
+	if again := env.listEvents(path + "/events?after=" + last.Next); len(again.Events) != 0 || again.Next != last.Next ||
 		again.More {
 		t.Errorf("after the end: %+v", again)
 	}
-	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
-	next := o.listEvents(path + "/events?after=" + last.Next)
+	env.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	next := env.listEvents(path + "/events?after=" + last.Next)
 	if got := formatEvents(next.Events); got != "group.member.removed Sales ada\nrole.changed ada\nteam.member.removed Sales ada\nuser.deleted ada" {
 		t.Errorf("after a deletion:\n%s", got)
 	}
-	if all := o.listEvents("/api/v1/events"); formatEvents(all.Events) != firstEvents+"\n"+formatEvents(next.Events) {
+	if all := env.listEvents("/api/v1/events"); formatEvents(all.Events) != firstEvents+"\n"+formatEvents(next.Events) {
 		t.Errorf("the region's feed:\n%s", formatEvents(all.Events))
 	}
 }
 
 // The feed rejects invalid parameters and unauthorized callers.
 func TestEvents_rejectsInvalidRequests(t *testing.T) {
-	o, path, _ := newEventsFixture(t)
+	env, path, _ := newEventsFixture(t)
 	for query, field := range map[string]string{
 		"?after=x": "after", "?after=1.2": "after", "?after=1.2.3.4": "after", "?after=1.2.03": "after",
 		"?after=.": "after", "?page_size=1001": "page_size", "?wait=31": "wait",
 		"?after=" + strings.Repeat("1", 61): "after",
 	} {
-		o.wantProblem(adminRequest{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
+		env.wantProblem(adminRequest{method: "GET", path: path + "/events" + query}, http.StatusBadRequest, field)
 	}
 	for _, cursor := range []string{"99999999.0.k", "2.0.1", "1.0.0"} { // cursors from another region, or from before a restore
-		o.wantProblem(adminRequest{method: "GET", path: path + "/events?after=" + cursor}, http.StatusGone, "after")
-		o.wantProblem(adminRequest{method: "GET", path: "/api/v1/events?after=" + cursor}, http.StatusGone, "after")
+		env.wantProblem(adminRequest{method: "GET", path: path + "/events?after=" + cursor}, http.StatusGone, "after")
+		env.wantProblem(adminRequest{method: "GET", path: "/api/v1/events?after=" + cursor}, http.StatusGone, "after")
 	}
-	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nobody/events"}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "-"}, http.StatusUnauthorized, "")
-	o.wantProblem(adminRequest{method: "GET", path: path + "/events/snapshot", token: "-"}, http.StatusUnauthorized, "")
-	created := o.mustDo(http.StatusCreated, adminRequest{
+	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nobody/events"}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "-"}, http.StatusUnauthorized, "")
+	env.wantProblem(adminRequest{method: "GET", path: path + "/events/snapshot", token: "-"}, http.StatusUnauthorized, "")
+	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`,
 	})
 	key := "Bearer " + created["key"].(string)
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/events", token: key})
-	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/events", token: key}, http.StatusForbidden, "")
-	o.wantProblem(adminRequest{method: "GET", path: path + "/users", token: key}, http.StatusForbidden, "")
-	created = o.mustDo(http.StatusCreated, adminRequest{
+	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/events", token: key})
+	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/events", token: key}, http.StatusForbidden, "")
+	env.wantProblem(adminRequest{method: "GET", path: path + "/users", token: key}, http.StatusForbidden, "")
+	created = env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: path + "/keys", body: `{"name":"other","rights":["people:read"]}`,
 	})
-	o.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)},
+	env.wantProblem(adminRequest{method: "GET", path: path + "/events", token: "Bearer " + created["key"].(string)},
 		http.StatusForbidden, "")
 }
 
 // A snapshot consists of events that recreate the current state, and ends with a cursor into the feed.
 func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
-	o, path, organization := newEventsFixture(t)
-	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
-	got := o.do(adminRequest{method: "GET", path: path + "/events/snapshot"})
+	env, path, organization := newEventsFixture(t)
+	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	got := env.do(adminRequest{method: "GET", path: path + "/events/snapshot"})
 	if got.status != http.StatusOK || got.header.Get("Content-Type") != "application/x-ndjson" {
 		t.Fatalf("%d %s", got.status, got.header)
 	}
@@ -161,35 +161,35 @@ func TestEvents_snapshotContinuesIntoFeed(t *testing.T) {
 		t.Errorf("the snapshot is\n%s", formatEvents(all))
 	}
 	end := all[len(all)-1].ID
-	if next := o.listEvents(path + "/events?after=" + end); len(next.Events) != 0 {
+	if next := env.listEvents(path + "/events?after=" + end); len(next.Events) != 0 {
 		t.Errorf("unexpected events right after the snapshot:\n%s", formatEvents(next.Events))
 	}
-	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
-	if next := o.listEvents(path + "/events?after=" + end); len(next.Events) == 0 {
+	env.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	if next := env.listEvents(path + "/events?after=" + end); len(next.Events) == 0 {
 		t.Error("no events for a change after the snapshot")
 	}
 }
 
 // A long poll returns as soon as an event occurs. A stream resumes from Last-Event-ID and delivers new events.
 func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
-	o, path, organization := newEventsFixture(t)
-	o.server = httptest.NewUnstartedServer(o.nodes[0])
-	o.server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout
-	o.server.Start()
-	t.Cleanup(o.server.Close)
-	end := o.listEvents(path + "/events").Next
+	env, path, organization := newEventsFixture(t)
+	env.server = httptest.NewUnstartedServer(env.nodes[0])
+	env.server.Config.ReadTimeout = 100 * time.Millisecond // a long poll must outlast the read timeout
+	env.server.Start()
+	t.Cleanup(env.server.Close)
+	end := env.listEvents(path + "/events").Next
 	result := make(chan api.Events, 1)
-	go func() { result <- o.listEvents(path + "/events?wait=20&after=" + end) }()
+	go func() { result <- env.listEvents(path + "/events?wait=20&after=" + end) }()
 	time.Sleep(300 * time.Millisecond)
 	start := time.Now()
-	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
 	if got := <-result; len(got.Events) == 0 || time.Since(start) > 5*time.Second {
 		t.Errorf("%d events after %v", len(got.Events), time.Since(start))
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, o.server.URL+path+"/events", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, env.server.URL+path+"/events", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +198,7 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	} {
 		req.Header.Set(name, value)
 	}
-	resp, err := o.server.Client().Do(req)
+	resp, err := env.server.Client().Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,25 +217,25 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 		t.Fatalf("the stream ended before %q: %v", want, lines.Err())
 	}
 	await("event: user.deleted")
-	o.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
+	env.ledger.MustApply(organization, &command.DeleteUser{ID: "ada"})
 	await("event: user.deleted")
 }
 
 // A stream sends its position before the first event. After an API key is revoked, its open stream and long poll
 // receive no more events.
 func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
-	o, path, organization := newEventsFixture(t)
-	key := o.mustDo(http.StatusCreated, adminRequest{
+	env, path, organization := newEventsFixture(t)
+	key := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: path + "/keys", body: `{"name":"mirror","rights":["events:read"]}`,
 	})
-	token, end := "Bearer "+key["key"].(string), o.listEvents(path+"/events").Next
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, o.server.URL+path+"/events?after=latest", nil)
+	token, end := "Bearer "+key["key"].(string), env.listEvents(path+"/events").Next
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, env.server.URL+path+"/events?after=latest", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	req.Header.Set("Authorization", token)
 	req.Header.Set("Accept", "text/event-stream")
-	resp, err := o.server.Client().Do(req)
+	resp, err := env.server.Client().Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,11 +246,11 @@ func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	}
 	result := make(chan reply, 1)
 	go func() {
-		result <- o.do(adminRequest{method: "GET", path: path + "/events?wait=20&after=" + end, token: token})
+		result <- env.do(adminRequest{method: "GET", path: path + "/events?wait=20&after=" + end, token: token})
 	}()
 	time.Sleep(200 * time.Millisecond)
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "/keys/" + key["id"].(string)})
-	o.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "/keys/" + key["id"].(string)})
+	env.ledger.MustApply(organization, &command.DeleteUser{ID: "alan"})
 	if got := <-result; got.status != http.StatusUnauthorized {
 		t.Errorf("the long poll returned status %d: %s", got.status, got.body)
 	}

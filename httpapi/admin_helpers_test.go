@@ -18,13 +18,13 @@ type adminEnv struct{ *testEnv }
 
 func newAdminEnv(t testing.TB) *adminEnv {
 	t.Helper()
-	o := &adminEnv{newTestEnv(t, true)}
-	o.parts.Dev = false
-	o.parts.Mail = nil
-	o.parts.Phone = nil
-	o.setPublicURLs("https://us.example.com", "https://us.example.com")
-	o.replaceNodes(1)
-	return o
+	env := &adminEnv{newTestEnv(t, true)}
+	env.parts.Dev = false
+	env.parts.Mail = nil
+	env.parts.Phone = nil
+	env.setPublicURLs("https://us.example.com", "https://us.example.com")
+	env.replaceNodes(1)
+	return env
 }
 
 // adminRequest describes a request to an adminEnv. By default, it is sent as JSON with the operator token.
@@ -42,15 +42,15 @@ type adminRequest struct {
 	noRedirect         bool   // return redirects instead of following them
 }
 
-func (o *adminEnv) do(a adminRequest) reply {
-	o.t.Helper()
+func (env *adminEnv) do(a adminRequest) reply {
+	env.t.Helper()
 	if a.contentType == "" && a.body != "" {
 		a.contentType = "application/json"
 	}
 	if a.token == "" && a.session == "" && a.linkCookie == "" {
 		a.token = "Bearer " + operatorToken
 	}
-	req := o.newRequest(a.method, a.path, a.body)
+	req := env.newRequest(a.method, a.path, a.body)
 	req.Host = a.host
 	for name, value := range map[string]string{
 		"Content-Type": a.contentType, "Authorization": strings.TrimPrefix(a.token, "-"), "Sec-Fetch-Site": a.site,
@@ -66,24 +66,24 @@ func (o *adminEnv) do(a adminRequest) reply {
 			req.AddCookie(&http.Cookie{Name: name, Value: value})
 		}
 	}
-	client := *o.server.Client()
+	client := *env.server.Client()
 	if a.noRedirect {
 		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
-	return o.roundTrip(client.Do, req)
+	return env.roundTrip(client.Do, req)
 }
 
 // mustDo sends a request, fails the test unless the response has the given status, and returns the decoded JSON body.
-func (o *adminEnv) mustDo(status int, a adminRequest) map[string]any {
-	o.t.Helper()
-	got := o.do(a)
+func (env *adminEnv) mustDo(status int, a adminRequest) map[string]any {
+	env.t.Helper()
+	got := env.do(a)
 	if got.status != status {
-		o.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
+		env.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
 	}
 	decoded := make(map[string]any)
 	if got.body != "" {
 		if err := json.Unmarshal([]byte(got.body), &decoded); err != nil {
-			o.t.Fatalf("%s %s: %v\n%s", a.method, a.path, err, got.body)
+			env.t.Fatalf("%s %s: %v\n%s", a.method, a.path, err, got.body)
 		}
 	}
 	return decoded
@@ -91,31 +91,31 @@ func (o *adminEnv) mustDo(status int, a adminRequest) map[string]any {
 
 // wantProblem sends a request and checks that the response is a problem document with the given status and field. It
 // returns the decoded document.
-func (o *adminEnv) wantProblem(a adminRequest, status int, field string) map[string]any {
-	o.t.Helper()
-	got := o.do(a)
+func (env *adminEnv) wantProblem(a adminRequest, status int, field string) map[string]any {
+	env.t.Helper()
+	got := env.do(a)
 	var problem map[string]any
 	if err := json.Unmarshal([]byte(got.body), &problem); err != nil {
-		o.t.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.method, a.path, got.status,
+		env.t.Fatalf("%s %s: response with status %d is not a problem document: %v\n%s", a.method, a.path, got.status,
 			err, got.body)
 	}
 	if got.status != status || problem["status"] != float64(status) ||
 		got.header.Get("Content-Type") != "application/problem+json" {
-		o.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
+		env.t.Fatalf("%s %s: %d, want %d\n%s", a.method, a.path, got.status, status, got.body)
 	}
 	if f, _ := problem["field"].(string); f != field {
-		o.t.Fatalf("%s %s: field = %q, want %q\n%s", a.method, a.path, f, field, got.body)
+		env.t.Fatalf("%s %s: field = %q, want %q\n%s", a.method, a.path, f, field, got.body)
 	}
 	if problem["type"] == "" || problem["title"] == "" || problem["request_id"] != got.header.Get("X-Request-Id") {
-		o.t.Fatalf("incomplete problem document: %s", got.body)
+		env.t.Fatalf("incomplete problem document: %s", got.body)
 	}
 	return problem
 }
 
 // createOrganization creates an organization with SCIM enabled and returns its API path.
-func (o *adminEnv) createOrganization(slug string) string {
-	o.t.Helper()
-	created := o.mustDo(http.StatusCreated, adminRequest{
+func (env *adminEnv) createOrganization(slug string) string {
+	env.t.Helper()
+	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: organizationsPath, body: `{"slug":"` + slug + `","name":"Acme","scim":"active"}`,
 	})
 	return organizationsPath + "/" + created["id"].(string)

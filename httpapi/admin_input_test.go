@@ -12,8 +12,8 @@ import (
 // Redirect URIs are compared exactly, so only surrounding white space and quotes are removed. A value with several URIs
 // or a wildcard is rejected right away, because it would make every sign-in fail later.
 func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
-	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
+	env := newAdminEnv(t)
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/applications",
 		body: `{"name":"Shop","redirect_uris":["http://127.0.0.1/cb ","\"https://Shop.example/cb\""],"post_logout_redirect_uris":["\u201chttps://shop.example/\u201d"]}`})
 	if !sameJSON(created["redirect_uris"], []string{"http://127.0.0.1/cb", "https://Shop.example/cb"}) ||
 		!sameJSON(created["post_logout_redirect_uris"], []string{"https://shop.example/"}) {
@@ -23,7 +23,7 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 		"https://a.example/cb https://b.example/cb": "multiple URLs",
 		"https://a.example/cb,https://b.example/cb": "multiple URLs", "https://a.example/*": "must match exactly",
 	} {
-		problem := o.wantProblem(adminRequest{
+		problem := env.wantProblem(adminRequest{
 			method: "POST", path: "/api/v1/applications", body: `{"name":"Shop","redirect_uris":["` + uri + `"]}`,
 		}, http.StatusBadRequest, "redirect_uris[0]")
 		if !strings.Contains(problem["detail"].(string), reason) {
@@ -31,10 +31,10 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 		}
 	}
 	link := adminRequest{
-		method: "POST", path: o.createOrganization("acme") + "/setup-links",
+		method: "POST", path: env.createOrganization("acme") + "/setup-links",
 		body: `{"steps":["Sign_In, domains"],"return_url":"'https://app.example/settings' "}`,
 	}
-	if created := o.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" ||
+	if created := env.mustDo(http.StatusCreated, link); created["return_url"] != "https://app.example/settings" ||
 		!sameJSON(created["steps"], []string{"domains", "sign-in"}) {
 		t.Errorf("the link is %v", created)
 	}
@@ -43,11 +43,11 @@ func TestAdmin_trimsAndValidatesRedirectURIs(t *testing.T) {
 // Filters and group mappings match group names regardless of case, quotes and white space. The error for a filter in
 // another syntax shows the correct syntax.
 func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("rep")
+	env := newAdminEnv(t)
+	path := env.createOrganization("rep")
 	rep := directory.OrganizationID(path[len(organizationsPath)+1:])
 	for _, name := range []string{"eng-web", "IT", "Ops ", "Site\u00a0A", "Sales, EMEA"} {
-		o.ledger.MustApply(rep, &command.CreateGroup{
+		env.ledger.MustApply(rep, &command.CreateGroup{
 			ID:     directory.ResourceID(directory.Fold(name)),
 			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 				DisplayName: name, DisplayNameKey: directory.Fold(name), ExternalID: name,
@@ -55,10 +55,10 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 		})
 	}
 	put := func(rules string) map[string]any {
-		preview := o.mustDo(http.StatusOK, adminRequest{
+		preview := env.mustDo(http.StatusOK, adminRequest{
 			method: "POST", path: path + "/access/preview", body: `{"mode":"auto","auto":` + rules + `}`,
 		})["preview"].(string)
-		return o.mustDo(http.StatusOK, adminRequest{
+		return env.mustDo(http.StatusOK, adminRequest{
 			method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":` + rules + `,"preview":"` + preview + `"}`,
 		})
 	}
@@ -69,7 +69,7 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 	} {
 		access := put(`{"filter":["` + filter + `"]}`)
 		var names []string
-		for _, team := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/teams"})["teams"].([]any) {
+		for _, team := range env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/teams"})["teams"].([]any) {
 			names = append(names, team.(map[string]any)["name"].(string))
 		}
 		if got := strings.Join(names, " "); got != teams {
@@ -77,7 +77,7 @@ func TestAccess_matchesGroupNamesLeniently(t *testing.T) {
 		}
 	}
 	for _, filter := range []string{"^eng-.*$", "eng%"} {
-		problem := o.wantProblem(adminRequest{
+		problem := env.wantProblem(adminRequest{
 			method: "PUT", path: path + "/access", body: `{"mode":"auto","auto":{"filter":["it","` + filter + `"]}}`,
 		}, http.StatusBadRequest, "auto.filter[1]")
 		if detail := problem["detail"].(string); !strings.Contains(detail, `"eng-*"`) && !strings.Contains(detail, `"eng*"`) {

@@ -11,24 +11,24 @@ import (
 	"domicile/internal/api"
 )
 
-func (o *adminEnv) lookUpDomain(name string) (found api.DomainLookup) {
-	o.t.Helper()
-	got := o.do(adminRequest{method: "GET", path: "/api/v1/domains/" + url.PathEscape(name)})
+func (env *adminEnv) lookUpDomain(name string) (found api.DomainLookup) {
+	env.t.Helper()
+	got := env.do(adminRequest{method: "GET", path: "/api/v1/domains/" + url.PathEscape(name)})
 	if err := json.Unmarshal([]byte(got.body), &found); err != nil || got.status != http.StatusOK {
-		o.t.Fatalf("%s: %d %s", name, got.status, got.body)
+		env.t.Fatalf("%s: %d %s", name, got.status, got.body)
 	}
 	return found
 }
 
 func TestLookUpDomain(t *testing.T) {
 	t.Parallel()
-	o := newAdminEnv(t)
-	acme := o.addTenant("acme", "acme.example", "xn--bcher-kva.example")
+	env := newAdminEnv(t)
+	acme := env.addTenant("acme", "acme.example", "xn--bcher-kva.example")
 	sub := acme.addSubsidiary("xn--bcher-kva.example")
 	acme.propose(&command.PutDomain{Name: "claimed.example", Challenge: strings.Repeat("c", 52)})
 	want := func(name string, want api.DomainLookup) {
 		t.Helper()
-		if found := o.lookUpDomain(name); found != want {
+		if found := env.lookUpDomain(name); found != want {
 			t.Errorf("%s: %+v, want %+v", name, found, want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestLookUpDomain(t *testing.T) {
 		want(name, api.DomainLookup{Name: name})
 	}
 	for _, name := range []string{"acme", "*.acme.example", "%20", "%ff", strings.Repeat("a", 3000) + ".example"} {
-		o.wantProblem(adminRequest{method: "GET", path: "/api/v1/domains/" + name}, http.StatusNotFound, "")
+		env.wantProblem(adminRequest{method: "GET", path: "/api/v1/domains/" + name}, http.StatusNotFound, "")
 	}
 
 	acme.updateOrg(func(f *command.OrganizationFields) { f.Suspended = true })
@@ -58,10 +58,10 @@ func TestLookUpDomain(t *testing.T) {
 // Only an API key for the whole region may look up domains, because the result reveals who the customers are.
 func TestLookUpDomain_requiresRegionWideAPIKey(t *testing.T) {
 	t.Parallel()
-	o := newAdminEnv(t)
-	acme := o.addTenant("acme", "acme.example")
+	env := newAdminEnv(t)
+	acme := env.addTenant("acme", "acme.example")
 	createKey := func(path, rest string) string {
-		return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+		return "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
 			method: "POST", path: path, body: `{"name":"Shop",` + rest + `}`,
 		})["key"].(string)
 	}
@@ -72,7 +72,7 @@ func TestLookUpDomain_requiresRegionWideAPIKey(t *testing.T) {
 		createKey("/api/v1/keys", `"rights":["domains:read"],"organizations":["acme"]`):       http.StatusForbidden,
 		createKey(organizationsPath+"/"+string(acme.id)+"/keys", `"rights":["domains:read"]`): http.StatusForbidden,
 	} {
-		if got := o.do(adminRequest{method: "GET", path: "/api/v1/domains/acme.example", token: token}); got.status != want {
+		if got := env.do(adminRequest{method: "GET", path: "/api/v1/domains/acme.example", token: token}); got.status != want {
 			t.Errorf("%d, want %d: %s", got.status, want, got.body)
 		}
 	}

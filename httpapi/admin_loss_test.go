@@ -8,10 +8,10 @@ import (
 // Access that the identity provider removes is listed as a loss and can be restored, and the restoration can be ended.
 // SCIM keeps returning what the identity provider sent.
 func TestLosses_listRestoreAndEnd(t *testing.T) {
-	s := newProvisionedOrg(t, 0)
-	o := s.adminEnv
-	path := s.path
-	scim := s.mustSCIM
+	p := newProvisionedOrg(t, 0)
+	env := p.adminEnv
+	path := p.path
+	scim := p.mustSCIM
 	user := scim(http.StatusCreated, "POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ada","active":true}`)["id"].(string)
 	group := scim(http.StatusCreated, "POST", "/Groups",
@@ -20,23 +20,23 @@ func TestLosses_listRestoreAndEnd(t *testing.T) {
 	scim(http.StatusOK, "PUT", "/Groups/"+group,
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"Staff","members":[]}`)
 
-	losses := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/losses"})["losses"].([]any)
+	losses := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/losses"})["losses"].([]any)
 	if len(losses) != 1 {
 		t.Fatalf("losses: %v", losses)
 	}
 	loss := path + "/losses/" + losses[0].(map[string]any)["id"].(string)
 	teams := func() int {
 		t.Helper()
-		return len(o.mustDo(http.StatusOK,
+		return len(env.mustDo(http.StatusOK,
 			adminRequest{method: "GET", path: path + "/users/" + user + "/access"})["teams"].([]any))
 	}
-	o.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":["nobody"]}`},
+	env.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":["nobody"]}`},
 		http.StatusBadRequest, "users")
-	o.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":"all"}`}, http.StatusBadRequest,
+	env.wantProblem(adminRequest{method: "POST", path: loss + "/restore", body: `{"users":"all"}`}, http.StatusBadRequest,
 		"users")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/losses/x/restore", body: `{}`}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/losses/x/restore", body: `{}`}, http.StatusNotFound, "")
 	for range 2 {
-		if got := o.mustDo(http.StatusOK,
+		if got := env.mustDo(http.StatusOK,
 			adminRequest{method: "POST", path: loss + "/restore", body: `{}`}); got["restored"] != 1.0 || teams() != 1 {
 			t.Fatalf("restored: %v, %d teams", got, teams())
 		}
@@ -45,7 +45,7 @@ func TestLosses_listRestoreAndEnd(t *testing.T) {
 		t.Errorf("SCIM returned restored members: %v", members)
 	}
 	for range 2 {
-		if got := o.do(adminRequest{method: "DELETE", path: loss + "/restore"}); got.status != http.StatusNoContent ||
+		if got := env.do(adminRequest{method: "DELETE", path: loss + "/restore"}); got.status != http.StatusNoContent ||
 			teams() != 0 {
 			t.Fatalf("ended: %d, %d teams", got.status, teams())
 		}

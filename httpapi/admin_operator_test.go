@@ -12,10 +12,10 @@ import (
 )
 
 func TestMembers_listTransferAndRemove(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	list := func() map[string]bool { // maps each node name to whether it is the leader
 		isLeader := make(map[string]bool)
-		for _, m := range o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/members"})["members"].([]any) {
+		for _, m := range env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/members"})["members"].([]any) {
 			member := m.(map[string]any)
 			isLeader[member["node"].(string)] = member["leader"].(bool)
 		}
@@ -24,30 +24,30 @@ func TestMembers_listTransferAndRemove(t *testing.T) {
 	if got := list(); len(got) != 3 || !got["us-1"] || got["us-2"] {
 		t.Fatalf("the members are %v", got)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer"})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer"})
 	if got := list(); got["us-1"] || !got["us-2"] {
 		t.Fatalf("after the transfer %v", got)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer?to=us-3"})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer?to=us-3"})
 	if got := list(); got["us-2"] || !got["us-3"] {
 		t.Fatalf("after the transfer to us-3 %v", got)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer?to=us-7"}, http.StatusNotFound, "to")
-	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer?to="}, http.StatusBadRequest, "to")
-	o.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-7"}, http.StatusNotFound, "")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-1"})
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-3-1"})
-	problem := o.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-2"}, http.StatusConflict, "")
+	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer?to=us-7"}, http.StatusNotFound, "to")
+	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer?to="}, http.StatusBadRequest, "to")
+	env.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-7"}, http.StatusNotFound, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-1"})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: "/api/v1/members/us-3-1"})
+	problem := env.wantProblem(adminRequest{method: "DELETE", path: "/api/v1/members/us-2"}, http.StatusConflict, "")
 	if problem["type"] != "urn:domicile:problem:conflict" || problem["detail"] != "us-2 has the only vote" {
 		t.Errorf("unexpected error: %v", problem)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")
-	o.cluster.Fail(directory.Unavailable(0, nil, "the region has no leader"))
-	o.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusServiceUnavailable, "")
+	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusConflict, "")
+	env.cluster.Fail(directory.Unavailable(0, nil, "the region has no leader"))
+	env.wantProblem(adminRequest{method: "POST", path: "/api/v1/leader/transfer"}, http.StatusServiceUnavailable, "")
 }
 
 func TestMembers_requireOperatorToken(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	for _, a := range []adminRequest{
 		{method: "GET", path: "/api/v1/members"},
 		{method: "DELETE", path: "/api/v1/members/us-1"},
@@ -56,18 +56,18 @@ func TestMembers_requireOperatorToken(t *testing.T) {
 	} {
 		for _, token := range []string{"-", "Bearer dom_us_other"} {
 			a.token = token
-			o.wantProblem(a, http.StatusUnauthorized, "")
+			env.wantProblem(a, http.StatusUnauthorized, "")
 		}
 	}
-	if len(o.cluster.Survey(t.Context())) != 3 {
+	if len(env.cluster.Survey(t.Context())) != 3 {
 		t.Error("an unauthenticated caller removed a node")
 	}
 }
 
 func TestBackup_downloadsAsAttachment(t *testing.T) {
-	o := newAdminEnv(t)
-	o.createOrganization("acme")
-	got := o.do(adminRequest{method: "GET", path: "/api/v1/backup"})
+	env := newAdminEnv(t)
+	env.createOrganization("acme")
+	got := env.do(adminRequest{method: "GET", path: "/api/v1/backup"})
 	if got.status != http.StatusOK || !strings.Contains(got.body, "acme") { // backups of the fake cluster are not encrypted
 		t.Fatalf("%d: %q", got.status, got.body)
 	}
@@ -75,21 +75,21 @@ func TestBackup_downloadsAsAttachment(t *testing.T) {
 	if disposition := got.header.Get("Content-Disposition"); !name.MatchString(disposition) {
 		t.Errorf("Content-Disposition = %s", disposition)
 	}
-	if got := o.do(adminRequest{method: "HEAD", path: "/api/v1/backup"}); got.status != http.StatusOK {
+	if got := env.do(adminRequest{method: "HEAD", path: "/api/v1/backup"}); got.status != http.StatusOK {
 		t.Errorf("HEAD: %d", got.status)
 	}
 }
 
 // If a backup fails partway, the connection is aborted so that the download does not look complete.
 func TestBackup_abortsConnectionOnFailure(t *testing.T) {
-	o := newAdminEnv(t)
-	o.cluster.Fail(errors.New("the ledger hangs"))
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, o.server.URL+"/api/v1/backup", nil)
+	env := newAdminEnv(t)
+	env.cluster.Fail(errors.New("the ledger hangs"))
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, env.server.URL+"/api/v1/backup", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	req.Header.Set("Authorization", "Bearer "+operatorToken)
-	resp, err := o.server.Client().Do(req)
+	resp, err := env.server.Client().Do(req)
 	if err == nil {
 		_, err = io.ReadAll(resp.Body)
 		_ = resp.Body.Close()
@@ -97,7 +97,7 @@ func TestBackup_abortsConnectionOnFailure(t *testing.T) {
 	if err == nil {
 		t.Error("the download of a failed backup ended without an error")
 	}
-	if !strings.Contains(o.logs.String(), "download interrupted") {
+	if !strings.Contains(env.logs.String(), "download interrupted") {
 		t.Error("the interrupted download was not logged")
 	}
 }

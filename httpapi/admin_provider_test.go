@@ -16,13 +16,13 @@ import (
 
 // signInWithAlgorithm opens a session for the fixture's user, as if the ID token had been signed with the given
 // algorithm.
-func (e *orgFixture) signInWithAlgorithm(algorithm string) {
-	e.env.t.Helper()
-	connection, _ := e.view().Connection(directory.ConnectionID(e.params["connection"]))
+func (f *orgFixture) signInWithAlgorithm(algorithm string) {
+	f.env.t.Helper()
+	connection, _ := f.view().Connection(directory.ConnectionID(f.params["connection"]))
 	_, hash := seal.MintToken("dom_us_session_")
 	_, transaction := seal.MintToken("t")
-	e.propose(&command.OpenSession{
-		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(e.params["user"]),
+	f.propose(&command.OpenSession{
+		ID: directory.SessionID(seal.NewID()), Hash: hash, User: directory.ResourceID(f.params["user"]),
 		Connection:        connection.ID,
 		ConnectionVersion: connection.Version, Transaction: transaction,
 		TransactionExpiry: directory.Time(time.Now().Add(time.Minute).UnixMicro()),
@@ -30,15 +30,15 @@ func (e *orgFixture) signInWithAlgorithm(algorithm string) {
 	})
 }
 
-func (e *orgFixture) offerAlgorithm(algorithm string) {
-	e.env.t.Helper()
-	e.propose(&command.OfferAlgorithm{Connection: directory.ConnectionID(e.params["connection"]), Algorithm: algorithm})
+func (f *orgFixture) offerAlgorithm(algorithm string) {
+	f.env.t.Helper()
+	f.propose(&command.OfferAlgorithm{Connection: directory.ConnectionID(f.params["connection"]), Algorithm: algorithm})
 }
 
 func TestConnections_pinsSigningAlgorithm(t *testing.T) {
-	o := newAdminEnv(t)
-	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other")
-	path := e.path + "/connections/" + e.params["connection"]
+	env := newAdminEnv(t)
+	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
+	path := f.path + "/connections/" + f.params["connection"]
 	pin := func(session, algorithm string) adminRequest {
 		return adminRequest{
 			method: "POST", path: path + "/algorithm", session: session, body: fmt.Sprintf(`{"algorithm":%q}`, algorithm),
@@ -50,48 +50,48 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 			t.Errorf("algorithm %v, offered %v; want %q, %q", got["algorithm"], got["algorithm_offered"], algorithm, offered)
 		}
 	}
-	checkAlgorithm(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
-	o.wantProblem(pin(e.owner, "RS256"), http.StatusConflict, "algorithm")
-	e.signInWithAlgorithm("RS256")
-	e.offerAlgorithm("ES256")
-	checkAlgorithm(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path, session: e.owner}), "RS256", "ES256")
+	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
+	env.wantProblem(pin(f.owner, "RS256"), http.StatusConflict, "algorithm")
+	f.signInWithAlgorithm("RS256")
+	f.offerAlgorithm("ES256")
+	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path, session: f.owner}), "RS256", "ES256")
 
-	o.wantProblem(pin(e.owner, "PS256"), http.StatusConflict, "algorithm")
-	o.wantProblem(pin(e.owner, strings.Repeat("x", 17)), http.StatusBadRequest, "algorithm")
+	env.wantProblem(pin(f.owner, "PS256"), http.StatusConflict, "algorithm")
+	env.wantProblem(pin(f.owner, strings.Repeat("x", 17)), http.StatusBadRequest, "algorithm")
 	for body, field := range map[string]string{
 		`{}`: "algorithm", `{"algorithm":null}`: "algorithm", `{"algorithm":["ES256"]}`: "algorithm",
 		`{"algorithm":"ES256","alg":"x"}`: "alg",
 	} {
-		o.wantProblem(adminRequest{method: "POST", path: path + "/algorithm", session: e.owner, body: body},
+		env.wantProblem(adminRequest{method: "POST", path: path + "/algorithm", session: f.owner, body: body},
 			http.StatusBadRequest, field)
 	}
-	o.wantProblem(pin(other.owner, "ES256"), http.StatusNotFound, "")
-	o.wantProblem(pin(e.member, "ES256"), http.StatusForbidden, "")
+	env.wantProblem(pin(other.owner, "ES256"), http.StatusNotFound, "")
+	env.wantProblem(pin(f.member, "ES256"), http.StatusForbidden, "")
 	foreign := adminRequest{
-		method: "POST", path: e.path + "/connections/" + other.params["connection"] + "/algorithm", session: e.owner,
+		method: "POST", path: f.path + "/connections/" + other.params["connection"] + "/algorithm", session: f.owner,
 		body: `{"algorithm":""}`,
 	}
-	o.wantProblem(foreign, http.StatusNotFound, "")
-	checkAlgorithm(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
+	env.wantProblem(foreign, http.StatusNotFound, "")
+	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "RS256", "ES256")
 
-	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.owner, "RS256")), "RS256", "") // declines the offered algorithm
-	e.offerAlgorithm("ES256")
-	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.breakGlass, "ES256")), "ES256", "")
-	checkAlgorithm(o.mustDo(http.StatusOK, pin(e.breakGlass, "ES256")), "ES256", "") // repeating the request changes nothing
-	checkAlgorithm(o.mustDo(http.StatusOK, pin("", "")), "", "")
-	e.signInWithAlgorithm("EdDSA")
+	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.owner, "RS256")), "RS256", "") // declines the offered algorithm
+	f.offerAlgorithm("ES256")
+	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "")
+	checkAlgorithm(env.mustDo(http.StatusOK, pin(f.breakGlass, "ES256")), "ES256", "") // repeating the request changes nothing
+	checkAlgorithm(env.mustDo(http.StatusOK, pin("", "")), "", "")
+	f.signInWithAlgorithm("EdDSA")
 	put := func(client string) map[string]any {
 		t.Helper()
-		issuer := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["issuer"]
-		return o.mustDo(http.StatusOK, adminRequest{
+		issuer := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["issuer"]
+		return env.mustDo(http.StatusOK, adminRequest{
 			method: "PUT", path: path, body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"x"}`, issuer, client),
 		})
 	}
 	checkAlgorithm(put("acme"), "EdDSA", "")
 	checkAlgorithm(put("another"), "", "")
-	checkAlgorithm(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
+	checkAlgorithm(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}), "", "")
 
-	rows := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/audit", session: e.owner})["audit"].([]any)
+	rows := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/audit", session: f.owner})["audit"].([]any)
 	var details []string
 	for _, row := range rows {
 		if row := row.(map[string]any); row["event"] == "connection.algorithm" {
@@ -105,26 +105,26 @@ func TestConnections_pinsSigningAlgorithm(t *testing.T) {
 }
 
 func TestProviders_listsStoredMetadata(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	list := func(query string) []any {
 		t.Helper()
-		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/providers" + query})["providers"].([]any)
+		return env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/providers" + query})["providers"].([]any)
 	}
 	if all := list(""); len(all) != 0 {
 		t.Fatalf("providers %v", all)
 	}
-	e := o.newOrgFixture("acme")
-	connection, _ := e.view().Connection(directory.ConnectionID(e.params["connection"]))
+	f := env.newOrgFixture("acme")
+	connection, _ := f.view().Connection(directory.ConnectionID(f.params["connection"]))
 	fetched := directory.Time(time.Now().Add(-time.Hour).UnixMicro())
 	putMetadata := func(issuer, text string, moves ...directory.ProviderMove) {
 		t.Helper()
 		put := &command.PutProvider{
 			Issuer: issuer, Document: directory.ProviderMetadata, Text: text, Fetched: fetched, Moves: moves,
 		}
-		if p, ok := e.view().Provider(issuer); ok {
+		if p, ok := f.view().Provider(issuer); ok {
 			put.Seen = p.Metadata.Hash()
 		}
-		o.ledger.MustApply("", put)
+		env.ledger.MustApply("", put)
 		fetched++
 	}
 	putMetadata(connection.Issuer, "{}")
@@ -144,7 +144,7 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 		return time.UnixMicro(int64(fetched - back)).UTC().Format(time.RFC3339Nano)
 	}
 	if got["connection_count"] != 1.0 || got["keys_fetched_at"] != nil || got["fetched_at"] == nil ||
-		!sameJSON(got["connections"], []map[string]any{{"organization": e.id, "id": connection.ID, "enabled": true}}) ||
+		!sameJSON(got["connections"], []map[string]any{{"organization": f.id, "id": connection.ID, "enabled": true}}) ||
 		!sameJSON(got["moves"], []map[string]any{
 			{"endpoint": "token_endpoint", "from": "one.example", "to": "", "at": stamp(3)},
 			{"endpoint": "jwks_uri", "from": "one.example", "to": "two.example", "at": stamp(4)},
@@ -153,7 +153,7 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 	}
 	var issuers []any
 	for token := ""; ; {
-		page := o.mustDo(http.StatusOK, adminRequest{
+		page := env.mustDo(http.StatusOK, adminRequest{
 			method: "GET", path: "/api/v1/providers?page_size=1&page_token=" + url.QueryEscape(token),
 		})
 		for _, p := range page["providers"].([]any) {
@@ -170,12 +170,12 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 	if unknown := list("?issuer=https%3A%2F%2Funknown.example"); len(unknown) != 0 {
 		t.Errorf("providers %v", unknown)
 	}
-	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers?page_size=0x"}, http.StatusBadRequest, "page_size")
-	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers?page_token=%25"}, http.StatusBadRequest, "page_token")
-	for _, session := range []string{e.owner, e.breakGlass, e.member} {
-		o.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers", session: session}, http.StatusUnauthorized, "")
+	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers?page_size=0x"}, http.StatusBadRequest, "page_size")
+	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers?page_token=%25"}, http.StatusBadRequest, "page_token")
+	for _, session := range []string{f.owner, f.breakGlass, f.member} {
+		env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers", session: session}, http.StatusUnauthorized, "")
 	}
-	if got := o.do(adminRequest{method: "GET", path: "/api/v1/providers", token: "-"}); got.status != http.StatusUnauthorized {
+	if got := env.do(adminRequest{method: "GET", path: "/api/v1/providers", token: "-"}); got.status != http.StatusUnauthorized {
 		t.Errorf("without a token: status %d, want 401", got.status)
 	}
 }

@@ -14,8 +14,8 @@ import (
 const settingsPath = "/api/v1/settings"
 
 func TestSettings_getAndPut(t *testing.T) {
-	o := newAdminEnv(t)
-	first := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath})
+	env := newAdminEnv(t)
+	first := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath})
 	if !sameJSON(first, map[string]any{
 		"plans": []any{}, "default_plan": "", "new_scim": "off", "scim_without_sign_in": false, "request_rate": 0, "version": 0,
 		"provider_ports": []any{}, "event_days": 0, "event_megabytes": 0,
@@ -24,14 +24,14 @@ func TestSettings_getAndPut(t *testing.T) {
 	}
 	body := `{"plans":[{"name":"basic","sign_in":true,"scim":false},{"name":"business","sign_in":true,"scim":true}],` +
 		`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":-1,"version":0}`
-	put := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
-	if got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !sameJSON(got, put) ||
+	put := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
+	if got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}); !sameJSON(got, put) ||
 		put["version"] == 0.0 || put["request_rate"] != -1.0 {
 		t.Fatalf("put %v, got %v", put, got)
 	}
 	// Writing back the settings that were read changes nothing, not even the version.
-	if again := o.mustDo(http.StatusOK, adminRequest{
-		method: "PUT", path: settingsPath, body: o.do(adminRequest{method: "GET", path: settingsPath}).body,
+	if again := env.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: settingsPath, body: env.do(adminRequest{method: "GET", path: settingsPath}).body,
 	}); !sameJSON(again, put) {
 		t.Fatalf("settings after writing them back = %v", again)
 	}
@@ -45,17 +45,17 @@ func TestSettings_getAndPut(t *testing.T) {
 		`{"default_plan":"nobody"}`: "default_plan",
 		`{"version":-1}`:            "version",
 	} {
-		o.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: body}, http.StatusBadRequest, field)
+		env.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: body}, http.StatusBadRequest, field)
 	}
-	o.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: `{"version":999999}`},
+	env.wantProblem(adminRequest{method: "PUT", path: settingsPath, body: `{"version":999999}`},
 		http.StatusPreconditionFailed, "")
 }
 
 // A PUT keeps the fields that it omits, with or without a version. To clear a field, the request must set it
 // explicitly.
 func TestSettings_putKeepsOmittedFields(t *testing.T) {
-	o := newAdminEnv(t)
-	settings := o.mustDo(http.StatusOK, adminRequest{
+	env := newAdminEnv(t)
+	settings := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: settingsPath,
 		body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],` +
 			`"default_plan":"basic","new_scim":"requested","scim_without_sign_in":true,"request_rate":7}`,
@@ -75,19 +75,19 @@ func TestSettings_putKeepsOmittedFields(t *testing.T) {
 			}
 			want := maps.Clone(settings)
 			want[field] = value
-			got := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
+			got := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: body})
 			want["version"] = got["version"]
 			if !sameJSON(got, want) ||
-				!sameJSON(o.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
+				!sameJSON(env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath}), want) {
 				t.Errorf("PUT %s returned %v", body, got)
 			}
 			settings["version"] = 0.0
-			settings = o.mustDo(http.StatusOK, adminRequest{
+			settings = env.mustDo(http.StatusOK, adminRequest{
 				method: "PUT", path: settingsPath, body: mustMarshalJSON(t, settings),
 			})
 		}
 	}
-	if same := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same, settings) {
+	if same := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same, settings) {
 		t.Errorf("an empty PUT returned %v", same)
 	}
 }
@@ -102,8 +102,8 @@ func mustMarshalJSON(t *testing.T, v any) string {
 }
 
 func TestOrganizations_configuresProvisioning(t *testing.T) {
-	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{
+	env := newAdminEnv(t)
+	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: organizationsPath,
 		body: `{"slug":"acme","name":"Acme","scim":"active",` +
 			`"scim_paused":true,"scim_principal":"Acme Okta","scim_token_mode":"single","delete_policy":"deactivate"}`,
@@ -117,35 +117,35 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 			t.Errorf("%s is %v, want %v", field, created[field], want)
 		}
 	}
-	changed := o.mustDo(http.StatusOK, adminRequest{
+	changed := env.mustDo(http.StatusOK, adminRequest{
 		method: "PATCH", path: path, body: `{"scim":"off","scim_paused":false,"scim_principal":""}`,
 	})
 	if _, ok := changed["scim_base"]; ok || changed["scim"] != "off" || changed["scim_principal"] != "SCIM provisioning" ||
 		changed["scim_token_mode"] != "single" {
 		t.Fatalf("changed to %v", changed)
 	}
-	problem := o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"active"}`}, http.StatusConflict, "scim")
+	problem := env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"active"}`}, http.StatusConflict, "scim")
 	if !strings.Contains(problem["detail"].(string), "until single sign-on is set up") {
 		t.Fatalf("unexpected error: %v", problem["detail"])
 	}
-	o.mustDo(http.StatusOK, adminRequest{
+	env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: settingsPath,
 		body: `{"plans":[{"name":"basic","sign_in":true,"scim":false}],"scim_without_sign_in":true}`,
 	})
-	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"requested"}`}, http.StatusForbidden, "scim")
-	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"plan":"gold"}`}, http.StatusBadRequest, "plan")
-	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"on"}`}, http.StatusBadRequest, "scim")
-	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"none"}`}, http.StatusBadRequest,
+	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"requested"}`}, http.StatusForbidden, "scim")
+	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"plan":"gold"}`}, http.StatusBadRequest, "plan")
+	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"on"}`}, http.StatusBadRequest, "scim")
+	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"none"}`}, http.StatusBadRequest,
 		"scim_token_mode")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"x"}`}, http.StatusForbidden, "")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"x"}`}, http.StatusForbidden, "")
 }
 
 func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme")
-	first := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"a"}`})
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
-	second := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"b"}`})
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme")
+	first := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"a"}`})
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
+	second := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"b"}`})
 	if !sameJSON(second["voided"], []any{first["id"]}) || second["kind"] != "bearer" || second["last_used_at"] != nil {
 		t.Fatalf("created %v after %v", second, first["id"])
 	}
@@ -153,30 +153,30 @@ func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
 		method: "GET", path: "/scim/v2/" + strings.TrimPrefix(path, organizationsPath+"/") + "/Users",
 		token: "Bearer " + first["token"].(string),
 	}
-	if got := o.do(old); got.status != http.StatusUnauthorized {
+	if got := env.do(old); got.status != http.StatusUnauthorized {
 		t.Fatalf("with a revoked token: status %d, want 401", got.status)
 	}
 }
 
 func TestTokens_singleModeKeepsOneOfConcurrentTokens(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme")
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme")
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
 	var wg sync.WaitGroup
 	for range 10 {
-		wg.Go(func() { o.do(adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"x"}`}) })
+		wg.Go(func() { env.do(adminRequest{method: "POST", path: path + "/scim-tokens", body: `{"name":"x"}`}) })
 	}
 	wg.Wait()
-	list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/scim-tokens"})
+	list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path + "/scim-tokens"})
 	if left := list["scim_tokens"].([]any); len(left) != 1 {
 		t.Fatalf("%d tokens are active, want 1", len(left))
 	}
 }
 
 func TestSCIMClients_createApproveAndDelete(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme") + "/scim-clients"
-	created := o.mustDo(http.StatusCreated, adminRequest{
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme") + "/scim-clients"
+	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: path, body: `{"name":"Okta","redirect_uris":["https://idp.example/back"]}`,
 	})
 	secret := created["client_secret"].(string)
@@ -184,51 +184,51 @@ func TestSCIMClients_createApproveAndDelete(t *testing.T) {
 		t.Fatalf("created client = %v", created)
 	}
 	clientPath := path + "/" + created["id"].(string)
-	approval := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: clientPath + "/approvals"})
+	approval := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: clientPath + "/approvals"})
 	if approval["code"] == "" || approval["expires_at"] == nil {
 		t.Fatalf("approved %v", approval)
 	}
 	for _, path := range []string{path, clientPath} {
-		got := o.do(adminRequest{method: "GET", path: path})
+		got := env.do(adminRequest{method: "GET", path: path})
 		if got.status != http.StatusOK || strings.Contains(got.body, secret) ||
 			strings.Contains(got.body, approval["code"].(string)) {
 			t.Fatalf("%d: %s", got.status, got.body)
 		}
 	}
-	machine := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"machine"}`})
-	o.wantProblem(adminRequest{method: "POST", path: path + "/" + machine["id"].(string) + "/approvals"},
+	machine := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"machine"}`})
+	env.wantProblem(adminRequest{method: "POST", path: path + "/" + machine["id"].(string) + "/approvals"},
 		http.StatusConflict, "redirect_uris")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/nobody/approvals"}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{method: "POST", path: path + "/nobody/approvals"}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{
 		method: "POST", path: path, body: `{"name":"x","redirect_uris":["http://idp.example"]}`,
 	}, http.StatusBadRequest, "redirect_uris")
-	o.wantProblem(adminRequest{method: "POST", path: clientPath + "/approvals", body: `{"code":"x"}`},
+	env.wantProblem(adminRequest{method: "POST", path: clientPath + "/approvals", body: `{"code":"x"}`},
 		http.StatusBadRequest, "")
-	if strings.Contains(o.logs.String(), secret) || strings.Contains(o.logs.String(), approval["code"].(string)) {
+	if strings.Contains(env.logs.String(), secret) || strings.Contains(env.logs.String(), approval["code"].(string)) {
 		t.Fatal("a secret is in the log")
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: clientPath})
-	o.wantProblem(adminRequest{method: "GET", path: clientPath}, http.StatusNotFound, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: clientPath})
+	env.wantProblem(adminRequest{method: "GET", path: clientPath}, http.StatusNotFound, "")
 }
 
 func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme") + "/schemas"
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme") + "/schemas"
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
 	schemaPath := path + "/" + urn
 	document := `{"resource":"User","schemas":["urn:ietf:params:scim:schemas:core:2.0:Schema"],"id":"` + urn +
 		`","name":"Badge",` +
 		`"attributes":[{"name":"number","type":"string","multiValued":false}]}`
-	created := o.do(adminRequest{method: "PUT", path: schemaPath, body: document})
+	created := env.do(adminRequest{method: "PUT", path: schemaPath, body: document})
 	if created.status != http.StatusCreated || created.header.Get("Location") != schemaPath {
 		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
-	got := o.do(adminRequest{method: "GET", path: schemaPath})
-	again := o.do(adminRequest{method: "PUT", path: schemaPath, body: got.body}) // a response can be written back unchanged
+	got := env.do(adminRequest{method: "GET", path: schemaPath})
+	again := env.do(adminRequest{method: "PUT", path: schemaPath, body: got.body}) // a response can be written back unchanged
 	if again.status != http.StatusOK || again.body != got.body || !strings.Contains(got.body, `"resource":"User"`) {
 		t.Fatalf("%d: %s\n%s", again.status, got.body, again.body)
 	}
-	if list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}); len(list["schemas"].([]any)) != 1 {
+	if list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}); len(list["schemas"].([]any)) != 1 {
 		t.Fatalf("listed %v", list)
 	}
 	for name, test := range map[string]struct {
@@ -251,16 +251,16 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 		"oversized": {strings.Repeat(" ", 2<<20) + document, http.StatusRequestEntityTooLarge, ""},
 	} {
 		t.Run(name, func(*testing.T) {
-			o.wantProblem(adminRequest{method: "PUT", path: schemaPath, body: test.body}, test.status, test.field)
+			env.wantProblem(adminRequest{method: "PUT", path: schemaPath, body: test.body}, test.status, test.field)
 		})
 	}
 	for _, id := range []string{
 		"x", "urn:", "urn:a:b", "urn:example:%22", "urn:example:" + strings.Repeat("x", 300), "urn:example:a%2fb",
 	} {
-		o.wantProblem(adminRequest{method: "GET", path: path + "/" + id}, http.StatusNotFound, "")
+		env.wantProblem(adminRequest{method: "GET", path: path + "/" + id}, http.StatusNotFound, "")
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: schemaPath})
-	o.wantProblem(adminRequest{method: "DELETE", path: schemaPath}, http.StatusNotFound, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: schemaPath})
+	env.wantProblem(adminRequest{method: "DELETE", path: schemaPath}, http.StatusNotFound, "")
 }
 
 // scimOrg is an organization with SCIM enabled, and the base path and token that its IdP uses.
@@ -270,9 +270,9 @@ type scimOrg struct {
 }
 
 func newSCIMOrg(t *testing.T) *scimOrg {
-	o := newAdminEnv(t)
-	s := &scimOrg{adminEnv: o, path: o.createOrganization("acme")}
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/scim-tokens", body: `{"name":"IdP"}`})
+	env := newAdminEnv(t)
+	s := &scimOrg{adminEnv: env, path: env.createOrganization("acme")}
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/scim-tokens", body: `{"name":"IdP"}`})
 	s.token, s.base = "Bearer "+created["token"].(string), strings.TrimPrefix(created["scim_base"].(string),
 		"https://us.example.com")
 	return s

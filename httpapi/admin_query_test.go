@@ -10,10 +10,10 @@ import (
 
 // Every API operation must reject a query parameter that it does not define.
 func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
-	o := newAdminEnv(t)
-	org := o.createOrganization("acme")
+	env := newAdminEnv(t)
+	org := env.createOrganization("acme")
 	id := strings.TrimPrefix(org, organizationsPath+"/")
-	paths := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json"})["paths"].(map[string]any)
+	paths := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json"})["paths"].(map[string]any)
 	operations := 0
 	for path, methods := range paths {
 		path = regexp.MustCompile(`\{\w+\}`).ReplaceAllString(strings.Replace(path, organizationsPath+"/{id}",
@@ -21,7 +21,7 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 		for method := range methods.(map[string]any) {
 			operations++
 			method = strings.ToUpper(method)
-			problem := o.wantProblem(adminRequest{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest,
+			problem := env.wantProblem(adminRequest{method: method, path: path + "?_=1&no_such=1"}, http.StatusBadRequest,
 				"no_such")
 			if detail := problem["detail"].(string); !strings.Contains(detail, `unknown query parameter "no_such"`) {
 				t.Errorf("%s %s: %s", method, path, detail)
@@ -29,7 +29,7 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 			if method != http.MethodGet || strings.HasSuffix(path, "/backup") || strings.HasSuffix(path, "/snapshot") {
 				continue
 			}
-			if got := o.do(adminRequest{
+			if got := env.do(adminRequest{
 				method: method, path: path + "?page_size=2&page_token=&_=1&_dc=x",
 			}); got.status == http.StatusBadRequest && strings.Contains(got.body, "unknown query parameter") {
 				t.Errorf("%s %s rejects parameters that released clients and scripts send: %s", method, path, got.body)
@@ -51,18 +51,18 @@ func TestAPI_rejectsUnknownQueryParameters(t *testing.T) {
 		"invalid escape":            {"DELETE", org + "/sessions?user=%zz", "cannot parse the query string"},
 		"a semicolon":               {"DELETE", org + "/sessions?user=a;b=c", "cannot parse the query string"},
 	} {
-		got := o.do(adminRequest{method: want.method, path: want.path})
+		got := env.do(adminRequest{method: want.method, path: want.path})
 		if got.status != http.StatusBadRequest ||
 			!strings.Contains(got.body, strings.Trim(strings.ReplaceAll(want.detail, `"`, `\"`), " ")) {
 			t.Errorf("%s: %d %s", name, got.status, got.body)
 		}
 	}
-	both := o.wantProblem(adminRequest{
+	both := env.wantProblem(adminRequest{
 		method: "GET", path: org + "/users?" + url.Values{"limit": {"5"}, "sort": {"name"}}.Encode(),
 	}, http.StatusBadRequest, "limit")
 	if also, _ := both["also"].([]any); len(also) != 1 {
 		t.Errorf("want an error for each of two unknown parameters, got %v", both)
 	}
 	// authentication comes before the query check
-	o.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "")
+	env.wantProblem(adminRequest{method: "GET", path: org + "/users?limit=5", token: "-"}, http.StatusUnauthorized, "")
 }

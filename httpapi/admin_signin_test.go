@@ -17,15 +17,15 @@ import (
 
 // Every operation that reads a request body must reject malformed and oversized bodies without changing anything.
 func TestAPI_rejectsInvalidBodies(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for _, r := range apiRoutes() {
 		if r.Request == nil {
 			continue
 		}
 		t.Run(r.ID, func(t *testing.T) {
-			o.t = t
-			defer o.expectUnchanged(e)()
+			env.t = t
+			defer env.expectUnchanged(f)()
 			for name, test := range map[string]struct {
 				adminRequest
 				want int
@@ -44,8 +44,8 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 					adminRequest{body: `{"a":"` + strings.Repeat("x", 2<<20) + `"}`}, http.StatusRequestEntityTooLarge,
 				},
 			} {
-				test.method, test.path = r.Method, e.expandPath(r.Path)
-				if got := o.do(test.adminRequest); got.status != test.want {
+				test.method, test.path = r.Method, f.expandPath(r.Path)
+				if got := env.do(test.adminRequest); got.status != test.want {
 					t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 				}
 			}
@@ -55,23 +55,23 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 
 // The owner and the operator take a connection request through every step, from the draft to an active connection.
 func TestConnectionRequests_fromDraftToActive(t *testing.T) {
-	o := newAdminEnv(t)
-	e, issuer := o.newOrgFixture("acme"), admintest.NewIssuer(t)
+	env := newAdminEnv(t)
+	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)
 	const canary = "canary-3f9a"
 	withSession := func(session string, a adminRequest) adminRequest {
 		a.session, a.site = session, "same-origin"
 		return a
 	}
-	created := o.mustDo(http.StatusCreated, withSession(e.owner, adminRequest{
+	created := env.mustDo(http.StatusCreated, withSession(f.owner, adminRequest{
 		method: "POST",
-		path:   e.path + "/connection-requests", body: `{` +
+		path:   f.path + "/connection-requests", body: `{` +
 			`"issuer":"` + issuer.URL + `/.well-known/openid-configuration","client_id":"second","client_secret":"` +
 			canary + `",` +
 			`"client_secret_expires_at":"2099-01-31T12:00:00Z","auth_method":"client_secret_post","response_mode":"form_post","prompt":"login",` +
 			`"max_age":600,"acr_values":["phr"],"scopes":["groups"],"shared_redirect":true,"just_in_time":true,` +
 			`"domains":["corp.example"],"break_glass":["it@corp.example"],"phone":{"may_change":true,"must_confirm":true}}`,
 	}))
-	path := e.path + "/connection-requests/" + created["id"].(string)
+	path := f.path + "/connection-requests/" + created["id"].(string)
 	if created["state"] != "draft" || created["issuer"] != issuer.URL || created["client_secret_state"] != "given" ||
 		created["response_mode"] != "form_post" ||
 		created["redirect_uri"] != "https://us.example.com/signin-oidc" || created["note"] != "" {
@@ -92,12 +92,12 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 		if session != "" {
 			a = withSession(session, a)
 		}
-		return o.mustDo(status, a)
+		return env.mustDo(status, a)
 	}
-	step(e.owner, "activate", `{}`, http.StatusConflict)
-	submitted := step(e.owner, "submit", `{}`, http.StatusOK)
-	step(e.owner, "submit", `{}`, http.StatusConflict) // replayed
-	queue := o.mustDo(http.StatusOK,
+	step(f.owner, "activate", `{}`, http.StatusConflict)
+	submitted := step(f.owner, "submit", `{}`, http.StatusOK)
+	step(f.owner, "submit", `{}`, http.StatusConflict) // replayed
+	queue := env.mustDo(http.StatusOK,
 		adminRequest{method: "GET", path: "/api/v1/connection-requests?state=submitted"})["connection_requests"].([]any)
 	if !slices.ContainsFunc(queue, func(r any) bool { return r.(map[string]any)["id"] == created["id"] }) {
 		t.Fatalf("the new request is missing from the submitted requests: %v", queue)
@@ -115,30 +115,30 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	if !slices.Equal(fields, want) {
 		t.Fatalf("changed fields = %v", fields)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{}`}, http.StatusBadRequest, "version")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{"version":1}`},
+	env.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{}`}, http.StatusBadRequest, "version")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/approve", body: `{"version":1}`},
 		http.StatusPreconditionFailed, "version")
-	o.wantProblem(adminRequest{method: "POST", path: path + "/return", body: `{}`}, http.StatusBadRequest, "note")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/return", body: `{}`}, http.StatusBadRequest, "note")
 	step("", "approve", fmt.Sprintf(`{"version":%.0f,"trust_shared_callback":true}`, submitted["version"]), http.StatusOK)
-	active := step(e.breakGlass, "activate", `{}`, http.StatusOK)
+	active := step(f.breakGlass, "activate", `{}`, http.StatusOK)
 	if active["state"] != "active" || len(active["changes"].([]any)) != 0 || active["client_secret_state"] != "kept" {
 		t.Fatalf("activated request = %v", active)
 	}
-	conn := o.mustDo(http.StatusOK, withSession(e.owner, adminRequest{
-		method: "GET", path: e.path + "/connections/" + active["connection"].(string),
+	conn := env.mustDo(http.StatusOK, withSession(f.owner, adminRequest{
+		method: "GET", path: f.path + "/connections/" + active["connection"].(string),
 	}))
 	if conn["enabled"] != true || conn["rotating"] != false ||
 		conn["client_secret_expires_at"] != "2099-01-31T12:00:00Z" || conn["just_in_time"] != true ||
 		!sameJSON(conn["domains"], []string{"corp.example"}) {
 		t.Fatalf("connection %v", conn)
 	}
-	org := o.mustDo(http.StatusOK, withSession(e.owner, adminRequest{method: "GET", path: e.path}))
+	org := env.mustDo(http.StatusOK, withSession(f.owner, adminRequest{method: "GET", path: f.path}))
 	if !sameJSON(org["break_glass"], []string{"it@corp.example"}) || !sameJSON(org["domains"], []string{"acme.example"}) {
 		t.Fatalf("the organization is %v", org)
 	}
 	for _, text := range []string{
-		o.logs.String(), o.do(adminRequest{method: "GET", path: path}).body, fmt.Sprint(conn), fmt.Sprint(active),
-		o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body,
+		env.logs.String(), env.do(adminRequest{method: "GET", path: path}).body, fmt.Sprint(conn), fmt.Sprint(active),
+		env.do(adminRequest{method: "GET", path: f.path + "/audit"}).body,
 	} {
 		if strings.Contains(text, canary) {
 			t.Fatal("the client secret appears in a response or in the logs")
@@ -146,14 +146,14 @@ func TestConnectionRequests_fromDraftToActive(t *testing.T) {
 	}
 	step("", "disable", `{}`, http.StatusOK)
 	step("", "enable", `{}`, http.StatusOK)
-	o.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusConflict, "state")
+	env.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusConflict, "state")
 }
 
 func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
-	o := newAdminEnv(t)
-	e, issuer := o.newOrgFixture("acme"), admintest.NewIssuer(t)
-	path := e.path + "/connection-requests/" + e.params["request"]
-	version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["version"].(float64)
+	env := newAdminEnv(t)
+	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)
+	path := f.path + "/connection-requests/" + f.params["request"]
+	version := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["version"].(float64)
 	edit := func(client, method string, version float64) adminRequest {
 		return adminRequest{
 			method: "PUT", path: path,
@@ -161,12 +161,12 @@ func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
 				method, version),
 		}
 	}
-	o.wantProblem(edit("c", "client_secret_basic", version), http.StatusBadRequest, "client_secret")
+	env.wantProblem(edit("c", "client_secret_basic", version), http.StatusBadRequest, "client_secret")
 	statuses := make([]int, 6)
 	var group sync.WaitGroup
 	for i := range statuses {
 		group.Go(func() {
-			statuses[i] = o.do(edit(fmt.Sprint("c", i), "private_key_jwt", version)).status
+			statuses[i] = env.do(edit(fmt.Sprint("c", i), "private_key_jwt", version)).status
 		})
 	}
 	group.Wait()
@@ -174,25 +174,25 @@ func TestConnectionRequests_concurrentEditsConflict(t *testing.T) {
 	if statuses[0] != http.StatusOK || statuses[1] != http.StatusPreconditionFailed {
 		t.Fatalf("statuses %v", statuses)
 	}
-	edited := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})
+	edited := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})
 	if edited["state"] != "draft" || edited["client_secret_state"] != "not_needed" {
 		t.Fatalf("edited %v", edited)
 	}
-	if edited = o.mustDo(http.StatusOK, edit("c", "client_secret_basic", 0)); edited["client_secret_state"] != "missing" {
+	if edited = env.mustDo(http.StatusOK, edit("c", "client_secret_basic", 0)); edited["client_secret_state"] != "missing" {
 		t.Fatalf("edited %v", edited)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: path + "/submit", body: `{}`}, http.StatusBadRequest, "client_secret")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
-	o.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?state=lost"}, http.StatusBadRequest, "state")
-	o.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?page_token=AAAA"},
+	env.wantProblem(adminRequest{method: "POST", path: path + "/submit", body: `{}`}, http.StatusBadRequest, "client_secret")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
+	env.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?state=lost"}, http.StatusBadRequest, "state")
+	env.wantProblem(adminRequest{method: "GET", path: "/api/v1/connection-requests?page_token=AAAA"},
 		http.StatusBadRequest, "page_token")
 }
 
 // An owner cannot use the issuer URL to reach internal hosts or to learn anything about them (attacks 26, 38 and 39).
 func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	internalIssuer := admintest.NewIssuer(t)
 	redirectingIssuer := admintest.NewIssuer(t)
 	redirectingIssuer.Redirect(internalIssuer.URL + "/.well-known/openid-configuration")
@@ -205,7 +205,7 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 		"nonsense", "//idp.example",
 		redirectingIssuer.URL,
 	} {
-		problem := o.wantProblem(adminRequest{method: "POST", path: e.path + "/connection-requests", session: e.owner,
+		problem := env.wantProblem(adminRequest{method: "POST", path: f.path + "/connection-requests", session: f.owner,
 			body: fmt.Sprintf(`{"issuer":%q,"client_id":"x"}`, authority)}, http.StatusBadRequest, "issuer")
 		for _, word := range []string{"refused", "169.254", "dial", "connect:"} {
 			if strings.Contains(problem["detail"].(string), word) {
@@ -219,33 +219,33 @@ func TestConnectionRequests_rejectsUnsafeIssuers(t *testing.T) {
 }
 
 func TestDomains(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	created := o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/domains", body: `{"name":"Corp.Example"}`, session: e.owner,
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	created := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/domains", body: `{"name":"Corp.Example"}`, session: f.owner,
 	})
 	record := created["record"].(map[string]any)
-	path := e.path + "/domains/corp.example"
+	path := f.path + "/domains/corp.example"
 	if created["state"] != "pending" || record["name"] != "_domicile-challenge.corp.example" || record["type"] != "TXT" {
 		t.Fatalf("created domain = %v", created)
 	}
 	verify := func() map[string]any {
 		t.Helper()
-		return o.mustDo(http.StatusOK, adminRequest{
-			method: "POST", path: path + "/verify", session: e.breakGlass, contentType: "application/json",
+		return env.mustDo(http.StatusOK, adminRequest{
+			method: "POST", path: path + "/verify", session: f.breakGlass, contentType: "application/json",
 		})
 	}
-	o.dns.SetTXT(record["name"].(string), "something <else>")
+	env.dns.SetTXT(record["name"].(string), "something <else>")
 	if got := verify(); !sameJSON(got["look"], map[string]any{
 		"outcome": "missing", "resolvers": []any{map[string]any{"records": []string{"something <else>"}}},
 	}) || got["checked_at"] == nil {
 		t.Fatalf("verified %v", got)
 	}
-	o.dns.SetTXT(record["name"].(string), record["value"].(string))
+	env.dns.SetTXT(record["name"].(string), record["value"].(string))
 	if got := verify(); got["state"] != "verified" || got["belongs"] != true {
 		t.Fatalf("verified %v", got)
 	}
-	list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/domains"})["domains"].([]any)
+	list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/domains"})["domains"].([]any)
 	states := make(map[string]any)
 	for _, domain := range list {
 		states[domain.(map[string]any)["name"].(string)] = domain.(map[string]any)["state"]
@@ -255,74 +255,74 @@ func TestDomains(t *testing.T) {
 	}) {
 		t.Fatalf("listed %v", states)
 	}
-	o.wantProblem(adminRequest{
-		method: "DELETE", path: e.path + "/domains/acme.example", session: e.owner, contentType: "application/json",
+	env.wantProblem(adminRequest{
+		method: "DELETE", path: f.path + "/domains/acme.example", session: f.owner, contentType: "application/json",
 	}, http.StatusConflict, "")
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"gmail.com"}`},
+	env.wantProblem(adminRequest{method: "POST", path: f.path + "/domains", body: `{"name":"gmail.com"}`},
 		http.StatusBadRequest, "name")
 	for _, name := range []string{"nothing.example", "..", "a%2Fb", strings.Repeat("x", 300)} {
-		o.wantProblem(adminRequest{method: "GET", path: e.path + "/domains/" + name}, http.StatusNotFound, "")
-		o.wantProblem(adminRequest{method: "POST", path: e.path + "/domains/" + name + "/verify"}, http.StatusNotFound, "")
+		env.wantProblem(adminRequest{method: "GET", path: f.path + "/domains/" + name}, http.StatusNotFound, "")
+		env.wantProblem(adminRequest{method: "POST", path: f.path + "/domains/" + name + "/verify"}, http.StatusNotFound, "")
 	}
 	// domain names are case-insensitive
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/domains/Corp.example"})
-	other := o.newOrgFixture("other")
-	o.wantProblem(adminRequest{
+	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/domains/Corp.example"})
+	other := env.newOrgFixture("other")
+	env.wantProblem(adminRequest{
 		method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner,
 	}, http.StatusConflict, "name")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
-	o.mustDo(http.StatusCreated, adminRequest{
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
+	env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: other.path + "/domains", body: `{"name":"corp.example"}`, session: other.owner,
 	})
 }
 
 func TestSessionsAndLinks(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	list := func(query string) []any {
 		t.Helper()
-		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sessions" + query})["sessions"].([]any)
+		return env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/sessions" + query})["sessions"].([]any)
 	}
 	if all := list(""); len(all) != 4 {
 		t.Fatalf("sessions %v", all)
 	}
-	if userSessions := list("?user=" + url.QueryEscape(e.params["user"])); len(userSessions) != 2 ||
+	if userSessions := list("?user=" + url.QueryEscape(f.params["user"])); len(userSessions) != 2 ||
 		userSessions[0].(map[string]any)["kind"] != "local" || userSessions[1].(map[string]any)["kind"] != "sso" {
 		t.Fatalf("sessions of the user = %v", userSessions)
 	}
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sessions?user=nobody"}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sessions?page_token=AAAA"}, http.StatusBadRequest, "page_token")
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/links?page_size=0x"}, http.StatusBadRequest, "page_size")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sessions?user=nobody"}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sessions?page_token=AAAA"}, http.StatusBadRequest, "page_token")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/links?page_size=0x"}, http.StatusBadRequest, "page_size")
 
-	links := o.mustDo(http.StatusOK, adminRequest{
-		method: "GET", path: e.path + "/users/" + e.params["user"] + "/links",
+	links := env.mustDo(http.StatusOK, adminRequest{
+		method: "GET", path: f.path + "/users/" + f.params["user"] + "/links",
 	})["links"].([]any)
 	if len(links) != 1 || links[0].(map[string]any)["subject"] != "subject of ann" ||
 		links[0].(map[string]any)["user_name"] != "ann@acme.example" {
 		t.Fatalf("links %v", links)
 	}
-	link := e.path + "/users/" + e.params["user"] + "/links/" + e.params["link"]
-	o.mustDo(http.StatusNoContent, adminRequest{
-		method: "DELETE", path: link, session: e.owner, contentType: "application/json",
+	link := f.path + "/users/" + f.params["user"] + "/links/" + f.params["link"]
+	env.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: link, session: f.owner, contentType: "application/json",
 	})
-	o.wantProblem(adminRequest{method: "DELETE", path: link}, http.StatusNotFound, "")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/links"})
-	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/users/nobody/links"}, http.StatusNotFound, "")
-	if userSessions := list("?user=" + e.params["user"]); len(userSessions) != 1 {
+	env.wantProblem(adminRequest{method: "DELETE", path: link}, http.StatusNotFound, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/users/" + f.params["user"] + "/links"})
+	env.wantProblem(adminRequest{method: "DELETE", path: f.path + "/users/nobody/links"}, http.StatusNotFound, "")
+	if userSessions := list("?user=" + f.params["user"]); len(userSessions) != 1 {
 		t.Fatalf("the session opened through the deleted link still exists: %v", userSessions)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/sessions"})
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/users/" + e.params["user"] + "/sessions"})
-	if got := o.do(adminRequest{
-		method: "GET", path: "/api/v1/session", session: e.member,
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/users/" + f.params["user"] + "/sessions"})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/users/" + f.params["user"] + "/sessions"})
+	if got := env.do(adminRequest{
+		method: "GET", path: "/api/v1/session", session: f.member,
 	}); got.status != http.StatusUnauthorized {
 		t.Fatalf("request with a revoked session: status %d, want 401", got.status)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/sessions/" + e.params["session"]})
-	o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/sessions/" + e.params["session"]}, http.StatusNotFound, "")
-	rootSession, _ := e.signInLocal("root@acme.example", "")
-	o.mustDo(http.StatusNoContent, adminRequest{
-		method: "DELETE", path: e.path + "/sessions", session: rootSession, contentType: "application/json",
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/sessions/" + f.params["session"]})
+	env.wantProblem(adminRequest{method: "DELETE", path: f.path + "/sessions/" + f.params["session"]}, http.StatusNotFound, "")
+	rootSession, _ := f.signInLocal("root@acme.example", "")
+	env.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: f.path + "/sessions", session: rootSession, contentType: "application/json",
 	})
 	if all := list(""); len(all) != 0 {
 		t.Fatalf("sessions %v", all)
@@ -330,44 +330,44 @@ func TestSessionsAndLinks(t *testing.T) {
 }
 
 func TestConnections_secretRotation(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	path := e.path + "/connections/" + e.params["connection"]
-	got := o.mustDo(http.StatusOK, adminRequest{
-		method: "POST", path: path + "/secret", session: e.owner,
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	path := f.path + "/connections/" + f.params["connection"]
+	got := env.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: path + "/secret", session: f.owner,
 		body: `{"client_secret":"newer","expires_at":"2099-01-31T12:00:00Z"}`,
 	})
 	if got["rotating"] != true || got["client_secret_expires_at"] != "2099-01-31T12:00:00Z" ||
 		strings.Contains(fmt.Sprint(got), "newer") {
 		t.Fatalf("rotated %v", got)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":""}`},
+	env.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":""}`},
 		http.StatusBadRequest, "client_secret")
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{
 		method: "POST", path: path + "/secret", body: `{"client_secret":"x","expires_at":"2001-01-31T12:00:00Z"}`,
 	}, http.StatusBadRequest, "expires_at")
-	o.mustDo(http.StatusNoContent, adminRequest{
-		method: "DELETE", path: path + "/previous-secret", session: e.breakGlass, contentType: "application/json",
+	env.mustDo(http.StatusNoContent, adminRequest{
+		method: "DELETE", path: path + "/previous-secret", session: f.breakGlass, contentType: "application/json",
 	})
-	o.wantProblem(adminRequest{method: "DELETE", path: path + "/previous-secret"}, http.StatusNotFound, "")
-	put := o.mustDo(http.StatusOK, adminRequest{
+	env.wantProblem(adminRequest{method: "DELETE", path: path + "/previous-secret"}, http.StatusNotFound, "")
+	put := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: path,
 		body: fmt.Sprintf(`{"issuer":%q,"client_id":"acme","auth_method":"private_key_jwt"}`, got["issuer"]),
 	})
 	if !strings.HasPrefix(put["jwks_uri"].(string), "https://us.example.com/") || put["response_mode"] != "query" {
 		t.Fatalf("put %v", put)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x"}`}, http.StatusConflict, "")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x"}`}, http.StatusConflict, "")
 }
 
 // Every URL that a connection lists for registration at the identity provider must be served by one of our routes.
 func TestConnections_listedURLsAreServed(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	path := e.path + "/connections/" + e.params["connection"]
-	issuer := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["issuer"]
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	path := f.path + "/connections/" + f.params["connection"]
+	issuer := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["issuer"]
 	for _, shared := range []bool{false, true} {
-		conn := o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(
+		conn := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: path, body: fmt.Sprintf(
 			`{"issuer":%q,"client_id":"acme","auth_method":"private_key_jwt","shared_redirect":%t,"trust_shared_callback":true}`, issuer, shared)})
 		for field, method := range map[string]string{
 			"redirect_uri": "GET", "post_logout_redirect_uri": "GET", "initiate_login_uri": "GET",
@@ -378,7 +378,7 @@ func TestConnections_listedURLsAreServed(t *testing.T) {
 			if !ok {
 				t.Fatalf("%s is %v", field, conn[field])
 			}
-			if got := o.do(adminRequest{
+			if got := env.do(adminRequest{
 				method: method, path: urlPath, token: "-", host: "us.example.com",
 			}); strings.Contains(strings.ToLower(got.body), "this page does not exist") ||
 				got.status == http.StatusMethodNotAllowed {
@@ -391,13 +391,13 @@ func TestConnections_listedURLsAreServed(t *testing.T) {
 // If the identity provider requires an uploaded certificate, the response contains the certificate's URL instead of a
 // JWKS URL.
 func TestConnections_includesCertificateURL(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.propose(&command.PutConnection{
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.propose(&command.PutConnection{
 		ID: "entra", Issuer: entraIssuer(tenantA), ClientID: "acme", Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthPrivateKey},
 	})
-	conn := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/connections/entra"})
+	conn := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/connections/entra"})
 	if conn["certificate_uri"] != "https://us.example.com"+pathCertificate || conn["jwks_uri"] != nil {
 		t.Errorf("%v", conn)
 	}
@@ -405,13 +405,13 @@ func TestConnections_includesCertificateURL(t *testing.T) {
 
 // A user who was created just in time at sign-in is listed like any other user.
 func TestUsers_listsJustInTimeUsers(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.propose(&command.CreateUser{
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.propose(&command.CreateUser{
 		ID: directory.ResourceID(seal.NewID()), Source: directory.SourceJIT,
 		UserFields: newUserFields("jo@acme.example", true, "jo@acme.example"),
 	})
-	users := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users?source=jit"})["users"].([]any)
+	users := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/users?source=jit"})["users"].([]any)
 	if len(users) != 1 || users[0].(map[string]any)["source"] != "jit" {
 		t.Fatalf("users %v", users)
 	}

@@ -12,21 +12,21 @@ import (
 
 // The test lists the sign-in log with each filter, and then checks which callers may read it.
 func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	// each has sessions for the root user, a break-glass account and an invited user
-	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other")
-	e.propose(&command.RecordRefusals{Rows: []directory.SignIn{
+	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
+	f.propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{
 			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned",
 			Reference: "4F2A9C01", More: 2,
-			Connection: directory.ConnectionID(e.params["connection"]), Agent: "Firefox on Linux", Address: "192.0.2.7",
+			Connection: directory.ConnectionID(f.params["connection"]), Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
-		{Method: directory.SignInLocal, Reason: "code_wrong", User: directory.ResourceID(e.params["user"])},
+		{Method: directory.SignInLocal, Reason: "code_wrong", User: directory.ResourceID(f.params["user"])},
 	}})
 	list := func(query string) (rows []map[string]any) {
 		t.Helper()
-		for _, row := range o.mustDo(http.StatusOK, adminRequest{
-			method: "GET", path: e.path + "/sign-ins" + query, session: e.owner,
+		for _, row := range env.mustDo(http.StatusOK, adminRequest{
+			method: "GET", path: f.path + "/sign-ins" + query, session: f.owner,
 		})["sign_ins"].([]any) {
 			rows = append(rows, row.(map[string]any))
 		}
@@ -41,7 +41,7 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	if want := map[string]any{
 		"way": "provider", "outcome": "refused", "reason": "not_provisioned", "exact_reason": "not_provisioned",
 		"reference": "4F2A9C01", "more": 2.0,
-		"connection": e.params["connection"], "linked": false, "agent": "Firefox on Linux", "address": "192.0.2.7",
+		"connection": f.params["connection"], "linked": false, "agent": "Firefox on Linux", "address": "192.0.2.7",
 	}; !sameJSON(newest, want) {
 		t.Errorf("row %v, want %v", newest, want)
 	}
@@ -51,7 +51,7 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	for query, want := range map[string]int{
 		"?outcome=refused": 2, "?outcome=signed_in": successful, "?reference=4f2a9c01": 1, "?reference=nothing": 0,
 		"?user=nobody": 0,
-		"?outcome=refused&user=" + e.params["user"]: 1, "?user=help%40acme.example": 1,
+		"?outcome=refused&user=" + f.params["user"]: 1, "?user=help%40acme.example": 1,
 	} {
 		if got := len(list(query)); got != want {
 			t.Errorf("%s: %d rows, want %d", query, got, want)
@@ -64,8 +64,8 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	}
 	paged := make(map[any]bool)
 	for token := ""; ; {
-		page := o.mustDo(http.StatusOK, adminRequest{
-			method: "GET", path: e.path + "/sign-ins?page_size=1&page_token=" + url.QueryEscape(token), session: e.owner,
+		page := env.mustDo(http.StatusOK, adminRequest{
+			method: "GET", path: f.path + "/sign-ins?page_size=1&page_token=" + url.QueryEscape(token), session: f.owner,
 		})
 		for _, row := range page["sign_ins"].([]any) {
 			paged[row.(map[string]any)["id"]] = true
@@ -78,21 +78,21 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	if len(paged) != len(all) {
 		t.Errorf("got %d rows with page size 1, but %d in a single page", len(paged), len(all))
 	}
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest, "page_token")
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
-	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest, "page_token")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
+	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")
 	for name, session := range map[string]string{
-		"break glass": e.breakGlass, "regular user": e.member, "owner of another organization": other.owner,
+		"break glass": f.breakGlass, "regular user": f.member, "owner of another organization": other.owner,
 	} {
-		if got := o.do(adminRequest{
-			method: "GET", path: e.path + "/sign-ins", session: session,
+		if got := env.do(adminRequest{
+			method: "GET", path: f.path + "/sign-ins", session: session,
 		}); got.status < http.StatusForbidden || got.status > http.StatusNotFound {
 			t.Errorf("%s: status %d", name, got.status)
 		}
 	}
-	if got := o.do(adminRequest{
-		method: "GET", path: e.path + "/sign-ins", session: "none",
+	if got := env.do(adminRequest{
+		method: "GET", path: f.path + "/sign-ins", session: "none",
 	}); got.status != http.StatusUnauthorized {
 		t.Errorf("invalid session: status %d", got.status)
 	}

@@ -19,8 +19,8 @@ import (
 )
 
 func TestOrganizations(t *testing.T) {
-	o := newAdminEnv(t)
-	created := o.do(adminRequest{
+	env := newAdminEnv(t)
+	created := env.do(adminRequest{
 		method: "POST", path: organizationsPath,
 		body: `{"slug":"acme","name":"Acme","domains":["Acme.example"],` +
 			`"root":{"email":"Root@acme.example"}}`,
@@ -29,7 +29,7 @@ func TestOrganizations(t *testing.T) {
 		t.Fatalf("%d: %s", created.status, created.body)
 	}
 	path := created.header.Get("Location")
-	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})
+	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})
 	want := map[string]any{
 		"id": got["id"], "slug": "acme", "name": "Acme", "domains": []string{"acme.example"},
 		"root": map[string]string{"email": "root@acme.example"}, "scim_profile": "interop",
@@ -46,37 +46,37 @@ func TestOrganizations(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	changed := o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
+	changed := env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_profile":"entra"}`})
 	if changed["scim_profile"] != "entra" || changed["name"] != "Acme" ||
 		!sameJSON(changed["domains"], []string{"acme.example"}) {
 		t.Fatalf("changed to %v", changed)
 	}
-	changed = o.mustDo(http.StatusOK, adminRequest{
+	changed = env.mustDo(http.StatusOK, adminRequest{
 		method: "PATCH", path: path, body: `{"name":"Acme 2","domains":[],"root":{"email":""}}`,
 	})
 	if changed["name"] != "Acme 2" || !sameJSON(changed["domains"], []string{}) || changed["root"] != nil ||
 		changed["scim_profile"] != "entra" {
 		t.Fatalf("changed to %v", changed)
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{}`})
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{}`})
 
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
-	o.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "GET", path: path}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"name":"x"}`}, http.StatusNotFound, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
+	env.wantProblem(adminRequest{method: "DELETE", path: path}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "GET", path: path}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"name":"x"}`}, http.StatusNotFound, "")
 }
 
 func TestOrganizations_list(t *testing.T) {
-	o := newAdminEnv(t)
-	if got := o.do(adminRequest{method: "GET", path: organizationsPath}); got.body != `{"organizations":[]}` {
+	env := newAdminEnv(t)
+	if got := env.do(adminRequest{method: "GET", path: organizationsPath}); got.body != `{"organizations":[]}` {
 		t.Fatalf("an empty list is %s", got.body)
 	}
 	for i := range 5 {
-		o.createOrganization(fmt.Sprintf("org-%d", i))
+		env.createOrganization(fmt.Sprintf("org-%d", i))
 	}
 	seen, token := make(map[string]bool), ""
 	for range 3 {
-		page := o.mustDo(http.StatusOK, adminRequest{
+		page := env.mustDo(http.StatusOK, adminRequest{
 			method: "GET", path: organizationsPath + "?page_size=2&page_token=" + token,
 		})
 		for _, org := range page["organizations"].([]any) {
@@ -87,25 +87,25 @@ func TestOrganizations_list(t *testing.T) {
 	if len(seen) != 5 || token != "" {
 		t.Fatalf("listed %v, final page token %q", seen, token)
 	}
-	bySlug := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?slug=org-3"})
+	bySlug := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath + "?slug=org-3"})
 	if found := bySlug["organizations"].([]any); len(found) != 1 {
 		t.Fatalf("found %v", found)
 	}
-	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
-	o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest, "page_size")
+	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
+	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest, "page_size")
 	for _, token := range []string{"%25", "zz", "AAAA", "e30", "AA=="} {
-		o.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token},
+		env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token},
 			http.StatusBadRequest, "page_token")
 	}
 }
 
 func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	body := `{"slug":"acme","name":"Acme"}`
 	statuses := make([]int, 12)
 	var group sync.WaitGroup
 	for i := range statuses {
-		group.Go(func() { statuses[i] = o.do(adminRequest{method: "POST", path: organizationsPath, body: body}).status })
+		group.Go(func() { statuses[i] = env.do(adminRequest{method: "POST", path: organizationsPath, body: body}).status })
 	}
 	group.Wait()
 	count := make(map[int]int)
@@ -115,14 +115,14 @@ func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
 	if count[http.StatusCreated] != 1 || count[http.StatusConflict] != len(statuses)-1 {
 		t.Fatalf("statuses %v", count)
 	}
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusConflict, "slug")
+	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body}, http.StatusConflict, "slug")
 }
 
 func TestTokens(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme") + "/scim-tokens"
-	created := o.do(adminRequest{method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`})
-	token := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`})
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme") + "/scim-tokens"
+	created := env.do(adminRequest{method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`})
+	token := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`})
 	if created.status != http.StatusCreated || !strings.HasPrefix(created.header.Get("Location"), path+"/") {
 		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
@@ -132,34 +132,34 @@ func TestTokens(t *testing.T) {
 		token["expires_at"] != nil || !strings.HasSuffix(text, token["hint"].(string)) {
 		t.Fatalf("created token = %v", token)
 	}
-	view, err := o.ledger.View(t.Context(), state.Local())
+	view, err := env.ledger.View(t.Context(), state.Local())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if stored, ok := view.TokenByHash(seal.HashToken(text)); !ok || string(stored.ID) != token["id"] {
 		t.Fatal("the token is not stored in the ledger")
 	}
-	list := o.do(adminRequest{method: "GET", path: path})
+	list := env.do(adminRequest{method: "GET", path: path})
 	if !strings.Contains(list.body, `"2099-01-31T10:00:00Z"`) || !strings.Contains(list.body, "Entra") {
 		t.Fatalf("listed %s", list.body)
 	}
-	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) || strings.Contains(o.logs.String(), text) {
+	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) || strings.Contains(env.logs.String(), text) {
 		t.Fatal("the token appears in the list or in the logs")
 	}
 	tokenPath := path + "/" + token["id"].(string)
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: tokenPath})
-	o.wantProblem(adminRequest{method: "DELETE", path: tokenPath}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`},
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: tokenPath})
+	env.wantProblem(adminRequest{method: "DELETE", path: tokenPath}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"2001-01-01T00:00:00Z"}`},
 		http.StatusBadRequest, "expires_at")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`},
+	env.wantProblem(adminRequest{method: "POST", path: path, body: `{"name":"x","expires_at":"tomorrow"}`},
 		http.StatusBadRequest, "expires_at")
 }
 
 func TestConnections(t *testing.T) {
-	o, issuer := newAdminEnv(t), admintest.NewIssuer(t)
-	path := o.createOrganization("acme") + "/connections"
+	env, issuer := newAdminEnv(t), admintest.NewIssuer(t)
+	path := env.createOrganization("acme") + "/connections"
 	body := func(more string) string { return `{"issuer":"` + issuer.URL + `/","client_id":"domicile"` + more + `}` }
-	created := o.mustDo(http.StatusCreated, adminRequest{
+	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: path, body: body(`,"client_secret":"hush-hush","scopes":["groups"]`),
 	})
 	connPath := path + "/" + created["id"].(string)
@@ -169,15 +169,15 @@ func TestConnections(t *testing.T) {
 		created["auth_method"] != "client_secret_basic" {
 		t.Fatalf("created connection = %v", created)
 	}
-	put := o.mustDo(http.StatusOK, adminRequest{
+	put := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: connPath, body: body(`,"auth_method":"client_secret_post","enabled":false`),
 	})
 	if put["enabled"] != false || put["auth_method"] != "client_secret_post" || !sameJSON(put["scopes"], []string{}) {
 		t.Fatalf("put %v", put)
 	}
-	got := o.do(adminRequest{method: "GET", path: connPath})
-	list := o.do(adminRequest{method: "GET", path: path})
-	for _, text := range []string{got.body, list.body, o.logs.String()} {
+	got := env.do(adminRequest{method: "GET", path: connPath})
+	list := env.do(adminRequest{method: "GET", path: path})
+	for _, text := range []string{got.body, list.body, env.logs.String()} {
 		if strings.Contains(text, "hush") || strings.Contains(text, "client_secret\"") || strings.Contains(text, "sealed") {
 			t.Fatalf("the client secret is exposed in plain or encrypted form: %s", text)
 		}
@@ -185,19 +185,19 @@ func TestConnections(t *testing.T) {
 	if !strings.Contains(list.body, created["id"].(string)) {
 		t.Fatalf("listed %s", list.body)
 	}
-	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: strings.Replace(body(""), "domicile", "other", 1)},
+	env.wantProblem(adminRequest{method: "PUT", path: connPath, body: strings.Replace(body(""), "domicile", "other", 1)},
 		http.StatusBadRequest, "client_secret")
-	o.wantProblem(adminRequest{method: "PUT", path: connPath, body: body(`,"client_secret":"[redacted]"`)},
+	env.wantProblem(adminRequest{method: "PUT", path: connPath, body: body(`,"client_secret":"[redacted]"`)},
 		http.StatusBadRequest, "client_secret")
-	o.wantProblem(adminRequest{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict,
+	env.wantProblem(adminRequest{method: "POST", path: path, body: body(`,"client_secret":"x"`)}, http.StatusConflict,
 		"client_id")
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{
 		method: "POST", path: path, body: `{"issuer":"https://10.0.0.1","client_id":"x","client_secret":"x"}`,
 	}, http.StatusBadRequest, "issuer")
-	o.wantProblem(adminRequest{method: "PUT", path: path + "/unknown", body: body("")}, http.StatusNotFound, "")
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: connPath})
-	o.wantProblem(adminRequest{method: "DELETE", path: connPath}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "GET", path: connPath}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "PUT", path: path + "/unknown", body: body("")}, http.StatusNotFound, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: connPath})
+	env.wantProblem(adminRequest{method: "DELETE", path: connPath}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "GET", path: connPath}, http.StatusNotFound, "")
 }
 
 // operatorRequests returns requests to routes that require the operator token, with a valid body for each route that
@@ -233,8 +233,8 @@ func operatorRequests(organization string) []adminRequest {
 // Every route that accepts the operator token must reject unauthenticated requests. The routes come from the OpenAPI
 // document, so new ones are covered automatically.
 func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
-	o := newAdminEnv(t)
-	document := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json", token: "-"})
+	env := newAdminEnv(t)
+	document := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/openapi.json", token: "-"})
 	checked := 0
 	for path, item := range document["paths"].(map[string]any) {
 		for method, op := range item.(map[string]any) {
@@ -243,7 +243,7 @@ func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
 				continue
 			}
 			path := regexp.MustCompile(`\{[a-z]+\}`).ReplaceAllString(path, "urn:example:x")
-			o.wantProblem(adminRequest{method: strings.ToUpper(method), path: path, token: "-"}, http.StatusUnauthorized, "")
+			env.wantProblem(adminRequest{method: strings.ToUpper(method), path: path, token: "-"}, http.StatusUnauthorized, "")
 			checked++
 		}
 	}
@@ -253,27 +253,27 @@ func TestAdmin_everyRouteRequiresAuthentication(t *testing.T) {
 }
 
 func TestAdmin_rejectsInvalidOperatorTokens(t *testing.T) {
-	o := newAdminEnv(t)
-	for _, a := range operatorRequests(o.createOrganization("acme")) {
+	env := newAdminEnv(t)
+	for _, a := range operatorRequests(env.createOrganization("acme")) {
 		for name, token := range map[string]string{
 			"none": "-", "wrong": "Bearer dom_us_wrong", "basic": "Basic " + operatorToken, "bare": operatorToken,
 			"empty": "Bearer ", "two": "Bearer " + operatorToken + " x", "longer": "Bearer " + operatorToken + "x",
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
 				a.token = token
-				o.wantProblem(a, http.StatusUnauthorized, "")
-				if got := o.do(a).header.Get("WWW-Authenticate"); !strings.HasPrefix(got, "Bearer realm=") {
+				env.wantProblem(a, http.StatusUnauthorized, "")
+				if got := env.do(a).header.Get("WWW-Authenticate"); !strings.HasPrefix(got, "Bearer realm=") {
 					t.Fatalf("challenge %q", got)
 				}
 			})
 		}
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath, token: "bearer " + operatorToken})
+	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: organizationsPath, token: "bearer " + operatorToken})
 }
 
 func TestAdmin_validatesRequestBodies(t *testing.T) {
-	o := newAdminEnv(t)
-	for _, a := range operatorRequests(o.createOrganization("acme")) {
+	env := newAdminEnv(t)
+	for _, a := range operatorRequests(env.createOrganization("acme")) {
 		if a.body == "" {
 			continue
 		}
@@ -302,22 +302,22 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 			"no content type": {a.body, " ", http.StatusUnsupportedMediaType, ""},
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(*testing.T) {
-				o.wantProblem(adminRequest{
+				env.wantProblem(adminRequest{
 					method: a.method, path: a.path, body: test.body, contentType: test.contentType,
 				}, test.status, test.field)
 			})
 		}
 	}
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`},
+	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"name":"x"}`}, http.StatusBadRequest, "slug")
+	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","root":{}}`},
 		http.StatusBadRequest, "root.email")
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{
 		method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","domains":["a.b",5]}`,
 	}, http.StatusBadRequest, "domains[1]")
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{
 		method: "POST", path: organizationsPath, body: `{"slug":"x","name":"x","scim_profile":"lax"}`,
 	}, http.StatusBadRequest, "scim_profile")
-	o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`},
+	env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"up!","name":"x"}`},
 		http.StatusBadRequest, "slug")
 	for body, want := range map[string]string{
 		"{\"slug\":\"x\",\"name\":\"\xff\"}":     "the request body must be valid UTF-8",
@@ -329,7 +329,7 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 		if strings.HasPrefix(want, "the request body") {
 			field = ""
 		}
-		problem := o.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body},
+		problem := env.wantProblem(adminRequest{method: "POST", path: organizationsPath, body: body},
 			http.StatusBadRequest, field)
 		if problem["detail"] != want {
 			t.Errorf("%q was rejected with %q, want %q", body, problem["detail"], want)
@@ -340,12 +340,12 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 // An operation that takes no body rejects a request that has one. Ignoring the body could do something that the caller
 // did not intend.
 func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	requests := []adminRequest{
 		{method: "POST", path: "/api/v1/leader/transfer"},
 		{method: "DELETE", path: "/api/v1/members/us-1"},
 	}
-	for _, a := range operatorRequests(o.createOrganization("acme")) {
+	for _, a := range operatorRequests(env.createOrganization("acme")) {
 		if a.method == "DELETE" {
 			requests = append(requests, a)
 		}
@@ -359,44 +359,44 @@ func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 		} {
 			t.Run(a.method+" "+a.path+" "+name, func(t *testing.T) {
 				a.body = body
-				if problem := o.wantProblem(a, http.StatusBadRequest,
+				if problem := env.wantProblem(a, http.StatusBadRequest,
 					""); problem["detail"] != "this operation does not accept a request body" {
 					t.Errorf("rejected with %v", problem["detail"])
 				}
 			})
 		}
 		a.body = strings.Repeat(" ", 70<<10)
-		o.wantProblem(a, http.StatusRequestEntityTooLarge, "")
+		env.wantProblem(a, http.StatusRequestEntityTooLarge, "")
 	}
-	if members := o.cluster.Survey(t.Context()); len(members) != 3 || !members[0].Leader {
+	if members := env.cluster.Survey(t.Context()); len(members) != 3 || !members[0].Leader {
 		t.Errorf("a request with an unexpected body was executed: %+v", members)
 	}
 	for _, body := range []string{"", "{}", " { }\n"} {
-		o.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer", body: body})
+		env.mustDo(http.StatusNoContent, adminRequest{method: "POST", path: "/api/v1/leader/transfer", body: body})
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{
+	env.mustDo(http.StatusNoContent, adminRequest{
 		method: "DELETE", path: "/api/v1/members/us-1", body: "{}", contentType: "text/plain",
 	})
 }
 
 func TestAdmin_honorsIfNoneMatch(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme")
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme")
 	for person, readPath := range map[string]string{"ada": path, "ben": path + "/users"} {
-		first := o.do(adminRequest{method: "GET", path: readPath})
+		first := env.do(adminRequest{method: "GET", path: readPath})
 		tag := first.header.Get("ETag")
 		for _, ifNoneMatch := range []string{tag, `"other", W/` + tag, "*"} {
-			if same := o.do(adminRequest{
+			if same := env.do(adminRequest{
 				method: "GET", path: readPath, etag: ifNoneMatch,
 			}); same.status != http.StatusNotModified || same.body != "" || same.header.Get("ETag") != tag {
 				t.Errorf("%s with %s: %d, %q: %s", readPath, ifNoneMatch, same.status, same.header.Get("ETag"), same.body)
 			}
 		}
-		o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme of ` + person + `"}`})
-		o.mustDo(http.StatusCreated, adminRequest{
+		env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"name":"Acme of ` + person + `"}`})
+		env.mustDo(http.StatusCreated, adminRequest{
 			method: "POST", path: path + "/users", body: `{"email":"` + person + `@acme.example"}`,
 		})
-		if changed := o.do(adminRequest{method: "GET", path: readPath, etag: tag}); changed.status != http.StatusOK ||
+		if changed := env.do(adminRequest{method: "GET", path: readPath, etag: tag}); changed.status != http.StatusOK ||
 			changed.header.Get("ETag") == tag || changed.body == first.body {
 			t.Errorf("%s after a change: %d, %s", readPath, changed.status, changed.body)
 		}
@@ -404,8 +404,8 @@ func TestAdmin_honorsIfNoneMatch(t *testing.T) {
 }
 
 func TestAdmin_malformedIDsAreNotFound(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme")
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme")
 	for _, id := range []string{
 		"unknown", "..", ".", "%2e%2e", "..%2f..%2fetc", "%00", "a%0ab", "a%20b", "a+b", strings.Repeat("x", 5000),
 		"%ff", "%5c", "'--", "{id}",
@@ -417,14 +417,14 @@ func TestAdmin_malformedIDsAreNotFound(t *testing.T) {
 			{method: "GET", path: path + "/connections/" + id},
 			{method: "DELETE", path: path + "/scim-tokens/" + id},
 		} {
-			t.Run(a.method+" "+a.path, func(*testing.T) { o.wantProblem(a, http.StatusNotFound, "") })
+			t.Run(a.method+" "+a.path, func(*testing.T) { env.wantProblem(a, http.StatusNotFound, "") })
 		}
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}) // none of the requests above deleted the organization
+	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path}) // none of the requests above deleted the organization
 }
 
 func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	create := adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`}
 	for name, test := range map[string]struct {
 		err    error
@@ -441,37 +441,37 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.ledger.BeforeApply(func(command.Command) error { return test.err })
-			o.wantProblem(create, test.status, "")
-			got := o.do(create)
+			env.ledger.BeforeApply(func(command.Command) error { return test.err })
+			env.wantProblem(create, test.status, "")
+			got := env.do(create)
 			if got.header.Get("Retry-After") != test.retry || strings.Contains(got.body, "secret-detail") {
 				t.Fatalf("retry after %q: %s", got.header.Get("Retry-After"), got.body)
 			}
 		})
 	}
-	if !strings.Contains(o.logs.String(), "secret-detail") {
+	if !strings.Contains(env.logs.String(), "secret-detail") {
 		t.Fatal("the cause of the internal error was not logged")
 	}
 	t.Run("panic", func(t *testing.T) {
-		o.ledger.BeforeApply(func(command.Command) error { panic("someone@acme.example") })
-		problem := o.wantProblem(create, http.StatusInternalServerError, "")
-		if logs := o.logs.String(); strings.Contains(logs, "someone@") || !strings.Contains(logs, "handler panicked") {
+		env.ledger.BeforeApply(func(command.Command) error { panic("someone@acme.example") })
+		problem := env.wantProblem(create, http.StatusInternalServerError, "")
+		if logs := env.logs.String(); strings.Contains(logs, "someone@") || !strings.Contains(logs, "handler panicked") {
 			t.Fatalf("%v logged as %s", problem, logs)
 		}
 	})
-	o.ledger.BeforeApply(nil)
-	o.mustDo(http.StatusCreated, create)
+	env.ledger.BeforeApply(nil)
+	env.mustDo(http.StatusCreated, create)
 }
 
 // Commands that result from the operator's requests name the operator as their actor.
 func TestAdmin_recordsOperatorAsActor(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	var actors []string
-	o.ledger.BeforeApply(func(c command.Command) error {
+	env.ledger.BeforeApply(func(c command.Command) error {
 		actors = append(actors, c.Actor)
 		return nil
 	})
-	o.createOrganization("acme")
+	env.createOrganization("acme")
 	if len(actors) == 0 || slices.ContainsFunc(actors, func(actor string) bool { return actor != "operator" }) {
 		t.Errorf("actors = %q, want only the operator", actors)
 	}

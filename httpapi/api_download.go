@@ -19,7 +19,7 @@ import (
 const streamWriteTimeout = time.Minute
 
 // sendDownload streams download to the client as it is generated.
-func (a *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
+func (ser *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
 	if strings.HasPrefix(media, "text/") {
 		media += "; charset=utf-8"
 	}
@@ -40,7 +40,7 @@ func (a *server) sendDownload(c *gin.Context, media string, download *api.Downlo
 	}
 	err = download.Write(ctx, dst)
 	if err != nil && c.Writer.Written() {
-		a.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()),
+		ser.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()),
 			slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")
 		panic(http.ErrAbortHandler) // a partial download must not look complete

@@ -30,7 +30,7 @@ const mediaStream = "text/event-stream"
 
 // eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise the handler
 // calls page, which returns a single page of events.
-func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
+func (ser *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
 	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {
 		if !strings.Contains(c.GetHeader("Accept"), mediaStream) {
@@ -51,7 +51,7 @@ func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.H
 			query.After, query.Last = last, 0
 		}
 		query.Wait = 0
-		first, err := api.Run(c.Request.Context(), a.Console, list, call, query)
+		first, err := api.Run(c.Request.Context(), ser.Console, list, call, query)
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.H
 		w := flushWriter{out}
 		ctx, cancel := context.WithTimeout(c.Request.Context(), streamLifetime)
 		defer cancel()
-		for events := first; !a.Console.Events.Stopped(); {
+		for events := first; !ser.Console.Events.Stopped(); {
 			for _, event := range events.Events {
 				data, _ := json.Marshal(event)
 				if _, err := fmt.Fprintf(w, "id: %s\nevent: %s\ndata: %s\n\n", event.ID, event.Type, data); err != nil {
@@ -74,7 +74,7 @@ func (a *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.H
 					return nil // the client disconnected
 				}
 			}
-			if events, err = api.Run(ctx, a.Console, list, call, api.EventQuery{
+			if events, err = api.Run(ctx, ser.Console, list, call, api.EventQuery{
 				After: events.Next, Wait: streamWait, Logs: query.Logs,
 			}); err != nil {
 				return nil // the client gets the error when it reconnects

@@ -19,13 +19,13 @@ const fieldUnknown = "unknown"
 // signInURL returns the URL that starts the sign-in described by e and then continues at returnTo. Even a sign-in that
 // shows no page starts at one of our URLs, so that the sign-in rate limits apply and the cookies are set on the right
 // host.
-func (a *server) signInURL(e apps.SignInTarget, returnTo string) string {
+func (ser *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
 	case e.Connection != "":
 		path = pathInitiate + url.PathEscape(string(e.Connection))
 		query = url.Values{fieldTarget: {returnTo}}
-	case e.Local && a.Local != nil:
+	case e.Local && ser.Local != nil:
 		path = pathLocal
 		query.Set("organization", e.Organization)
 	case e.Organization != "":
@@ -41,19 +41,19 @@ func (a *server) signInURL(e apps.SignInTarget, returnTo string) string {
 
 // renderAccountChooser asks the user which account to continue with. Each choice is a link that contains a sealed
 // request. The link that keeps the current account works only for that user.
-func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
-	returnTo := a.resumeURL(c, next.Request)
-	principal, err := a.currentUser(c)
+func (ser *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
+	returnTo := ser.resumeURL(c, next.Request)
+	principal, err := ser.currentUser(c)
 	if err != nil { // the session has just ended
-		return redirect(c, a.signInURL(next.Target, returnTo))
+		return redirect(c, ser.signInURL(next.Target, returnTo))
 	}
 	page := ui.ChooseAccount{
-		Frame:        a.frame("Choose an account"),
+		Frame:        ser.frame("Choose an account"),
 		Application:  next.AccountChoice.Application,
 		Organization: next.AccountChoice.Organization,
 		Unknown:      next.Target.Unknown,
 		Own:          principal.Organization.Name,
-		Switch:       a.signInURL(next.Target, returnTo),
+		Switch:       ser.signInURL(next.Target, returnTo),
 		Back:         abandonURL(returnTo),
 	}
 	page.Self = returnTo
@@ -64,18 +64,18 @@ func (a *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult)
 		page.Expected = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {
-		page.Stay = a.resumeURL(c, next.AccountChoice.ContinueRequest)
+		page.Stay = ser.resumeURL(c, next.AccountChoice.ContinueRequest)
 	}
-	return a.render(c, http.StatusOK, page)
+	return ser.render(c, http.StatusOK, page)
 }
 
 // appSignInURL returns the URL at which the application whose request is pending at returnTo starts a sign-in in
 // another region. It returns "" if no request is pending or the application has no such URL. The other region cannot
 // read the pending request, so the application must send a new one.
-func (a *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
-	id, _ := a.pendingApplication(c, returnTo)
+func (ser *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
+	id, _ := ser.pendingApplication(c, returnTo)
 	if id == "" {
 		return ""
 	}
-	return a.Apps.InitiateLoginURL(c.Request.Context(), id, region)
+	return ser.Apps.InitiateLoginURL(c.Request.Context(), id, region)
 }

@@ -18,15 +18,15 @@ import (
 
 // verifyRoutes returns the routes that reverse proxies call to authenticate a request. Proxies use either GET or the
 // method of the original request, and Envoy appends the original path to ours.
-func (a *server) verifyRoutes() []route {
+func (ser *server) verifyRoutes() []route {
 	var routes []route
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 		http.MethodConnect, http.MethodTrace,
 	} {
 		routes = append(routes,
-			route{method, apps.PathVerify, classVerify, a.handleVerify, nil},
-			route{method, apps.PathVerify + "/*path", classVerify, a.handleVerify, nil})
+			route{method, apps.PathVerify, classVerify, ser.handleVerify, nil},
+			route{method, apps.PathVerify + "/*path", classVerify, ser.handleVerify, nil})
 	}
 	return routes
 }
@@ -45,8 +45,8 @@ var identityHeaders = func() []string {
 //
 // The result depends only on the session cookie, not on the path or on other headers that a client could set. Every
 // response contains all identity headers, so a proxy that copies them overwrites any values that the client sent.
-func (a *server) handleVerify(c *gin.Context) error {
-	identity, err := a.Apps.Verify(c.Request.Context(), a.sessionToken(c.Request))
+func (ser *server) handleVerify(c *gin.Context) error {
+	identity, err := ser.Apps.Verify(c.Request.Context(), ser.sessionToken(c.Request))
 	h := c.Writer.Header()
 	for i, value := range identity.Values() {
 		h[identityHeaders[i]] = []string{value}
@@ -58,15 +58,15 @@ func (a *server) handleVerify(c *gin.Context) error {
 		c.Writer.WriteHeaderNow()
 		return nil
 	case directory.KindUnauthenticated:
-		return a.writeSignInRequired(c)
+		return ser.writeSignInRequired(c)
 	}
 	return err
 }
 
 // writeSignInRequired responds with 401 and the URL that starts a sign-in. The URL is in a header for proxies that
 // redirect, and in an HTML page for proxies that pass our response to the browser.
-func (a *server) writeSignInRequired(c *gin.Context) error {
-	start := a.Apps.StartURL()
+func (ser *server) writeSignInRequired(c *gin.Context) error {
+	start := ser.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
 		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // the proxy appended the original path to ours
 	}
@@ -83,17 +83,17 @@ func (a *server) writeSignInRequired(c *gin.Context) error {
 
 // startProxySignIn handles GET /auth/start. It redirects to the sign-in page if necessary, and then to the target in
 // the rd parameter, which is a path or the URL of an application.
-func (a *server) startProxySignIn(c *gin.Context) error {
-	target, err := a.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
+func (ser *server) startProxySignIn(c *gin.Context) error {
+	target, err := ser.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
-		_, err = a.currentUser(c)
+		_, err = ser.currentUser(c)
 	}
 	switch directory.KindOf(err) {
 	case 0:
 		return redirectExternal(c, target)
 	case directory.KindUnauthenticated:
 	case directory.KindUnavailable:
-		return a.renderUnavailable(c, true)
+		return ser.renderUnavailable(c, true)
 	default:
 		return err
 	}
@@ -110,11 +110,11 @@ func toReturnPath(target string) string {
 }
 
 // safeReturnURL returns address if it is a local path or belongs to a registered application. Otherwise it returns "/".
-func (a *server) safeReturnURL(c *gin.Context, address string) (string, error) {
+func (ser *server) safeReturnURL(c *gin.Context, address string) (string, error) {
 	if strings.HasPrefix(address, "/") {
 		return oidc.SanitizeReturnTo(address), nil
 	}
-	ok, err := a.Apps.IsAllowedReturnURL(c.Request.Context(), address)
+	ok, err := ser.Apps.IsAllowedReturnURL(c.Request.Context(), address)
 	if !ok {
 		address = "/"
 	}

@@ -21,79 +21,79 @@ var proxyMethods = []string{
 
 // checkIdentity checks that the response has each identity header exactly once, and that it names the given user and
 // role.
-func (s *appEnv) checkIdentity(a reply, user, role string) {
-	s.testEnv.t.Helper()
+func (env *appEnv) checkIdentity(a reply, user, role string) {
+	env.testEnv.t.Helper()
 	for _, name := range apps.Headers() {
 		optional := name == apps.HeaderTeams || name == apps.HeaderPhone || name == apps.HeaderPhoneVerified
 		if values, ok := a.header[name]; !ok || len(values) != 1 || (values[0] != "") != (user != "" && !optional) {
-			s.testEnv.t.Errorf("%s is %q", name, values)
+			env.testEnv.t.Errorf("%s is %q", name, values)
 		}
 	}
 	if a.header.Get(apps.HeaderUser) != user || a.header.Get(apps.HeaderRole) != role ||
 		a.header.Get("Cache-Control") != "no-store" {
-		s.testEnv.t.Errorf("headers %v", a.header)
+		env.testEnv.t.Errorf("headers %v", a.header)
 	}
 }
 
 // The forward-auth endpoint identifies the user for every HTTP method. It returns 503 if the node is cut off from the
 // cluster.
 func TestForwardAuth_identifiesUserForEveryMethod(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
 	for _, method := range proxyMethods {
-		a := s.do(b, method, apps.PathVerify, nil)
+		a := env.do(b, method, apps.PathVerify, nil)
 		if a.status != http.StatusOK || a.body != "" || a.header.Get(apps.HeaderStart) != "" {
 			t.Errorf("%s: %d %q", method, a.status, a.body)
 		}
-		s.checkIdentity(a, string(s.appUserID), "member")
+		env.checkIdentity(a, string(env.appUserID), "member")
 		if email, err := url.PathUnescape(a.header.Get(apps.HeaderEmail)); email != appUserEmail || err != nil {
 			t.Errorf("email %q, %v", email, err)
 		}
-		anonymous := s.do(s.browser(), method, apps.PathVerify, nil)
+		anonymous := env.do(env.browser(), method, apps.PathVerify, nil)
 		if anonymous.status != http.StatusUnauthorized ||
-			anonymous.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
+			anonymous.header.Get(apps.HeaderStart) != env.server.URL+apps.PathStart {
 			t.Errorf("%s: status %d, start URL %q", method, anonymous.status, anonymous.header.Get(apps.HeaderStart))
 		}
-		s.checkIdentity(anonymous, "", "")
-		if method != http.MethodHead && !strings.Contains(anonymous.body, s.server.URL+apps.PathStart) {
+		env.checkIdentity(anonymous, "", "")
+		if method != http.MethodHead && !strings.Contains(anonymous.body, env.server.URL+apps.PathStart) {
 			t.Errorf("%s: the page has no sign-in link: %s", method, anonymous.body)
 		}
 	}
-	s.ledger.SetUnavailable(true)
-	a := s.get(b, apps.PathVerify)
+	env.ledger.SetUnavailable(true)
+	a := env.get(b, apps.PathVerify)
 	if a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d", a.status)
 	}
-	s.checkIdentity(a, "", "")
-	s.ledger.SetUnavailable(false)
-	s.deactivateAppUser()
-	if a := s.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
+	env.checkIdentity(a, "", "")
+	env.ledger.SetUnavailable(false)
+	env.deactivateAppUser()
+	if a := env.get(b, apps.PathVerify); a.status != http.StatusUnauthorized {
 		t.Errorf("deactivated: %d", a.status)
 	}
 }
 
 // A break-glass session gives no access to an application, through either forward auth or OpenID Connect.
 func TestForwardAuth_rejectsBreakGlassSession(t *testing.T) {
-	s := newAppEnv(t, false)
-	s.setBreakGlass("fire@acme.example")
-	b := s.newBreakGlassBrowser("fire@acme.example")
-	a := s.get(b, apps.PathVerify)
+	env := newAppEnv(t, false)
+	env.setBreakGlass("fire@acme.example")
+	b := env.newBreakGlassBrowser("fire@acme.example")
+	a := env.get(b, apps.PathVerify)
 	if a.status != http.StatusForbidden {
 		t.Errorf("verify: %d", a.status)
 	}
-	s.checkIdentity(a, "", "")
-	if params := s.appCallbackParams(s.get(b,
-		s.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
+	env.checkIdentity(a, "", "")
+	if params := env.appCallbackParams(env.get(b,
+		env.authorizePath())); params.Get("error") != string(authserver.CodeAccessDenied) || params.Has("code") {
 		t.Errorf("the application received %v", params)
 	}
 }
 
 // newBreakGlassBrowser returns a browser that is signed in with the given break-glass address.
-func (s *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
-	s.testEnv.t.Helper()
-	token, _ := s.signInLocal(s.tenant.id, address, "root")
-	b := s.browser()
-	b.SetCookies(s.serverURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
+func (env *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
+	env.testEnv.t.Helper()
+	token, _ := env.signInLocal(env.tenant.id, address, "root")
+	b := env.browser()
+	b.SetCookies(env.serverURL(), []*http.Cookie{{Name: "__Host-domicile_session", Value: token, Path: "/", Secure: true}})
 	return b
 }
 
@@ -101,7 +101,7 @@ func (s *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
 // check might send are ignored. The response sets every identity header, so a proxy that copies them overwrites any
 // that the client sent.
 func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
-	s := newAppEnv(t, false)
+	env := newAppEnv(t, false)
 	spoofs := map[string][]string{
 		"X-Forwarded-Uri":          {"X-Forwarded-Uri", "/static/style.css"},
 		"X-Forwarded-Uri fragment": {"X-Forwarded-Uri", "/admin#/static/"},
@@ -133,65 +133,65 @@ func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	}
 	for name, header := range spoofs {
 		t.Run(name, func(t *testing.T) {
-			s.testEnv.t = t
+			env.testEnv.t = t
 			for _, method := range proxyMethods {
-				a := s.do(s.browser(), method, paths[0], nil, header...)
-				if a.status != http.StatusUnauthorized || a.header.Get(apps.HeaderStart) != s.server.URL+apps.PathStart {
+				a := env.do(env.browser(), method, paths[0], nil, header...)
+				if a.status != http.StatusUnauthorized || a.header.Get(apps.HeaderStart) != env.server.URL+apps.PathStart {
 					t.Errorf("%s: status %d, start URL %s", method, a.status, a.header.Get(apps.HeaderStart))
 				}
-				s.checkIdentity(a, "", "")
+				env.checkIdentity(a, "", "")
 			}
-			b := s.newSignedInBrowser(appUserEmail)
-			s.checkIdentity(s.do(b, http.MethodGet, paths[0], nil, header...), string(s.appUserID), "member")
+			b := env.newSignedInBrowser(appUserEmail)
+			env.checkIdentity(env.do(b, http.MethodGet, paths[0], nil, header...), string(env.appUserID), "member")
 		})
 	}
-	s.testEnv.t = t
+	env.testEnv.t = t
 	for _, path := range paths {
 		for _, method := range proxyMethods {
-			a := s.do(s.browser(), method, path, nil)
+			a := env.do(env.browser(), method, path, nil)
 			if a.status != http.StatusUnauthorized {
 				t.Errorf("%s %s: %d", method, path, a.status)
 			}
-			s.checkIdentity(a, "", "")
+			env.checkIdentity(a, "", "")
 		}
 	}
-	s.checkSpoofedCookies()
-	s.checkHeadersBehindProxy()
+	env.checkSpoofedCookies()
+	env.checkHeadersBehindProxy()
 }
 
 // checkSpoofedCookies checks that the session token is accepted only in a cookie with the exact name of the session
 // cookie.
-func (s *appEnv) checkSpoofedCookies() {
-	s.testEnv.t.Helper()
-	b := s.newSignedInBrowser(appUserEmail)
-	session := s.cookies(b, "domicile_session")[0]
+func (env *appEnv) checkSpoofedCookies() {
+	env.testEnv.t.Helper()
+	b := env.newSignedInBrowser(appUserEmail)
+	session := env.cookies(b, "domicile_session")[0]
 	for _, name := range []string{
 		"domicile_session", "__Host-Domicile_session", "__host-domicile_session", "__Secure-domicile_session",
 	} {
-		a := s.do(s.browser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
+		a := env.do(env.browser(), http.MethodGet, apps.PathVerify, nil, "Cookie", name+"="+session.Value)
 		if a.status != http.StatusUnauthorized {
-			s.testEnv.t.Errorf("cookie %s: %d", name, a.status)
+			env.testEnv.t.Errorf("cookie %s: %d", name, a.status)
 		}
 	}
 	for _, header := range []string{"Authorization", "X-Auth-Session", "X-Session"} {
-		a := s.do(s.browser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
+		a := env.do(env.browser(), http.MethodGet, apps.PathVerify, nil, header, "Bearer "+session.Value)
 		if a.status != http.StatusUnauthorized {
-			s.testEnv.t.Errorf("session token in header %s: status %d", header, a.status)
+			env.testEnv.t.Errorf("session token in header %s: status %d", header, a.status)
 		}
 	}
 }
 
 // checkHeadersBehindProxy checks which headers reach an application behind a proxy that copies our identity headers, as
 // the proxies in deploy/examples do.
-func (s *appEnv) checkHeadersBehindProxy() {
-	s.testEnv.t.Helper()
+func (env *appEnv) checkHeadersBehindProxy() {
+	env.testEnv.t.Helper()
 	var received http.Header
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		authReq, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, s.server.URL+apps.PathVerify, nil)
+		authReq, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, env.server.URL+apps.PathVerify, nil)
 		authReq.Header = r.Header.Clone()
-		authResp, err := s.server.Client().Do(authReq)
+		authResp, err := env.server.Client().Do(authReq)
 		if err != nil {
-			s.testEnv.t.Error(err)
+			env.testEnv.t.Error(err)
 			return
 		}
 		authResp.Body.Close()
@@ -202,10 +202,10 @@ func (s *appEnv) checkHeadersBehindProxy() {
 		w.WriteHeader(authResp.StatusCode)
 	}))
 	defer proxy.Close()
-	session := s.cookies(s.newSignedInBrowser(appUserEmail), "domicile_session")[0]
-	request, err := http.NewRequestWithContext(s.testEnv.t.Context(), http.MethodGet, proxy.URL+"/app/", nil)
+	session := env.cookies(env.newSignedInBrowser(appUserEmail), "domicile_session")[0]
+	request, err := http.NewRequestWithContext(env.testEnv.t.Context(), http.MethodGet, proxy.URL+"/app/", nil)
 	if err != nil {
-		s.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
 	request.AddCookie(session)
 	for _, name := range apps.Headers() {
@@ -213,32 +213,32 @@ func (s *appEnv) checkHeadersBehindProxy() {
 	}
 	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
-		s.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
 	resp.Body.Close()
 	for _, values := range maps.All(received) {
 		if slices.Contains(values, "spoofed") {
-			s.testEnv.t.Errorf("a spoofed header reached the application: %v", received)
+			env.testEnv.t.Errorf("a spoofed header reached the application: %v", received)
 		}
 	}
-	if received.Get(apps.HeaderUser) != string(s.appUserID) {
-		s.testEnv.t.Errorf("the application received user %q", received.Get(apps.HeaderUser))
+	if received.Get(apps.HeaderUser) != string(env.appUserID) {
+		env.testEnv.t.Errorf("the application received user %q", received.Get(apps.HeaderUser))
 	}
 }
 
 // After sign-in, the user is redirected to the requested URL if it belongs to us or to a registered application, and to
 // the home page otherwise.
 func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
-	s := newAppEnv(t, false)
-	signedIn := s.newSignedInBrowser(appUserEmail)
+	env := newAppEnv(t, false)
+	signedIn := env.newSignedInBrowser(appUserEmail)
 	long := "https://shop.example/" + strings.Repeat("x", 600)
 	for rd, want := range map[string]string{
-		"rd=/app/x":                                   "/app/x",
-		"rd=/app/x?a=1&b=2":                           "/app/x?a=1&b=2", // unescaped, as nginx sends it
-		"rd=%2Fapp%2Fx%3Fa%3D1%26b%3D2":               "/app/x?a=1&b=2",
-		"rd=https://shop.example/y?a=1&b":             "https://shop.example/y?a=1&b",
-		"rd=" + url.QueryEscape(long):                 long,
-		"rd=" + url.QueryEscape(s.server.URL+"/app/"): s.server.URL + "/app/",
+		"rd=/app/x":                                     "/app/x",
+		"rd=/app/x?a=1&b=2":                             "/app/x?a=1&b=2", // unescaped, as nginx sends it
+		"rd=%2Fapp%2Fx%3Fa%3D1%26b%3D2":                 "/app/x?a=1&b=2",
+		"rd=https://shop.example/y?a=1&b":               "https://shop.example/y?a=1&b",
+		"rd=" + url.QueryEscape(long):                   long,
+		"rd=" + url.QueryEscape(env.server.URL+"/app/"): env.server.URL + "/app/",
 		"":                                         "/",
 		"rd=":                                      "/",
 		"rd=//evil.example":                        "/",
@@ -254,37 +254,37 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		"rd=https://shop.example/" + strings.Repeat("x", 700):   "/",
 		"x=1;rd=https://shop.example/":                          "/",
 	} {
-		a := s.get(signedIn, apps.PathStart+"?"+rd)
+		a := env.get(signedIn, apps.PathStart+"?"+rd)
 		if a.status != http.StatusSeeOther || a.header.Get("Location") != want {
 			t.Errorf("%s: signed in, %d to %q, want %q", rd, a.status, a.header.Get("Location"), want)
 		}
-		b := s.browser()
-		a = s.get(b, apps.PathStart+"?"+rd)
+		b := env.browser()
+		a = env.get(b, apps.PathStart+"?"+rd)
 		location, err := url.Parse(a.header.Get("Location"))
 		if err != nil || a.status != http.StatusSeeOther || location.Path != "/login" {
 			t.Fatalf("%s: %d to %q", rd, a.status, location)
 		}
-		if got := s.finalRedirectTarget(b,
-			s.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
+		if got := env.finalRedirectTarget(b,
+			env.signInUntilCallback(b, appUserEmail, location.Query().Get("return_to"))); got != want {
 			t.Errorf("%s: redirected to %q after sign-in, want %q", rd, got, want)
 		}
 	}
-	a := s.get(s.browser(), apps.PathVerify+"/app/x?a=1&b=2")
-	if start := a.header.Get(apps.HeaderStart); start != s.server.URL+apps.PathStart+"?rd="+url.QueryEscape("/app/x?a=1&b=2") {
+	a := env.get(env.browser(), apps.PathVerify+"/app/x?a=1&b=2")
+	if start := a.header.Get(apps.HeaderStart); start != env.server.URL+apps.PathStart+"?rd="+url.QueryEscape("/app/x?a=1&b=2") {
 		t.Errorf("with the original path appended to the verify path, start URL = %q", start)
 	}
-	s.ledger.SetUnavailable(true)
-	if a := s.get(signedIn, apps.PathStart+"?rd=/app/"); a.status != http.StatusServiceUnavailable {
+	env.ledger.SetUnavailable(true)
+	if a := env.get(signedIn, apps.PathStart+"?rd=/app/"); a.status != http.StatusServiceUnavailable {
 		t.Errorf("cut off: %d", a.status)
 	}
 }
 
 // finalRedirectTarget follows the intermediate redirects at the end of a sign-in, and returns the URL that they lead
 // to.
-func (s *appEnv) finalRedirectTarget(b *oidctest.Browser, address string) string {
-	s.testEnv.t.Helper()
+func (env *appEnv) finalRedirectTarget(b *oidctest.Browser, address string) string {
+	env.testEnv.t.Helper()
 	for range 5 {
-		location := s.get(b, address).header.Get("Location")
+		location := env.get(b, address).header.Get("Location")
 		if !strings.HasPrefix(location, apps.PathStart) && !strings.HasPrefix(location, "/login/back/") {
 			return location
 		}

@@ -38,40 +38,40 @@ func newAppEnv(t *testing.T, dev bool) *appEnv {
 	return newAppEnvIn(newTestEnv(t, dev))
 }
 
-func newAppEnvIn(w *testEnv) *appEnv {
-	w.t.Helper()
-	s := &appEnv{testEnv: w, app: "shop"}
-	s.tenant = s.testEnv.addTenant("acme", "acme.example")
-	s.appUserID = s.addProvisionedUser("rosa", appUserEmail)
-	s.addSigningKey()
-	s.registerApp("shop", shopSecret, "", shopCallback)
-	return s
+func newAppEnvIn(e *testEnv) *appEnv {
+	e.t.Helper()
+	env := &appEnv{testEnv: e, app: "shop"}
+	env.tenant = env.testEnv.addTenant("acme", "acme.example")
+	env.appUserID = env.addProvisionedUser("rosa", appUserEmail)
+	env.addSigningKey()
+	env.registerApp("shop", shopSecret, "", shopCallback)
+	return env
 }
 
 // proposeForRegion proposes a command that applies to the region rather than to an organization.
-func (s *appEnv) proposeForRegion(p command.Payload) {
-	s.testEnv.t.Helper()
-	s.ledger.MustApply("", p)
+func (env *appEnv) proposeForRegion(p command.Payload) {
+	env.testEnv.t.Helper()
+	env.ledger.MustApply("", p)
 }
 
 // addSigningKey adds an ID token signing key, as the leader's background job does.
-func (s *appEnv) addSigningKey() {
-	s.testEnv.t.Helper()
+func (env *appEnv) addSigningKey() {
+	env.testEnv.t.Helper()
 	expect := ""
-	if keys := s.ledger.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) > 0 {
+	if keys := env.ledger.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) > 0 {
 		expect = keys[len(keys)-1].ID
 	}
-	key, err := oidc.NewSigningKey(s.parts.Keyring, testIdentity, s.ledger.Now(), directory.KeyIDToken, expect)
+	key, err := oidc.NewSigningKey(env.parts.Keyring, testIdentity, env.ledger.Now(), directory.KeyIDToken, expect)
 	if err != nil {
-		s.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
-	s.proposeForRegion(&key)
+	env.proposeForRegion(&key)
 }
 
 // registerApp creates or replaces an application. An empty secret makes it a public client. Its home page is registered
 // as a post-logout redirect URI.
-func (s *appEnv) registerApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
-	s.testEnv.t.Helper()
+func (env *appEnv) registerApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
+	env.testEnv.t.Helper()
 	p := &command.PutApplication{
 		ID: id,
 		ApplicationFields: directory.ApplicationFields{
@@ -82,27 +82,27 @@ func (s *appEnv) registerApp(id directory.ApplicationID, secret, backChannel str
 	if secret != "" {
 		p.SecretHash = seal.HashToken(secret)
 	}
-	if old, ok := s.ledger.FSM.View().Application(id); ok {
+	if old, ok := env.ledger.FSM.View().Application(id); ok {
 		p.ExpectVersion = old.Version
 	}
-	s.proposeForRegion(p)
+	env.proposeForRegion(p)
 }
 
 // newSignedInBrowser returns a new browser in which the given user is signed in.
-func (s *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
-	s.testEnv.t.Helper()
-	b := s.browser()
-	if a := s.signIn(b, email); a.status != http.StatusSeeOther {
-		s.testEnv.t.Fatalf("the sign-in ended with %d\n%s", a.status, a.body)
+func (env *appEnv) newSignedInBrowser(email string) *oidctest.Browser {
+	env.testEnv.t.Helper()
+	b := env.browser()
+	if a := env.signIn(b, email); a.status != http.StatusSeeOther {
+		env.testEnv.t.Fatalf("the sign-in ended with %d\n%s", a.status, a.body)
 	}
 	return b
 }
 
 // authorizePath returns the path of a valid authorization request. The name-value pairs override its parameters, and an
 // empty value removes a parameter.
-func (s *appEnv) authorizePath(pairs ...string) string {
+func (env *appEnv) authorizePath(pairs ...string) string {
 	return apps.PathAuthorize + "?" + withOverrides(url.Values{
-		"response_type": {"code"}, "client_id": {string(s.app)}, "redirect_uri": {shopCallback},
+		"response_type": {"code"}, "client_id": {string(env.app)}, "redirect_uri": {shopCallback},
 		"scope": {"openid profile email"},
 		"state": {"the state"}, "nonce": {"the nonce"}, "code_challenge": {shopChallenge}, "code_challenge_method": {"S256"},
 	}, pairs...).Encode()
@@ -120,24 +120,24 @@ func withOverrides(values url.Values, pairs ...string) url.Values {
 
 // appCallbackParams checks that the response redirects to the application's callback, and returns the query parameters
 // of the redirect.
-func (s *appEnv) appCallbackParams(a reply) url.Values {
-	s.testEnv.t.Helper()
+func (env *appEnv) appCallbackParams(a reply) url.Values {
+	env.testEnv.t.Helper()
 	redirectURI, query, _ := strings.Cut(a.header.Get("Location"), "?")
 	values, err := url.ParseQuery(query)
 	if a.status != http.StatusSeeOther || redirectURI != shopCallback || err != nil {
-		s.testEnv.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
+		env.testEnv.t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
-	if values.Get("iss") != s.server.URL+"/oidc" || values.Get("state") != "the state" {
-		s.testEnv.t.Errorf("the application received %v", values)
+	if values.Get("iss") != env.server.URL+"/oidc" || values.Get("state") != "the state" {
+		env.testEnv.t.Errorf("the application received %v", values)
 	}
 	return values
 }
 
-func (s *appEnv) obtainCode(b *oidctest.Browser, pairs ...string) string {
-	s.testEnv.t.Helper()
-	code := s.appCallbackParams(s.get(b, s.authorizePath(pairs...))).Get("code")
+func (env *appEnv) obtainCode(b *oidctest.Browser, pairs ...string) string {
+	env.testEnv.t.Helper()
+	code := env.appCallbackParams(env.get(b, env.authorizePath(pairs...))).Get("code")
 	if code == "" {
-		s.testEnv.t.Fatal("no code")
+		env.testEnv.t.Fatal("no code")
 	}
 	return code
 }
@@ -151,17 +151,17 @@ func tokenRequestForm(code string, pairs ...string) url.Values {
 }
 
 // doFromBackend sends a request without cookies, as the application's server does.
-func (s *appEnv) doFromBackend(method, path string, form url.Values, header ...string) reply {
-	s.testEnv.t.Helper()
-	return s.do(s.browser(), method, path, form, header...)
+func (env *appEnv) doFromBackend(method, path string, form url.Values, header ...string) reply {
+	env.testEnv.t.Helper()
+	return env.do(env.browser(), method, path, form, header...)
 }
 
 // deactivateAppUser deactivates the test user, as SCIM does when an employee leaves.
-func (s *appEnv) deactivateAppUser() {
-	s.testEnv.t.Helper()
-	o, _ := s.ledger.FSM.View().Organization(s.tenant.id)
-	user, _ := o.User(s.appUserID)
-	s.propose(&command.ReplaceUser{
-		ID: s.appUserID, ExpectVersion: user.Version, UserFields: newUserFields(appUserEmail, false, appUserEmail),
+func (env *appEnv) deactivateAppUser() {
+	env.testEnv.t.Helper()
+	o, _ := env.ledger.FSM.View().Organization(env.tenant.id)
+	user, _ := o.User(env.appUserID)
+	env.propose(&command.ReplaceUser{
+		ID: env.appUserID, ExpectVersion: user.Version, UserFields: newUserFields(appUserEmail, false, appUserEmail),
 	})
 }

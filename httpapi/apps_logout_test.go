@@ -13,13 +13,13 @@ import (
 
 // newAppLogoutEnv returns an appEnv whose identity provider redirects back after a logout, a signed-in browser, and an
 // ID token for that browser's session.
-func newAppLogoutEnv(t *testing.T) (s *appEnv, b *oidctest.Browser, hint string) {
+func newAppLogoutEnv(t *testing.T) (env *appEnv, b *oidctest.Browser, hint string) {
 	t.Helper()
-	s = newAppEnv(t, false)
-	s.registerLogoutURIs()
-	b = s.newSignedInBrowser(appUserEmail)
-	_, hint = s.redeemCode(s.obtainCode(b))
-	return s, b, hint
+	env = newAppEnv(t, false)
+	env.registerLogoutURIs()
+	b = env.newSignedInBrowser(appUserEmail)
+	_, hint = env.redeemCode(env.obtainCode(b))
+	return env, b, hint
 }
 
 // appLogoutPath returns the path of a logout request that has a post-logout redirect URI. The name-value pairs override
@@ -32,50 +32,50 @@ func appLogoutPath(hint string, pairs ...string) string {
 
 // wantIdPLogoutRedirect checks that the response redirects to the identity provider's logout endpoint, and that the
 // browser's session has ended on both nodes. It returns the redirect URL.
-func (s *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
-	s.testEnv.t.Helper()
-	location := mustURL(s.testEnv.t, a.header.Get("Location"))
+func (env *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
+	env.testEnv.t.Helper()
+	location := mustURL(env.testEnv.t, a.header.Get("Location"))
 	query := location.Query()
-	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), s.provider.Issuer()+"/logout?") ||
-		query.Get("post_logout_redirect_uri") != s.server.URL+directory.PathSignedOut ||
+	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), env.provider.Issuer()+"/logout?") ||
+		query.Get("post_logout_redirect_uri") != env.server.URL+directory.PathSignedOut ||
 		query.Get("client_id") != "client-acme" ||
 		strings.Count(query.Get("id_token_hint"), ".") != 2 || len(query.Get("state")) < 43 {
-		s.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
+		env.testEnv.t.Fatalf("%d to %s\n%s", a.status, location, a.body)
 	}
-	s.wantSignedIn(b, false)
+	env.wantSignedIn(b, false)
 	return location
 }
 
 // completeIdPLogout signs out at the identity provider, follows its redirect back to the second node, and returns that
 // node's response.
-func (s *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
-	s.testEnv.t.Helper()
+func (env *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
+	env.testEnv.t.Helper()
 	b.StopAt = func(u *url.URL) bool { return u.Path == directory.PathSignedOut }
-	resp, _, err := b.SignIn(s.testEnv.t.Context(), logoutURL.String(), "", "")
+	resp, _, err := b.SignIn(env.testEnv.t.Context(), logoutURL.String(), "", "")
 	b.StopAt = nil
 	if err != nil {
-		s.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
-	s.activeNode.Store(1)
-	defer s.activeNode.Store(0)
-	return s.get(b, resp.Header.Get("Location"))
+	env.activeNode.Store(1)
+	defer env.activeNode.Store(0)
+	return env.get(b, resp.Header.Get("Location"))
 }
 
 // A logout that an application starts continues at the identity provider. The browser may come back to any node, which
 // redirects it to the application with the original state parameter.
 func TestApps_logoutContinuesAtIdP(t *testing.T) {
-	s, b, hint := newAppLogoutEnv(t)
-	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))))
+	env, b, hint := newAppLogoutEnv(t)
+	a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
 	for _, name := range []string{"domicile_goodbye", "domicile_logout", "domicile_hint", "domicile_session"} {
-		if left := s.cookies(b, name); len(left) != 0 {
+		if left := env.cookies(b, name); len(left) != 0 {
 			t.Errorf("cookies were not deleted: %v", left)
 		}
 	}
 	// The session at the identity provider has ended too, so it asks for the password.
-	idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
+	idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
 	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil ||
 		page.StatusCode != http.StatusUnauthorized {
 		t.Errorf("the identity provider returned %v, %v", page, err)
@@ -85,14 +85,14 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 // A logout that the user confirms also continues at the identity provider. Without a post-logout redirect URI, it ends
 // on our signed-out page.
 func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
-	s, b, _ := newAppLogoutEnv(t)
+	env, b, _ := newAppLogoutEnv(t)
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
-	a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, apps.PathLogout, form)))
+	a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form)))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI {
 		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
-	s, b, hint := newAppLogoutEnv(t)
-	a = s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
+	env, b, hint := newAppLogoutEnv(t)
+	a = env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
 	if a.status != http.StatusOK || !strings.Contains(a.body, "You are signed out") {
 		t.Errorf("after the IdP logout: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
@@ -102,39 +102,39 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 // if the state belongs to another logout, or if the cookie is forged or left over from an earlier logout.
 func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
-		s, b, hint := newAppLogoutEnv(t)
-		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint)))
-		if a := s.get(b, directory.PathSignedOut); a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
+		env, b, hint := newAppLogoutEnv(t)
+		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
+		if a := env.get(b, directory.PathSignedOut); a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
-		if a := s.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
+		if a := env.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("again: %d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 	t.Run("other state", func(t *testing.T) {
-		s, b, hint := newAppLogoutEnv(t)
-		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint)))
-		if a := s.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK || a.header.Get("Location") != "" {
+		env, b, hint := newAppLogoutEnv(t)
+		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
+		if a := env.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 	t.Run("forged cookie", func(t *testing.T) {
-		s, b, _ := newAppLogoutEnv(t)
-		b.SetCookies(s.serverURL(), []*http.Cookie{
+		env, b, _ := newAppLogoutEnv(t)
+		b.SetCookies(env.serverURL(), []*http.Cookie{
 			{Name: "__Host-domicile_goodbye", Value: shopLogoutURI, Path: "/", Secure: true},
 		})
-		if a := s.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
+		if a := env.get(b, directory.PathSignedOut); a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})
 	t.Run("stale cookie", func(t *testing.T) {
-		s, b, hint := newAppLogoutEnv(t)
-		s.wantIdPLogoutRedirect(b, s.get(b, appLogoutPath(hint))) // the browser never returns from this logout
-		idpURL, _ := s.startSignIn(b, url.Values{"email": {appUserEmail}})
-		if a := s.get(b, s.authenticateAtIdP(b, idpURL, appUserEmail)); a.status != http.StatusSeeOther {
+		env, b, hint := newAppLogoutEnv(t)
+		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint))) // the browser never returns from this logout
+		idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
+		if a := env.get(b, env.authenticateAtIdP(b, idpURL, appUserEmail)); a.status != http.StatusSeeOther {
 			t.Fatalf("the next sign-in: %d", a.status)
 		}
-		a := s.completeIdPLogout(b, s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, "/logout", nil)))
+		a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, "/logout", nil)))
 		if a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("logout started by the user: %d to %q", a.status, a.header.Get("Location"))
 		}
@@ -144,31 +144,31 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 // The browser is redirected directly to the application if the identity provider has no logout endpoint or is
 // unreachable, or if the return URL is too long for a cookie.
 func TestApps_logoutSkipsIdPIfUnavailable(t *testing.T) {
-	wantDirectRedirect := func(s *appEnv, b *oidctest.Browser, hint string) {
+	wantDirectRedirect := func(env *appEnv, b *oidctest.Browser, hint string) {
 		t.Helper()
-		a := s.get(b, appLogoutPath(hint))
+		a := env.get(b, appLogoutPath(hint))
 		if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
-		s.wantSignedIn(b, false)
+		env.wantSignedIn(b, false)
 	}
-	s := newAppEnv(t, false)
-	s.configureIdP("", oidctest.EndSessionNotAnnounced)
-	b := s.newSignedInBrowser(appUserEmail)
-	_, hint := s.redeemCode(s.obtainCode(b))
-	wantDirectRedirect(s, b, hint)
+	env := newAppEnv(t, false)
+	env.configureIdP("", oidctest.EndSessionNotAnnounced)
+	b := env.newSignedInBrowser(appUserEmail)
+	_, hint := env.redeemCode(env.obtainCode(b))
+	wantDirectRedirect(env, b, hint)
 
-	s, b, hint = newAppLogoutEnv(t)
-	s.provider.Close()
-	s.nodes[0] = s.newNode() // a new node has not fetched the discovery document yet
-	wantDirectRedirect(s, b, hint)
+	env, b, hint = newAppLogoutEnv(t)
+	env.provider.Close()
+	env.nodes[0] = env.newNode() // a new node has not fetched the discovery document yet
+	wantDirectRedirect(env, b, hint)
 
-	s, b, hint = newAppLogoutEnv(t)
+	env, b, hint = newAppLogoutEnv(t)
 	longURI := "https://shop.example/" + strings.Repeat("p", 1900)
-	s.registerApp("shop", shopSecret, "", longURI)
-	a := s.get(b, appLogoutPath(hint, "post_logout_redirect_uri", longURI, "state", strings.Repeat("s", 2000)))
+	env.registerApp("shop", shopSecret, "", longURI)
+	a := env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", longURI, "state", strings.Repeat("s", 2000)))
 	if !strings.HasPrefix(a.header.Get("Location"), longURI+"?state=sss") {
 		t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
-	s.wantSignedIn(b, false)
+	env.wantSignedIn(b, false)
 }

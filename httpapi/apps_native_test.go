@@ -20,10 +20,10 @@ const (
 )
 
 // registerNative registers a public application for phones and desktops that uses RS256 and refresh tokens.
-func (s *appEnv) registerNative() {
-	s.testEnv.t.Helper()
+func (env *appEnv) registerNative() {
+	env.testEnv.t.Helper()
 	uris := []string{phoneCallback, "http://127.0.0.1/callback"}
-	s.proposeForRegion(&command.PutApplication{ID: "native", ApplicationFields: directory.ApplicationFields{
+	env.proposeForRegion(&command.PutApplication{ID: "native", ApplicationFields: directory.ApplicationFields{
 		Name: "Native", RedirectURIs: uris, LogoutURIs: uris, Algorithm: "RS256", RefreshTokens: true,
 	}})
 }
@@ -32,45 +32,45 @@ func (s *appEnv) registerNative() {
 // in. It can refresh tokens on either node until the user is deactivated.
 func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	key, err := oidc.NewSigningKey(s.parts.Keyring, testIdentity, s.ledger.Now(), directory.KeyIDTokenRSA, "")
+	env := newAppEnv(t, false)
+	key, err := oidc.NewSigningKey(env.parts.Keyring, testIdentity, env.ledger.Now(), directory.KeyIDTokenRSA, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.proposeForRegion(&key)
-	s.registerNative()
-	ctx, provider, config := s.newStandardClient(oauth2.AuthStyleAutoDetect)
+	env.proposeForRegion(&key)
+	env.registerNative()
+	ctx, provider, config := env.newStandardClient(oauth2.AuthStyleAutoDetect)
 	config.ClientID, config.ClientSecret, config.Scopes = "native", "", append(config.Scopes, stock.ScopeOfflineAccess)
 	verifier := provider.Verifier(&stock.Config{ClientID: "native", SupportedSigningAlgs: []string{stock.RS256}})
-	b := s.newSignedInBrowser(appUserEmail)
+	b := env.newSignedInBrowser(appUserEmail)
 	var token *oauth2.Token
 	refresh := func() (*oauth2.Token, error) {
 		return config.TokenSource(ctx, &oauth2.Token{RefreshToken: token.RefreshToken}).Token()
 	}
 	for _, config.RedirectURL = range []string{phoneCallback, desktopCallback} {
-		location := s.get(b, config.AuthCodeURL("state", oauth2.S256ChallengeOption(shopVerifier))).header.Get("Location")
+		location := env.get(b, config.AuthCodeURL("state", oauth2.S256ChallengeOption(shopVerifier))).header.Get("Location")
 		redirectURI, query, _ := strings.Cut(location, "?")
 		params, _ := url.ParseQuery(query)
 		if token, err = config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(shopVerifier)); err != nil ||
 			redirectURI != config.RedirectURL {
 			t.Fatalf("sent to %s: %v", location, err)
 		}
-		s.activeNode.Store(0)
+		env.activeNode.Store(0)
 		lost, err := refresh()
 		if err != nil || lost.RefreshToken == token.RefreshToken {
 			t.Fatalf("the refresh token was not rotated: %v", err)
 		}
-		s.activeNode.Store(1)
+		env.activeNode.Store(1)
 		if token, err = refresh(); err != nil || token.RefreshToken != lost.RefreshToken ||
 			token.AccessToken != lost.AccessToken {
 			t.Fatalf("the retried refresh returned different tokens: %v", err)
 		}
 		id, err := verifier.Verify(ctx, token.Extra("id_token").(string))
-		if err != nil || id.Subject != string(s.appUserID) || id.VerifyAccessToken(token.AccessToken) != nil {
+		if err != nil || id.Subject != string(env.appUserID) || id.VerifyAccessToken(token.AccessToken) != nil {
 			t.Fatalf("%+v, %v", id, err)
 		}
 	}
-	s.deactivateAppUser()
+	env.deactivateAppUser()
 	if _, err := refresh(); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
 		t.Errorf("after the deactivation: %v", err)
 	}
@@ -80,24 +80,24 @@ func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 // contain a link that a browser cannot follow.
 func TestApps_nativeClientRelaxesFormActionPolicy(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
 	policy := func(a reply) string { return a.header.Get("Content-Security-Policy") }
-	strict := policy(s.get(s.browser(), "/login"))
-	s.registerNative()
-	relaxed := policy(s.get(s.browser(), "/login"))
+	strict := policy(env.get(env.browser(), "/login"))
+	env.registerNative()
+	relaxed := policy(env.get(env.browser(), "/login"))
 	if relaxed == strict || relaxed != strings.Replace(strict, "form-action 'self' https:; ", "", 1) {
 		t.Errorf("the policy was %q and is %q", strict, relaxed)
 	}
 	for _, redirectURI := range []string{phoneCallback, desktopCallback} {
 		form := url.Values{"client_id": {"native"}, "post_logout_redirect_uri": {redirectURI}}
-		confirmPage := s.get(b, "/oidc/logout?"+form.Encode())
-		list := s.get(b, "/")
+		confirmPage := env.get(b, "/oidc/logout?"+form.Encode())
+		list := env.get(b, "/")
 		if confirmPage.status != http.StatusOK || policy(confirmPage) != relaxed ||
 			strings.Contains(confirmPage.body+list.body, "ZgotmplZ") {
 			t.Errorf("%d with the policy %q\n%s\n%s", confirmPage.status, policy(confirmPage), confirmPage.body, list.body)
 		}
-		if a := s.get(s.browser(), "/oidc/logout?"+form.Encode()); a.header.Get("Location") != redirectURI {
+		if a := env.get(env.browser(), "/oidc/logout?"+form.Encode()); a.header.Get("Location") != redirectURI {
 			t.Errorf("signed out: %d to %q", a.status, a.header.Get("Location"))
 		}
 	}

@@ -25,118 +25,118 @@ const (
 
 // followLocalRedirects follows redirects within our own site, and returns the first response that is a page or
 // redirects to another site.
-func (s *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
-	s.testEnv.t.Helper()
+func (env *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
+	env.testEnv.t.Helper()
 	for range 8 {
 		if !strings.HasPrefix(a.header.Get("Location"), "/") {
 			return a
 		}
-		a = s.get(b, a.header.Get("Location"))
+		a = env.get(b, a.header.Get("Location"))
 	}
-	s.testEnv.t.Fatal("too many redirects")
+	env.testEnv.t.Fatal("too many redirects")
 	return a
 }
 
 // requestAuthorization sends an authorization request from the browser and follows redirects within our own site.
-func (s *appEnv) requestAuthorization(b *oidctest.Browser, pairs ...string) reply {
-	s.testEnv.t.Helper()
-	return s.followLocalRedirects(b, s.get(b, s.authorizePath(pairs...)))
+func (env *appEnv) requestAuthorization(b *oidctest.Browser, pairs ...string) reply {
+	env.testEnv.t.Helper()
+	return env.followLocalRedirects(b, env.get(b, env.authorizePath(pairs...)))
 }
 
 // clickLink follows the link on the page that has the given text.
-func (s *appEnv) clickLink(b *oidctest.Browser, page reply, text string) reply {
-	s.testEnv.t.Helper()
-	return s.followLocalRedirects(b, s.get(b, s.findLink(page, text)))
+func (env *appEnv) clickLink(b *oidctest.Browser, page reply, text string) reply {
+	env.testEnv.t.Helper()
+	return env.followLocalRedirects(b, env.get(b, env.findLink(page, text)))
 }
 
-func (s *appEnv) findLink(page reply, text string) string {
-	s.testEnv.t.Helper()
+func (env *appEnv) findLink(page reply, text string) string {
+	env.testEnv.t.Helper()
 	link := regexp.MustCompile(`href="([^"]+)">` + regexp.QuoteMeta(text) + `</a>`).FindStringSubmatch(page.body)
 	if link == nil {
-		s.testEnv.t.Fatalf("no link %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
+		env.testEnv.t.Fatalf("no link %q: %d to %q\n%s", text, page.status, page.header.Get("Location"), page.body)
 	}
 	return html.UnescapeString(link[1])
 }
 
 // wantIdPRedirect checks that the response redirects to the tenant's identity provider, and returns the query
 // parameters of the redirect.
-func (x *tenant) wantIdPRedirect(a reply) url.Values {
-	x.env.t.Helper()
+func (ten *tenant) wantIdPRedirect(a reply) url.Values {
+	ten.env.t.Helper()
 	location := a.header.Get("Location")
-	if !strings.HasPrefix(location, x.provider.Issuer()+"/") {
-		x.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", x.slug, a.status, location, a.body)
+	if !strings.HasPrefix(location, ten.provider.Issuer()+"/") {
+		ten.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", ten.slug, a.status, location, a.body)
 	}
-	return mustURL(x.env.t, location).Query()
+	return mustURL(ten.env.t, location).Query()
 }
 
 // signInAndFollow signs a user in at the identity provider that the response redirects to, and then follows redirects
 // within our own site.
-func (s *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
-	s.testEnv.t.Helper()
-	return s.followLocalRedirects(b, s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), email)))
+func (env *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
+	env.testEnv.t.Helper()
+	return env.followLocalRedirects(b, env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), email)))
 }
 
 // wantCodeFor checks that the response gives the application a code for the user with the given email address.
-func (s *appEnv) wantCodeFor(a reply, email string) {
-	s.testEnv.t.Helper()
-	access, _ := s.redeemCode(s.appCallbackParams(a).Get("code"))
-	if info := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
+func (env *appEnv) wantCodeFor(a reply, email string) {
+	env.testEnv.t.Helper()
+	access, _ := env.redeemCode(env.appCallbackParams(a).Get("code"))
+	if info := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization",
 		"Bearer "+access); !strings.Contains(info.body, `"email":"`+email+`"`) {
-		s.testEnv.t.Errorf("userinfo = %s, want user %s", info.body, email)
+		env.testEnv.t.Errorf("userinfo = %s, want user %s", info.body, email)
 	}
 }
 
 // wantPageContaining checks that the response is a page that contains all of the given strings.
-func (s *appEnv) wantPageContaining(page reply, texts ...string) {
-	s.testEnv.t.Helper()
+func (env *appEnv) wantPageContaining(page reply, texts ...string) {
+	env.testEnv.t.Helper()
 	for _, text := range texts {
 		if page.status != http.StatusOK || !strings.Contains(page.body, text) {
-			s.testEnv.t.Fatalf("page does not contain %q: %d to %q\n%s", text, page.status, page.header.Get("Location"),
+			env.testEnv.t.Fatalf("page does not contain %q: %d to %q\n%s", text, page.status, page.header.Get("Location"),
 				page.body)
 		}
 	}
 }
 
-func (s *appEnv) addGlobexTenant() *tenant {
-	globex := s.testEnv.addTenant("globex", "globex.example")
+func (env *appEnv) addGlobexTenant() *tenant {
+	globex := env.testEnv.addTenant("globex", "globex.example")
 	globex.addProvisionedUser("gina", globexUserEmail)
 	return globex
 }
 
 // moveToOtherRegion records that the organization has moved to the other region.
-func (x *tenant) moveToOtherRegion() {
-	x.env.t.Helper()
-	x.propose(&command.StepMove{
-		To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: x.env.parts.Regions[1]},
+func (ten *tenant) moveToOtherRegion() {
+	ten.env.t.Helper()
+	ten.propose(&command.StepMove{
+		To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: ten.env.parts.Regions[1]},
 	})
-	x.propose(&command.StepMove{To: directory.MoveConsented})
-	x.propose(&command.StepMove{To: directory.MoveFrozen})
-	x.propose(&command.StepMove{To: directory.MoveLeft, Slug: x.slug})
+	ten.propose(&command.StepMove{To: directory.MoveConsented})
+	ten.propose(&command.StepMove{To: directory.MoveFrozen})
+	ten.propose(&command.StepMove{To: directory.MoveLeft, Slug: ten.slug})
 }
 
 // If the application passes an email address or an organization, the browser goes directly to the identity provider
 // without seeing any of our pages.
 func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	s.addGlobexTenant()
+	env := newAppEnv(t, false)
+	env.addGlobexTenant()
 	for _, test := range []struct{ organization, hint, passed string }{
 		{"", appUserEmail, appUserEmail},
 		{"", " Rosa <rosa@ACME.example> ", appUserEmail},
-		{string(s.tenant.id), "", ""},
+		{string(env.tenant.id), "", ""},
 		{"acme", "", ""},
 		{" Acme ", "", ""},
 		{"ACME.example", "", ""},
 		{"acme", appUserEmail, appUserEmail},
 	} {
-		b := s.browser()
-		a := s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint)
-		if query := s.wantIdPRedirect(a); query.Get("login_hint") != test.passed || query.Has("prompt") {
+		b := env.browser()
+		a := env.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint)
+		if query := env.wantIdPRedirect(a); query.Get("login_hint") != test.passed || query.Has("prompt") {
 			t.Errorf("%+v: the identity provider received %v", test, query)
 		}
-		s.activeNode.Store(1 - s.activeNode.Load())
-		s.wantCodeFor(s.signInAndFollow(b, a, appUserEmail), appUserEmail)
-		s.wantCodeFor(s.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt",
+		env.activeNode.Store(1 - env.activeNode.Load())
+		env.wantCodeFor(env.signInAndFollow(b, a, appUserEmail), appUserEmail)
+		env.wantCodeFor(env.requestAuthorization(b, "organization", test.organization, "login_hint", test.hint, "prompt",
 			"none"), appUserEmail)
 	}
 }
@@ -145,20 +145,20 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 // ID over a slug or domain.
 func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	globex := s.addGlobexTenant()
+	env := newAppEnv(t, false)
+	globex := env.addGlobexTenant()
 	for _, test := range []struct {
 		reference, name string
 		want            *tenant
 	}{
 		{"Customer 7/ä", "Customer 7/ä", globex},
 		{"acme", "acme", globex},
-		{"acme", "ACME", s.tenant}, // reference IDs are case-sensitive
+		{"acme", "ACME", env.tenant}, // reference IDs are case-sensitive
 		{"acme.example", "acme.example", globex},
-		{string(s.tenant.id), string(s.tenant.id), s.tenant},
+		{string(env.tenant.id), string(env.tenant.id), env.tenant},
 	} {
 		globex.updateOrg(func(f *command.OrganizationFields) { f.ReferenceID = test.reference })
-		test.want.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", test.name))
+		test.want.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", test.name))
 	}
 }
 
@@ -166,45 +166,45 @@ func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 // sign-in page.
 func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	s.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
-	sub := s.addSubsidiary("sub.example")
-	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "login_hint", "bob@sub.example"))
-	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "sub.example"))
-	sub.wantIdPRedirect(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme"), "Work email")
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme", "login_hint",
+	env := newAppEnv(t, false)
+	env.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
+	sub := env.addSubsidiary("sub.example")
+	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "login_hint", "bob@sub.example"))
+	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "sub.example"))
+	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
+	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme"), "Work email")
+	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme", "login_hint",
 		"guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "acme.example", "login_hint", appUserEmail,
+	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme.example", "login_hint", appUserEmail,
 		"prompt", "select_account"), "Sign in to Org acme", "/login/local?organization=acme")
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", appUserEmail, "prompt", "select_account"),
+	env.wantPageContaining(env.requestAuthorization(env.browser(), "login_hint", appUserEmail, "prompt", "select_account"),
 		`value="`+appUserEmail+`"`, "/login/local?")
 
-	s.addGlobexTenant().putConnection(false)
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "organization", "globex", "login_hint", globexUserEmail),
+	env.addGlobexTenant().putConnection(false)
+	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "globex", "login_hint", globexUserEmail),
 		"Send me a code", `value="globex"`, `value="`+globexUserEmail+`"`)
-	s.wantPageContaining(s.requestAuthorization(s.browser(), "login_hint", globexUserEmail), "Work email")
+	env.wantPageContaining(env.requestAuthorization(env.browser(), "login_hint", globexUserEmail), "Work email")
 }
 
 // An unknown login hint or organization leads to the sign-in page, from which the user can still reach the application.
 func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
+	env := newAppEnv(t, false)
 	for _, pairs := range [][]string{
 		{"login_hint", "rosa@acne.example"}, {"login_hint", "<b>rosa</b>"}, {"login_hint", "\xff\x00"},
 		{"organization", "acne"}, {"organization", "../<b>"}, {"organization", strings.Repeat("o", 5000)},
 		{"organization", "acne", "login_hint", appUserEmail},
 	} {
-		b := s.browser()
-		page := s.requestAuthorization(b, pairs...)
-		s.wantPageContaining(page, "Work email", "Back to the application")
+		b := env.browser()
+		page := env.requestAuthorization(b, pairs...)
+		env.wantPageContaining(page, "Work email", "Back to the application")
 		if hasNotice := strings.Contains(page.body, "not in this region"); hasNotice != (pairs[0] == "organization") ||
 			strings.Contains(page.body, "<b>") {
 			t.Errorf("%.50q:\n%s", pairs, page.body)
 		}
-		page = s.signInAndFollow(b, s.submitSignInForm(b, returnToInPage(page)), appUserEmail)
-		s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
-		if params := s.appCallbackParams(s.requestAuthorization(b,
+		page = env.signInAndFollow(b, env.submitSignInForm(b, returnToInPage(page)), appUserEmail)
+		env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+		if params := env.appCallbackParams(env.requestAuthorization(b,
 			append(pairs, "prompt", "none")...)); params.Get("error") != "login_required" {
 			t.Errorf("%.50q with prompt=none: %v", pairs, params)
 		}
@@ -214,11 +214,11 @@ func TestDirectSignIn_fallsBackToSignInPage(t *testing.T) {
 // The application's request is not lost if the connection is disabled while the browser is being redirected.
 func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	b := s.browser()
-	a := s.get(b, s.authorizePath("login_hint", appUserEmail))
-	s.putConnection(false)
-	if params := s.appCallbackParams(s.clickLink(b, s.followLocalRedirects(b, a),
+	env := newAppEnv(t, false)
+	b := env.browser()
+	a := env.get(b, env.authorizePath("login_hint", appUserEmail))
+	env.putConnection(false)
+	if params := env.appCallbackParams(env.clickLink(b, env.followLocalRedirects(b, a),
 		"Back to the application")); params.Get("error") != "access_denied" {
 		t.Errorf("the application received %v", params)
 	}
@@ -228,39 +228,39 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 // a loop.
 func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	b := s.browser()
-	s.wantPageContaining(s.followLocalRedirects(b, s.get(b, s.startPendingRequest(b, "login_hint", appUserEmail))),
+	env := newAppEnv(t, false)
+	b := env.browser()
+	env.wantPageContaining(env.followLocalRedirects(b, env.get(b, env.startPendingRequest(b, "login_hint", appUserEmail))),
 		`value="`+appUserEmail+`"`)
 }
 
 func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	s.addProvisionedUser("alan", colleagueEmail)
-	b := s.newSignedInBrowser(appUserEmail)
-	for _, ownHint := range []string{"ROSA@acme.example", string(s.appUserID)} {
-		s.wantCodeFor(s.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
+	env := newAppEnv(t, false)
+	env.addProvisionedUser("alan", colleagueEmail)
+	b := env.newSignedInBrowser(appUserEmail)
+	for _, ownHint := range []string{"ROSA@acme.example", string(env.appUserID)} {
+		env.wantCodeFor(env.requestAuthorization(b, "login_hint", ownHint), appUserEmail)
 	}
-	if params := s.appCallbackParams(s.requestAuthorization(b, "login_hint", colleagueEmail, "prompt",
+	if params := env.appCallbackParams(env.requestAuthorization(b, "login_hint", colleagueEmail, "prompt",
 		"none")); params.Get("error") != "login_required" || params.Has("code") {
 		t.Errorf("with prompt=none: %v", params)
 	}
-	page := s.requestAuthorization(b, "login_hint", colleagueEmail)
-	s.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> requires you to sign in as <strong>"+colleagueEmail,
+	page := env.requestAuthorization(b, "login_hint", colleagueEmail)
+	env.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> requires you to sign in as <strong>"+colleagueEmail,
 		"<strong>"+appUserEmail)
-	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
-	if params := s.appCallbackParams(s.clickLink(b, page, "Back to the application")); params.Get("error") != "access_denied" {
+	env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+	if params := env.appCallbackParams(env.clickLink(b, page, "Back to the application")); params.Get("error") != "access_denied" {
 		t.Errorf("returning to the application: %v", params)
 	}
 
-	a := s.clickLink(b, page, "Sign in as "+colleagueEmail)
-	if query := s.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" {
+	a := env.clickLink(b, page, "Sign in as "+colleagueEmail)
+	if query := env.wantIdPRedirect(a); query.Get("login_hint") != colleagueEmail || query.Get("prompt") != "login" {
 		// without prompt=login, the IdP would return Rosa
 		t.Errorf("the identity provider received %v", query)
 	}
-	s.wantCodeFor(s.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
-	if params := s.appCallbackParams(s.clickLink(b, page,
+	env.wantCodeFor(env.signInAndFollow(b, a, colleagueEmail), colleagueEmail)
+	if params := env.appCallbackParams(env.clickLink(b, page,
 		"Continue as "+appUserEmail)); params.Get("error") != "login_required" {
 		t.Errorf("continuing as Rosa in Alan's session: %v", params)
 	}
@@ -270,53 +270,53 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 // use, every time, and the sign-in never continues automatically.
 func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	b := s.browser()
-	page := s.signInAndFollow(b, s.requestAuthorization(b, "login_hint", colleagueEmail), appUserEmail)
-	page = s.signInAndFollow(b, s.clickLink(b, page, "Sign in as "+colleagueEmail), appUserEmail)
-	s.wantCodeFor(s.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
+	env := newAppEnv(t, false)
+	b := env.browser()
+	page := env.signInAndFollow(b, env.requestAuthorization(b, "login_hint", colleagueEmail), appUserEmail)
+	page = env.signInAndFollow(b, env.clickLink(b, page, "Sign in as "+colleagueEmail), appUserEmail)
+	env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 }
 
 // An application that names an organization never receives a user of another organization, whatever the user does.
 func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	globex := s.addGlobexTenant()
-	b := s.newSignedInBrowser(appUserEmail)
-	if params := s.appCallbackParams(s.requestAuthorization(b, "organization", "globex", "prompt",
+	env := newAppEnv(t, false)
+	globex := env.addGlobexTenant()
+	b := env.newSignedInBrowser(appUserEmail)
+	if params := env.appCallbackParams(env.requestAuthorization(b, "organization", "globex", "prompt",
 		"none")); params.Get("error") != "login_required" || params.Has("code") {
 		t.Errorf("with prompt=none: %v", params)
 	}
 	pages := []reply{
-		s.requestAuthorization(b, "organization", "globex"),
-		s.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail),
+		env.requestAuthorization(b, "organization", "globex"),
+		env.requestAuthorization(b, "organization", "globex", "login_hint", appUserEmail),
 	}
 	for _, pairs := range [][]string{{"organization", "globex"}, {"organization", "globex", "prompt", "select_account"}} {
-		other := s.browser() // this user enters an Acme email address in the form
+		other := env.browser() // this user enters an Acme email address in the form
 		pages = append(pages,
-			s.signInAndFollow(other, s.submitSignInForm(other, s.startPendingRequest(other, pairs...)), appUserEmail))
+			env.signInAndFollow(other, env.submitSignInForm(other, env.startPendingRequest(other, pairs...)), appUserEmail))
 	}
 	for _, page := range pages {
-		s.wantPageContaining(page, "requires an account in <strong>Org globex")
+		env.wantPageContaining(page, "requires an account in <strong>Org globex")
 		if strings.Contains(page.body, "Continue as") {
 			t.Errorf("the page offers to continue as Rosa:\n%s", page.body)
 		}
 	}
-	a := s.clickLink(b, pages[0], "Sign in to Org globex")
+	a := env.clickLink(b, pages[0], "Sign in to Org globex")
 	if query := globex.wantIdPRedirect(a); query.Has("prompt") {
 		t.Errorf("the identity provider received %v", query)
 	}
-	s.wantCodeFor(s.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
+	env.wantCodeFor(env.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
 }
 
 // A user who has a session reauthenticates at the identity provider of that session, without seeing any of our pages.
 func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	s.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
-	sub := s.addSubsidiary("sub.example")
+	env := newAppEnv(t, false)
+	env.updateOrg(func(f *command.OrganizationFields) { f.Domains = []string{"acme.example", "sub.example"} })
+	sub := env.addSubsidiary("sub.example")
 	sub.addProvisionedUser("bob", "bob@sub.example")
-	b := s.newSignedInBrowser("bob@sub.example")
+	b := env.newSignedInBrowser("bob@sub.example")
 	for _, test := range []struct {
 		pairs          []string
 		prompt, maxAge string
@@ -326,33 +326,33 @@ func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 		{[]string{"max_age", "60"}, "", "60"},
 		{[]string{"prompt", "login", "organization", "acme"}, "login", ""},
 	} {
-		s.ledger.Advance(10 * time.Minute)
-		a := s.requestAuthorization(b, test.pairs...)
+		env.ledger.Advance(10 * time.Minute)
+		a := env.requestAuthorization(b, test.pairs...)
 		if query := sub.wantIdPRedirect(a); query.Get("prompt") != test.prompt || query.Get("max_age") != test.maxAge ||
 			query.Get("login_hint") != "bob@sub.example" {
 			t.Errorf("%v: the identity provider received %v", test.pairs, query)
 		}
-		s.checkRecentAuthTime(s.appCallbackParams(s.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
+		env.checkRecentAuthTime(env.appCallbackParams(env.signInAndFollow(b, a, "bob@sub.example")).Get("code"))
 	}
 	// the other account may belong to any organization
-	s.wantPageContaining(s.requestAuthorization(b, "prompt", "select_account"), "Work email")
+	env.wantPageContaining(env.requestAuthorization(b, "prompt", "select_account"), "Work email")
 }
 
 // A sign-in that starts from a tile on the identity provider's dashboard can end at any registered application, but at
 // no other site.
 func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	s.setInitiateURI("https://www.shop.example/login", false)
+	env := newAppEnv(t, false)
+	env.setInitiateURI("https://www.shop.example/login", false)
 	for target, allowed := range map[string]bool{
 		"https://shop.example/reports?year=2026&of=a%20b": true, "https://www.shop.example/login": true,
 		"https://shop.example/" + strings.Repeat("p", 600): true, "https://shop.example/" + strings.Repeat("p", 700): false,
 		"https://shop.example.else.example/": false, "http://shop.example/": false, "https://shop.example@else.example/": false,
 	} {
-		b := s.browser()
-		started := s.initiate(b, http.MethodGet, "/login/initiate/"+string(s.connection),
+		b := env.browser()
+		started := env.initiate(b, http.MethodGet, "/login/initiate/"+string(env.connection),
 			url.Values{"target_link_uri": {target}})
-		if end := s.signInAndFollow(b, started, appUserEmail); allowed && end.header.Get("Location") != target ||
+		if end := env.signInAndFollow(b, started, appUserEmail); allowed && end.header.Get("Location") != target ||
 			!allowed && end.status != http.StatusOK {
 			t.Errorf("%.60s: %d to %.60q", target, end.status, end.header.Get("Location"))
 		}
@@ -363,38 +363,38 @@ func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 // nothing about the user.
 func TestRegion_switchesThroughApplication(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	b := s.browser()
+	env := newAppEnv(t, false)
+	b := env.browser()
 	choose := func(returnTo string) string {
-		location, _ := s.startSignIn(b, url.Values{"region": {"eu"}, "email": {"rosa@eu.example"}, "return_to": {returnTo}})
+		location, _ := env.startSignIn(b, url.Values{"region": {"eu"}, "email": {"rosa@eu.example"}, "return_to": {returnTo}})
 		return location
 	}
-	returnTo := s.startPendingRequest(b, "login_hint", "rosa@eu.example")
+	returnTo := env.startPendingRequest(b, "login_hint", "rosa@eu.example")
 	if location := choose(returnTo); !strings.HasPrefix(location, "https://eu.example.com/login?") {
 		t.Errorf("without an initiate_login_uri: %s", location)
 	}
-	s.setInitiateURI(shopLogin, false)
+	env.setInitiateURI(shopLogin, false)
 	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} {
 		// the second is the return URL after a refused sign-in
 		if location := choose(candidate); location != shopLoginEU {
 			t.Errorf("%.30s: %s", candidate, location)
 		}
 	}
-	s.wantPageContaining(s.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
+	env.wantPageContaining(env.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
 }
 
 // Users of an organization that has moved get a link to the application that names their new region.
 func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
 	t.Parallel()
-	s := newAppEnv(t, false)
-	s.setInitiateURI(shopLogin, false)
-	s.moveToOtherRegion()
-	b := s.browser()
+	env := newAppEnv(t, false)
+	env.setInitiateURI(shopLogin, false)
+	env.moveToOtherRegion()
+	b := env.browser()
 	for _, page := range []reply{
-		s.requestAuthorization(b, "organization", "acme.example"),
-		s.submitSignInForm(b, s.startPendingRequest(b, "login_hint", appUserEmail)),
+		env.requestAuthorization(b, "organization", "acme.example"),
+		env.submitSignInForm(b, env.startPendingRequest(b, "login_hint", appUserEmail)),
 	} {
-		if link := s.findLink(page, "Go to sign-in"); link != shopLoginEU {
+		if link := env.findLink(page, "Go to sign-in"); link != shopLoginEU {
 			t.Errorf("the link is %s", link)
 		}
 	}

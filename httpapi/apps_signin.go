@@ -35,70 +35,70 @@ const (
 
 // authorizeApp handles GET /oidc/authorize. It redirects to the application with the authorization response, or to the
 // sign-in page if the user must sign in first.
-func (a *server) authorizeApp(c *gin.Context) error {
+func (ser *server) authorizeApp(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return a.handleAppError(c, &authserver.Error{
+		return ser.handleAppError(c, &authserver.Error{
 			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
 		})
 	}
 	if pending := values.Get(fieldResume); pending != "" {
-		return a.resumeAuthorization(c, pending, values.Has(fieldAbandon))
+		return ser.resumeAuthorization(c, pending, values.Has(fieldAbandon))
 	}
-	next, err := a.Apps.Authorize(c.Request.Context(), a.sessionToken(c.Request), values)
-	return a.continueAuthorization(c, next, err)
+	next, err := ser.Apps.Authorize(c.Request.Context(), ser.sessionToken(c.Request), values)
+	return ser.continueAuthorization(c, next, err)
 }
 
 // resumeAuthorization resumes or abandons a pending authorization request.
-func (a *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
-	pending = a.pendingRequest(c, pending)
+func (ser *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
+	pending = ser.pendingRequest(c, pending)
 	if abandon {
-		return a.handleAppError(c, a.Apps.Abandon(c.Request.Context(), pending))
+		return ser.handleAppError(c, ser.Apps.Abandon(c.Request.Context(), pending))
 	}
-	next, err := a.Apps.Resume(c.Request.Context(), a.sessionToken(c.Request), pending)
-	return a.continueAuthorization(c, next, err)
+	next, err := ser.Apps.Resume(c.Request.Context(), ser.sessionToken(c.Request), pending)
+	return ser.continueAuthorization(c, next, err)
 }
 
 // continueAuthorization takes the next step of an authorization request. It redirects to the application, shows the
 // account chooser, or starts a sign-in that returns to the request.
-func (a *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
+func (ser *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
 	switch {
 	case err != nil:
-		return a.handleAppError(c, err)
+		return ser.handleAppError(c, err)
 	case next.Location != "":
 		return redirectExternal(c, next.Location)
 	case next.AccountChoice != nil:
-		return a.renderAccountChooser(c, next)
+		return ser.renderAccountChooser(c, next)
 	}
-	return redirect(c, a.signInURL(next.Target, a.resumeURL(c, next.Request)))
+	return redirect(c, ser.signInURL(next.Target, ser.resumeURL(c, next.Request)))
 }
 
 // resumeURL returns the URL that resumes a sealed authorization request. While v0.2 nodes may still be running, it
 // stores the request in a cookie.
-func (a *server) resumeURL(c *gin.Context, request string) string {
-	if !a.Apps.IsUpgrading(c.Request.Context()) {
+func (ser *server) resumeURL(c *gin.Context, request string) string {
+	if !ser.Apps.IsUpgrading(c.Request.Context()) {
 		return resumePath + request
 	}
 	name := seal.RandomText(9)
-	a.setCookie(c, a.cookieName(requestCookie+name), request, apps.RequestLifetime)
+	ser.setCookie(c, ser.cookieName(requestCookie+name), request, apps.RequestLifetime)
 	return resumePath + name
 }
 
 // pendingRequest returns the sealed authorization request for the value of the resume parameter. The value is either
 // the request itself or, in the v0.2 format, the name of the cookie that holds it.
-func (a *server) pendingRequest(c *gin.Context, text string) string {
+func (ser *server) pendingRequest(c *gin.Context, text string) string {
 	if len(text) > maxRequestName {
 		return text
 	}
-	return cookieValue(c.Request, a.cookieName(requestCookie+text))
+	return cookieValue(c.Request, ser.cookieName(requestCookie+text))
 }
 
 // redirectPostToGet returns a handler that redirects a possibly cross-site POST to an equivalent GET of path (OpenID
 // Connect Core §3.1.2.1, RP-Initiated Logout §2). Browsers do not send the session cookie with a cross-site POST.
-func (a *server) redirectPostToGet(path string) handler {
+func (ser *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
-			return a.handleAppError(c, &authserver.Error{
+			return ser.handleAppError(c, &authserver.Error{
 				Code: authserver.CodeInvalidRequest, Detail: "the form data is malformed or too large",
 			})
 		}
@@ -118,11 +118,11 @@ func redirectExternal(c *gin.Context, location string) error {
 
 // handleAppError redirects an error to the application if the redirect URI is known to belong to it. Otherwise it shows
 // the error to the user (RFC 6749 §4.1.2.1).
-func (a *server) handleAppError(c *gin.Context, err error) error {
+func (ser *server) handleAppError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
 		if directory.KindOf(err) == directory.KindUnavailable {
-			return a.renderUnavailable(c, true)
+			return ser.renderUnavailable(c, true)
 		}
 		return err
 	}
@@ -130,8 +130,8 @@ func (a *server) handleAppError(c *gin.Context, err error) error {
 	if authErr.Redirect != "" {
 		return redirectExternal(c, authErr.Redirect)
 	}
-	return a.render(c, http.StatusBadRequest, ui.Message{
-		Frame:     a.frame("Cannot continue"),
+	return ser.render(c, http.StatusBadRequest, ui.Message{
+		Frame:     ser.frame("Cannot continue"),
 		Tone:      ui.ToneTrouble,
 		Heading:   "The application sent an invalid request",
 		Text:      ui.ToSentence(authErr.Detail),
@@ -144,75 +144,75 @@ func (a *server) handleAppError(c *gin.Context, err error) error {
 
 // getAppLogout handles GET /oidc/logout. It ends the session if the request includes an ID token of that session, and
 // otherwise asks the user to confirm.
-func (a *server) getAppLogout(c *gin.Context) error {
+func (ser *server) getAppLogout(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return a.handleAppError(c, &authserver.Error{
+		return ser.handleAppError(c, &authserver.Error{
 			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
 		})
 	}
-	logout, err := a.Apps.Logout(c.Request.Context(), a.sessionToken(c.Request), values)
+	logout, err := ser.Apps.Logout(c.Request.Context(), ser.sessionToken(c.Request), values)
 	if err != nil {
-		return a.handleAppError(c, err)
+		return ser.handleAppError(c, err)
 	}
 	if !logout.NeedsConfirmation {
-		return a.signOut(c, logout)
+		return ser.signOut(c, logout)
 	}
 	if !logout.OtherSession {
-		_, _ = a.currentUser(c) // selects the brand of the page
+		_, _ = ser.currentUser(c) // selects the brand of the page
 	}
 	page := ui.LeaveApplication{
-		Frame:       a.frame("Sign out"),
+		Frame:       ser.frame("Sign out"),
 		Name:        logout.DisplayName,
 		Application: logout.Application,
 		Elsewhere:   logout.OtherSession,
 		Action:      apps.PathLogout,
 		Hidden:      []ui.Field{{Name: fieldConfirm, Value: "yes"}},
 	}
-	app, err := a.findApplication(c, func(place *apps.Link) bool {
+	app, err := ser.findApplication(c, func(place *apps.Link) bool {
 		return string(place.Application) == logout.Parameters.Get("client_id")
 	})
 	if err != nil {
-		return a.renderUnavailable(c, true)
+		return ser.renderUnavailable(c, true)
 	}
 	page.Back = app.URL
 	for _, name := range slices.Sorted(maps.Keys(logout.Parameters)) {
 		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: logout.Parameters.Get(name)})
 	}
-	return a.render(c, http.StatusOK, page)
+	return ser.render(c, http.StatusOK, page)
 }
 
 // postAppLogout handles POST /oidc/logout. The form is either the user's confirmation or a logout request from an
 // application.
-func (a *server) postAppLogout(c *gin.Context) error {
+func (ser *server) postAppLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil || !c.Request.PostForm.Has(fieldConfirm) {
-		return a.redirectPostToGet(apps.PathLogout)(c)
+		return ser.redirectPostToGet(apps.PathLogout)(c)
 	}
-	if !a.isSameOrigin(c.Request) {
-		return a.rejectCrossOriginForm(c)
+	if !ser.isSameOrigin(c.Request) {
+		return ser.rejectCrossOriginForm(c)
 	}
-	logout, err := a.Apps.ConfirmLogout(c.Request.Context(), a.sessionToken(c.Request), c.Request.PostForm)
+	logout, err := ser.Apps.ConfirmLogout(c.Request.Context(), ser.sessionToken(c.Request), c.Request.PostForm)
 	switch {
 	case err != nil:
-		return a.handleAppError(c, err)
+		return ser.handleAppError(c, err)
 	case !logout.OtherSession:
-		return a.signOut(c, logout)
+		return ser.signOut(c, logout)
 	case logout.Location != "":
 		return redirectExternal(c, logout.Location)
 	}
 	// The usual page would claim that this browser is signed out, but it may still have another user's session.
-	return a.render(c, http.StatusOK, ui.Message{
-		Frame: a.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
+	return ser.render(c, http.StatusOK, ui.Message{
+		Frame: ser.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
 		Text: "Anyone who is signed in on this browser remains signed in.", Action: "Your applications", Link: "/",
 	})
 }
 
 // postLogoutURL returns the application URL to redirect to when the browser returns from the identity provider's
 // logout, or "" if there is none.
-func (a *server) postLogoutURL(c *gin.Context) string {
-	value := cookieValue(c.Request, a.cookieName(postLogoutCookie))
-	if value == "" || a.Apps == nil {
+func (ser *server) postLogoutURL(c *gin.Context) string {
+	value := cookieValue(c.Request, ser.cookieName(postLogoutCookie))
+	if value == "" || ser.Apps == nil {
 		return ""
 	}
-	return a.Apps.ResumeLogout(c.Request.Context(), value)
+	return ser.Apps.ResumeLogout(c.Request.Context(), value)
 }

@@ -21,17 +21,17 @@ import (
 )
 
 // newStandardClient sets up an application that uses the unmodified go-oidc and oauth2 libraries.
-func (s *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
-	s.testEnv.t.Helper()
-	ctx := oidc.ClientContext(s.testEnv.t.Context(), s.server.Client())
-	provider, err := oidc.NewProvider(ctx, s.server.URL+"/oidc")
+func (env *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oidc.Provider, *oauth2.Config) {
+	env.testEnv.t.Helper()
+	ctx := oidc.ClientContext(env.testEnv.t.Context(), env.server.Client())
+	provider, err := oidc.NewProvider(ctx, env.server.URL+"/oidc")
 	if err != nil {
-		s.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
 	endpoint := provider.Endpoint()
 	endpoint.AuthStyle = style
 	return ctx, provider, &oauth2.Config{
-		ClientID: string(s.app), ClientSecret: shopSecret, RedirectURL: shopCallback, Endpoint: endpoint,
+		ClientID: string(env.app), ClientSecret: shopSecret, RedirectURL: shopCallback, Endpoint: endpoint,
 		Scopes: []string{oidc.ScopeOpenID, "profile", "email"},
 	}
 }
@@ -42,23 +42,23 @@ func (s *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *oi
 func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
-			s := newAppEnv(t, false)
-			ctx, provider, config := s.newStandardClient(style)
-			b, verifier := s.browser(), oauth2.GenerateVerifier()
-			page := s.get(b, config.AuthCodeURL("the state", oauth2.S256ChallengeOption(verifier), oidc.Nonce("the nonce")))
+			env := newAppEnv(t, false)
+			ctx, provider, config := env.newStandardClient(style)
+			b, verifier := env.browser(), oauth2.GenerateVerifier()
+			page := env.get(b, config.AuthCodeURL("the state", oauth2.S256ChallengeOption(verifier), oidc.Nonce("the nonce")))
 			loginURL, err := url.Parse(page.header.Get("Location"))
 			if err != nil || page.status != http.StatusSeeOther || loginURL.Path != "/login" {
 				t.Fatalf("%d to %v", page.status, loginURL)
 			}
-			s.activeNode.Store(1)
-			back := s.get(b, s.signInUntilCallback(b, appUserEmail, loginURL.Query().Get("return_to")))
-			s.activeNode.Store(0)
-			back = s.get(b, back.header.Get("Location"))
+			env.activeNode.Store(1)
+			back := env.get(b, env.signInUntilCallback(b, appUserEmail, loginURL.Query().Get("return_to")))
+			env.activeNode.Store(0)
+			back = env.get(b, back.header.Get("Location"))
 			if location := back.header.Get("Location"); location != loginURL.Query().Get("return_to") {
 				t.Fatalf("redirected to %q after sign-in", location)
 			}
-			params := s.appCallbackParams(s.get(b, back.header.Get("Location")))
-			s.activeNode.Store(1)
+			params := env.appCallbackParams(env.get(b, back.header.Get("Location")))
+			env.activeNode.Store(1)
 			token, err := config.Exchange(ctx, params.Get("code"), oauth2.VerifierOption(verifier))
 			if err != nil {
 				t.Fatal(err)
@@ -67,8 +67,8 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 				t.Errorf("access token lifetime %s, refresh token %q", left, token.RefreshToken)
 			}
 			raw, _ := token.Extra("id_token").(string)
-			id, err := provider.Verifier(&oidc.Config{ClientID: string(s.app)}).Verify(ctx, raw)
-			if err != nil || id.Nonce != "the nonce" || id.Subject != string(s.appUserID) {
+			id, err := provider.Verifier(&oidc.Config{ClientID: string(env.app)}).Verify(ctx, raw)
+			if err != nil || id.Nonce != "the nonce" || id.Subject != string(env.appUserID) {
 				t.Fatalf("%+v, %v", id, err)
 			}
 			if err := id.VerifyAccessToken(token.AccessToken); err != nil {
@@ -87,13 +87,13 @@ func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 
 // Every endpoint in the discovery document exists, and scripts on other sites may read the document.
 func TestApps_advertisedEndpointsExist(t *testing.T) {
-	s := newAppEnv(t, false)
-	a := s.doFromBackend(http.MethodGet, apps.PathMetadata, nil)
+	env := newAppEnv(t, false)
+	a := env.doFromBackend(http.MethodGet, apps.PathMetadata, nil)
 	var doc map[string]any
 	if err := json.Unmarshal([]byte(a.body), &doc); err != nil || a.status != http.StatusOK {
 		t.Fatalf("%d %s", a.status, a.body)
 	}
-	if doc["issuer"] != s.server.URL+"/oidc" || a.header.Get("Access-Control-Allow-Origin") != "*" ||
+	if doc["issuer"] != env.server.URL+"/oidc" || a.header.Get("Access-Control-Allow-Origin") != "*" ||
 		!strings.HasPrefix(a.header.Get("Cache-Control"), "public") {
 		t.Errorf("%v %v", doc["issuer"], a.header)
 	}
@@ -102,13 +102,13 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 	} {
 		address, _ := doc[field].(string)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			if a := s.doFromBackend(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
+			if a := env.doFromBackend(method, address, url.Values{}); a.status == http.StatusNotFound || a.status >= 500 {
 				t.Errorf("%s %s: %d", method, address, a.status)
 			}
 		}
 	}
 	for _, path := range []string{apps.PathToken, apps.PathUserinfo} {
-		a := s.doFromBackend(http.MethodOptions, path, nil, "Origin", "https://spa.example",
+		a := env.doFromBackend(http.MethodOptions, path, nil, "Origin", "https://spa.example",
 			"Access-Control-Request-Method", "POST")
 		if a.status != http.StatusNoContent || a.header.Get("Access-Control-Allow-Headers") == "" ||
 			a.header.Get("Access-Control-Allow-Credentials") != "" {
@@ -116,7 +116,7 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 		}
 	}
 	// The authorization server for identity providers is a separate issuer.
-	if other := s.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server",
+	if other := env.doFromBackend(http.MethodGet, "/.well-known/oauth-authorization-server",
 		nil); strings.Contains(other.body, "/oidc") {
 		t.Errorf("the OAuth server metadata refers to the OIDC issuer: %s", other.body)
 	}
@@ -124,17 +124,17 @@ func TestApps_advertisedEndpointsExist(t *testing.T) {
 
 // An authorization code can be redeemed only once, even by concurrent requests to different nodes.
 func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
-	s := newAppEnv(t, false)
-	code := s.obtainCode(s.newSignedInBrowser(appUserEmail))
+	env := newAppEnv(t, false)
+	code := env.obtainCode(env.newSignedInBrowser(appUserEmail))
 	statuses := make([]int, 20)
 	var wg sync.WaitGroup
 	for i := range statuses {
 		wg.Go(func() {
-			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, s.server.URL+apps.PathToken,
+			request, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, env.server.URL+apps.PathToken,
 				strings.NewReader(tokenRequestForm(code).Encode()))
 			request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 			recorder := httptest.NewRecorder()
-			s.nodes[i%2].ServeHTTP(recorder, request)
+			env.nodes[i%2].ServeHTTP(recorder, request)
 			statuses[i] = recorder.Code
 		})
 	}
@@ -147,39 +147,39 @@ func TestApps_codeIsRedeemedOnceAcrossNodes(t *testing.T) {
 
 // The token endpoint returns the JSON errors of RFC 6749 §5.2, and forbids caching them.
 func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
-	s.registerApp("other", shopSecret, "", shopCallback)
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
+	env.registerApp("other", shopSecret, "", shopCallback)
 	for name, test := range map[string]struct {
 		form   url.Values
 		status int
 		code   authserver.Code
 	}{
-		"replay": {tokenRequestForm(s.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
+		"replay": {tokenRequestForm(env.redeemedCode(b)), http.StatusBadRequest, authserver.CodeInvalidGrant},
 		"no verifier": {
-			tokenRequestForm(s.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant,
+			tokenRequestForm(env.obtainCode(b), "code_verifier", ""), http.StatusBadRequest, authserver.CodeInvalidGrant,
 		},
 		"wrong verifier": {
-			tokenRequestForm(s.obtainCode(b), "code_verifier", shopChallenge),
+			tokenRequestForm(env.obtainCode(b), "code_verifier", shopChallenge),
 			http.StatusBadRequest,
 			authserver.CodeInvalidGrant,
 		},
 		"other client": {
-			tokenRequestForm(s.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant,
+			tokenRequestForm(env.obtainCode(b), "client_id", "other"), http.StatusBadRequest, authserver.CodeInvalidGrant,
 		},
 		"other redirect": {
-			tokenRequestForm(s.obtainCode(b), "redirect_uri", "https://evil.example/"),
+			tokenRequestForm(env.obtainCode(b), "redirect_uri", "https://evil.example/"),
 			http.StatusBadRequest,
 			authserver.CodeInvalidGrant,
 		},
 		"wrong secret": {
-			tokenRequestForm(s.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
+			tokenRequestForm(env.obtainCode(b), "client_secret", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
 		"unknown client": {
-			tokenRequestForm(s.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
+			tokenRequestForm(env.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
 		"unknown grant": {
-			tokenRequestForm(s.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant,
+			tokenRequestForm(env.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant,
 		},
 		"empty form": {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
 		"huge": {
@@ -188,7 +188,7 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 		"unknown code": {tokenRequestForm("x"), http.StatusBadRequest, authserver.CodeInvalidGrant},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := s.doFromBackend(http.MethodPost, apps.PathToken, test.form)
+			a := env.doFromBackend(http.MethodPost, apps.PathToken, test.form)
 			var oauthErr struct{ Error, ErrorDescription string }
 			if err := json.Unmarshal([]byte(a.body), &oauthErr); err != nil || a.status != test.status ||
 				oauthErr.Error != string(test.code) {
@@ -202,38 +202,38 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 			}
 		})
 	}
-	if a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type",
+	if a := env.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm("x"), "Content-Type",
 		"application/json"); a.status != http.StatusBadRequest {
 		t.Errorf("JSON: %d", a.status)
 	}
-	if a := s.doFromBackend(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(s.obtainCode(b)).Encode(),
+	if a := env.doFromBackend(http.MethodGet, apps.PathToken+"?"+tokenRequestForm(env.obtainCode(b)).Encode(),
 		nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: %d", a.status)
 	}
-	s.ledger.SetUnavailable(true)
-	if a := s.doFromBackend(http.MethodPost, apps.PathToken,
+	env.ledger.SetUnavailable(true)
+	if a := env.doFromBackend(http.MethodPost, apps.PathToken,
 		tokenRequestForm("x")); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d %v", a.status, a.header)
 	}
 }
 
 // redeemedCode returns an authorization code that has already been redeemed.
-func (s *appEnv) redeemedCode(b *oidctest.Browser) string {
-	code := s.obtainCode(b)
-	s.redeemCode(code)
+func (env *appEnv) redeemedCode(b *oidctest.Browser) string {
+	code := env.obtainCode(b)
+	env.redeemCode(code)
 	return code
 }
 
 // redeemCode exchanges an authorization code for an access token and an ID token.
-func (s *appEnv) redeemCode(code string) (access, id string) {
-	s.testEnv.t.Helper()
-	a := s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+func (env *appEnv) redeemCode(code string) (access, id string) {
+	env.testEnv.t.Helper()
+	a := env.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
 	var tokens struct {
 		Access string `json:"access_token"`
 		ID     string `json:"id_token"`
 	}
 	if err := json.Unmarshal([]byte(a.body), &tokens); err != nil || a.status != http.StatusOK {
-		s.testEnv.t.Fatalf("%d %s", a.status, a.body)
+		env.testEnv.t.Fatalf("%d %s", a.status, a.body)
 	}
 	return tokens.Access, tokens.ID
 }
@@ -241,28 +241,28 @@ func (s *appEnv) redeemCode(code string) (access, id string) {
 // An access token becomes invalid as soon as its user is deactivated. A node that is cut off from the cluster returns
 // 503, never 401.
 func TestApps_deactivationRevokesAccessToken(t *testing.T) {
-	s := newAppEnv(t, false)
-	access, _ := s.redeemCode(s.obtainCode(s.newSignedInBrowser(appUserEmail)))
+	env := newAppEnv(t, false)
+	access, _ := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
 	getUserinfo := func(header ...string) reply {
-		return s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, header...)
+		return env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, header...)
 	}
 	bearer := []string{"Authorization", "Bearer " + access}
-	if a := getUserinfo(bearer...); a.status != http.StatusOK || !strings.Contains(a.body, `"sub":"`+string(s.appUserID)+`"`) {
+	if a := getUserinfo(bearer...); a.status != http.StatusOK || !strings.Contains(a.body, `"sub":"`+string(env.appUserID)+`"`) {
 		t.Errorf("%d %s", a.status, a.body)
 	}
-	s.ledger.SetUnavailable(true)
+	env.ledger.SetUnavailable(true)
 	if a := getUserinfo(bearer...); a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 		t.Errorf("cut off: %d", a.status)
 	}
-	s.ledger.SetUnavailable(false)
-	s.deactivateAppUser()
-	for s.activeNode.Store(0); s.activeNode.Load() < 2; s.activeNode.Add(1) {
+	env.ledger.SetUnavailable(false)
+	env.deactivateAppUser()
+	for env.activeNode.Store(0); env.activeNode.Load() < 2; env.activeNode.Add(1) {
 		if a := getUserinfo(bearer...); a.status != http.StatusUnauthorized ||
 			!strings.Contains(a.header.Get("WWW-Authenticate"), `error="invalid_token"`) {
-			t.Errorf("node %d: %d %v", s.activeNode.Load(), a.status, a.header)
+			t.Errorf("node %d: %d %v", env.activeNode.Load(), a.status, a.header)
 		}
 	}
-	s.activeNode.Store(0)
+	env.activeNode.Store(0)
 	if a := getUserinfo(); a.status != http.StatusUnauthorized ||
 		a.header.Get("WWW-Authenticate") != `Bearer realm="domicile"` {
 		t.Errorf("without a token: %d %v", a.status, a.header)
@@ -272,19 +272,19 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 // Until the application and its redirect URI have been validated, errors are shown to the user on a page with fixed
 // text. Later errors are sent to the application.
 func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
 	for name, path := range map[string]string{
-		"no application":             s.authorizePath("client_id", "nobody"),
-		"no redirect":                s.authorizePath("redirect_uri", ""),
-		"foreign redirect":           s.authorizePath("redirect_uri", "https://evil.example/<script>"),
-		"duplicate parameter":        s.authorizePath() + "&state=2",
-		"malformed query":            s.authorizePath() + "&%zz=1",
+		"no application":             env.authorizePath("client_id", "nobody"),
+		"no redirect":                env.authorizePath("redirect_uri", ""),
+		"foreign redirect":           env.authorizePath("redirect_uri", "https://evil.example/<script>"),
+		"duplicate parameter":        env.authorizePath() + "&state=2",
+		"malformed query":            env.authorizePath() + "&%zz=1",
 		"no pending request":         apps.PathAuthorize + "?resume=abcdefghijkl",
 		"malformed resume parameter": apps.PathAuthorize + "?resume=" + url.QueryEscape(`"; Path=/ <script>`),
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := s.get(b, path)
+			a := env.get(b, path)
 			if a.status != http.StatusBadRequest || a.header.Get("Location") != "" ||
 				!strings.Contains(a.body, "sent an invalid request") {
 				t.Errorf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
@@ -295,16 +295,16 @@ func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 			}
 		})
 	}
-	if params := s.appCallbackParams(s.get(b,
-		s.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
+	if params := env.appCallbackParams(env.get(b,
+		env.authorizePath("code_challenge", ""))); params.Get("error") != "invalid_request" || params.Get("code") != "" {
 		t.Errorf("without PKCE: %v", params)
 	}
-	if params := s.appCallbackParams(s.get(s.browser(),
-		s.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
+	if params := env.appCallbackParams(env.get(env.browser(),
+		env.authorizePath("prompt", "none"))); params.Get("error") != "login_required" {
 		t.Errorf("prompt=none without a session: %v", params)
 	}
-	s.ledger.SetUnavailable(true)
-	if a := s.get(b, s.authorizePath()); a.status != http.StatusServiceUnavailable || a.header.Get("Refresh") == "" {
+	env.ledger.SetUnavailable(true)
+	if a := env.get(b, env.authorizePath()); a.status != http.StatusServiceUnavailable || a.header.Get("Refresh") == "" {
 		t.Errorf("cut off: %d", a.status)
 	}
 }
@@ -312,19 +312,19 @@ func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 // A form posted from another site arrives without the session cookie, so the browser is redirected to repeat the
 // request with GET.
 func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
-	s := newAppEnv(t, false)
-	_, query, _ := strings.Cut(s.authorizePath(), "?")
+	env := newAppEnv(t, false)
+	_, query, _ := strings.Cut(env.authorizePath(), "?")
 	form, _ := url.ParseQuery(query)
-	a := s.do(s.browser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
+	a := env.do(env.browser(), http.MethodPost, apps.PathAuthorize, form, "Sec-Fetch-Site", "cross-site", "Origin",
 		"https://shop.example")
-	if a.status != http.StatusSeeOther || a.header.Get("Location") != s.authorizePath() {
+	if a.status != http.StatusSeeOther || a.header.Get("Location") != env.authorizePath() {
 		t.Fatalf("%d to %s", a.status, a.header.Get("Location"))
 	}
-	if s.obtainCode(s.newSignedInBrowser(appUserEmail)) == "" {
+	if env.obtainCode(env.newSignedInBrowser(appUserEmail)) == "" {
 		t.Error("no code")
 	}
 	form.Set("state", strings.Repeat("s", 20_000))
-	if a := s.do(s.browser(), http.MethodPost, apps.PathAuthorize, form); a.status != http.StatusBadRequest {
+	if a := env.do(env.browser(), http.MethodPost, apps.PathAuthorize, form); a.status != http.StatusBadRequest {
 		t.Errorf("too large: %d", a.status)
 	}
 }
@@ -332,71 +332,71 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 // With an ID token for the current session, the user is signed out and redirected right away. Otherwise the user must
 // confirm the logout, and only our own page may post the confirmation.
 func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
-	s := newAppEnv(t, false)
+	env := newAppEnv(t, false)
 	logoutURL := func(pairs ...string) string {
 		return apps.PathLogout + "?" + withOverrides(url.Values{
 			"post_logout_redirect_uri": {shopLogoutURI}, "state": {"a&b"},
 		}, pairs...).Encode()
 	}
 	isSignedIn := func(b *oidctest.Browser) bool {
-		status, _ := s.session(b)
+		status, _ := env.session(b)
 		return status == http.StatusOK
 	}
 
-	b := s.newSignedInBrowser(appUserEmail)
-	_, hint := s.redeemCode(s.obtainCode(b))
-	s.wantIdPLogoutRedirect(b, s.get(b, logoutURL("id_token_hint", hint)))
+	b := env.newSignedInBrowser(appUserEmail)
+	_, hint := env.redeemCode(env.obtainCode(b))
+	env.wantIdPLogoutRedirect(b, env.get(b, logoutURL("id_token_hint", hint)))
 
-	b = s.newSignedInBrowser(appUserEmail)
+	b = env.newSignedInBrowser(appUserEmail)
 	for _, values := range [][]string{{"client_id", "shop"}, {"id_token_hint", hint}} {
-		a := s.get(b, logoutURL(values...))
+		a := env.get(b, logoutURL(values...))
 		if a.status != http.StatusOK || !strings.Contains(a.body, "Sign out?") ||
 			!strings.Contains(a.body, "The &lt;shop&gt;") || !isSignedIn(b) {
 			t.Errorf("%v: %d\n%s", values, a.status, a.body)
 		}
 	}
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
-	a := s.do(b, http.MethodPost, apps.PathLogout, form, "Sec-Fetch-Site", "cross-site")
+	a := env.do(b, http.MethodPost, apps.PathLogout, form, "Sec-Fetch-Site", "cross-site")
 	if a.status != http.StatusForbidden || !isSignedIn(b) {
 		t.Errorf("cross-site confirmation: status %d", a.status)
 	}
-	a = s.do(b, http.MethodPost, apps.PathLogout, url.Values{"client_id": {"shop"}}, "Sec-Fetch-Site", "cross-site")
+	a = env.do(b, http.MethodPost, apps.PathLogout, url.Values{"client_id": {"shop"}}, "Sec-Fetch-Site", "cross-site")
 	if a.status != http.StatusSeeOther || !strings.HasPrefix(a.header.Get("Location"), apps.PathLogout+"?") || !isSignedIn(b) {
 		t.Errorf("logout form posted by the application: %d to %s", a.status, a.header.Get("Location"))
 	}
 	form.Set("post_logout_redirect_uri", "https://evil.example/")
-	if a = s.do(b, http.MethodPost, apps.PathLogout, form); a.status != http.StatusBadRequest || !isSignedIn(b) {
+	if a = env.do(b, http.MethodPost, apps.PathLogout, form); a.status != http.StatusBadRequest || !isSignedIn(b) {
 		t.Errorf("unregistered redirect URI: status %d", a.status)
 	}
 	form.Set("post_logout_redirect_uri", shopLogoutURI)
-	s.wantIdPLogoutRedirect(b, s.do(b, http.MethodPost, apps.PathLogout, form))
-	if a = s.get(b, apps.PathLogout); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
+	env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form))
+	if a = env.get(b, apps.PathLogout); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
 		t.Errorf("logout without a session: %d to %s", a.status, a.header.Get("Location"))
 	}
 }
 
 // An application that caches the key set for the maximum allowed time never receives a signature that it cannot verify.
 func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
-	s := newAppEnv(t, false)
-	ctx, provider, _ := s.newStandardClient(oauth2.AuthStyleInParams)
+	env := newAppEnv(t, false)
+	ctx, provider, _ := env.newStandardClient(oauth2.AuthStyleInParams)
 	check := func(verifier *oidc.IDTokenVerifier) string {
 		t.Helper()
-		_, raw := s.redeemCode(s.obtainCode(s.newSignedInBrowser(appUserEmail)))
+		_, raw := env.redeemCode(env.obtainCode(env.newSignedInBrowser(appUserEmail)))
 		if _, err := verifier.Verify(ctx, raw); err != nil {
 			t.Error(err)
 		}
 		header, _, _ := strings.Cut(raw, ".")
 		return header
 	}
-	config := &oidc.Config{ClientID: string(s.app), Now: s.ledger.Now}
+	config := &oidc.Config{ClientID: string(env.app), Now: env.ledger.Now}
 	old := check(provider.Verifier(config))
-	s.ledger.Advance(30 * 24 * time.Hour)
-	s.addSigningKey()
+	env.ledger.Advance(30 * 24 * time.Hour)
+	env.addSigningKey()
 	if check(provider.Verifier(config)) != old {
 		t.Error("the new key was used for signing immediately")
 	}
 	fetched := provider.Verifier(config) // its key set contains both keys
-	s.ledger.Advance(time.Hour + time.Minute)
+	env.ledger.Advance(time.Hour + time.Minute)
 	if check(fetched) == old {
 		t.Error("the old key is still used for signing")
 	}
@@ -404,21 +404,21 @@ func TestApps_publishesNewKeyBeforeUsingIt(t *testing.T) {
 
 // The logs contain no authorization code, token, secret or email address.
 func TestAttack57_applicationFlowsLogNoSensitiveData(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
-	code := s.appCallbackParams(s.clickLink(b, s.requestAuthorization(b, "login_hint", "canary@acme.example"),
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
+	code := env.appCallbackParams(env.clickLink(b, env.requestAuthorization(b, "login_hint", "canary@acme.example"),
 		"Continue as "+appUserEmail)).Get("code")
-	access, id := s.redeemCode(code)
-	s.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
-	s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
-	s.get(b, apps.PathLogout+"?id_token_hint="+id)
-	s.get(b, apps.PathVerify)
+	access, id := env.redeemCode(code)
+	env.doFromBackend(http.MethodPost, apps.PathToken, tokenRequestForm(code))
+	env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+	env.get(b, apps.PathLogout+"?id_token_hint="+id)
+	env.get(b, apps.PathVerify)
 	for name, canary := range map[string]string{
 		"code": code, "access token": access, "ID token": id, "secret": shopSecret, "address": appUserEmail,
 		"hint":     "canary@acme.example",
 		"verifier": shopVerifier, "name": "Person <",
 	} {
-		if strings.Contains(s.logs.String(), canary) {
+		if strings.Contains(env.logs.String(), canary) {
 			t.Errorf("the %s is in the logs", name)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-func (x *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) {
-	o, _ := x.env.ledger.FSM.View().Organization(x.id)
+func (ten *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) {
+	o, _ := ten.env.ledger.FSM.View().Organization(ten.id)
 	for link := range o.LinksOf(user) {
 		subjects = append(subjects, link.Subject)
 	}
@@ -26,16 +26,16 @@ func (x *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) {
 
 // signInViaOrgLink starts a sign-in on the organization's own page, authenticates at its identity provider as login,
 // and returns the response to the callback.
-func (x *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
-	x.env.t.Helper()
-	idpURL, _ := x.env.startOrgSignIn(b, x.slug)
-	return x.env.get(b, x.env.authenticateAtIdP(b, idpURL.String(), login))
+func (ten *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
+	ten.env.t.Helper()
+	idpURL, _ := ten.env.startOrgSignIn(b, ten.slug)
+	return ten.env.get(b, ten.env.authenticateAtIdP(b, idpURL.String(), login))
 }
 
 // sessionUserID returns the ID of the user who is signed in to the browser.
-func (w *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
-	w.t.Helper()
-	_, who := w.session(b)
+func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
+	e.t.Helper()
+	_, who := e.session(b)
 	user, _ := who["user"].(map[string]any)
 	id, _ := user["id"].(string)
 	return directory.ResourceID(id)
@@ -46,7 +46,7 @@ func (w *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 // self-asserted name.
 func TestAttack30_accountPreHijacking(t *testing.T) {
 	const address = "victim@acme.example"
-	attackAsOutsider := func(t *testing.T, w *testEnv) {
+	attackAsOutsider := func(t *testing.T, e *testEnv) {
 		t.Helper()
 		for path, form := range map[string]url.Values{
 			"/login/local/mail":         {"email": {address}, "organization": {"acme"}},
@@ -54,38 +54,38 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 			"/login/start":              {"email": {address}},
 			"/login/setup/x/codes":      {},
 		} {
-			b := w.browser()
-			w.do(b, http.MethodPost, path, form)
-			w.do(b, http.MethodPost, "/login/local/code", url.Values{"code": {"00000000"}})
-			if status, _ := w.session(b); status != http.StatusUnauthorized {
+			b := e.browser()
+			e.do(b, http.MethodPost, path, form)
+			e.do(b, http.MethodPost, "/login/local/code", url.Values{"code": {"00000000"}})
+			if status, _ := e.session(b); status != http.StatusUnauthorized {
 				t.Errorf("%s: an outsider is signed in", path)
 			}
 		}
 	}
 	t.Run("by an outsider", func(t *testing.T) {
-		w := newTestEnv(t, false)
-		acme := w.addTenant("acme", "acme.example")
-		attackAsOutsider(t, w)
-		o, _ := w.ledger.FSM.View().Organization(acme.id)
+		e := newTestEnv(t, false)
+		acme := e.addTenant("acme", "acme.example")
+		attackAsOutsider(t, e)
+		o, _ := e.ledger.FSM.View().Organization(acme.id)
 		for user := range o.AllUsers() {
 			t.Errorf("user %s was created", user.UserName)
 		}
-		if emails := w.takeEmails(); len(emails) != 0 {
+		if emails := e.takeEmails(); len(emails) != 0 {
 			t.Errorf("unexpected emails: %v", emails)
 		}
 	})
 	t.Run("in another organization", func(t *testing.T) {
-		w := newTestEnv(t, false)
-		acme := w.addTenant("acme", "acme.example")
-		evil := w.addTenant("evil", "evil.example")
+		e := newTestEnv(t, false)
+		acme := e.addTenant("acme", "acme.example")
+		evil := e.addTenant("evil", "evil.example")
 		planted := evil.addUser(directory.SourceInvited, address, address)
 		victim := acme.addProvisionedUser("sub-victim", address)
-		b := w.browser()
-		if w.signIn(b, address); w.sessionUserID(b) != victim {
-			t.Errorf("signed in as %s", w.sessionUserID(b))
+		b := e.browser()
+		if e.signIn(b, address); e.sessionUserID(b) != victim {
+			t.Errorf("signed in as %s", e.sessionUserID(b))
 		}
 		evil.addIdPUser("sub-victim", address, nil)
-		evil.signInViaOrgLink(w.browser(), address)
+		evil.signInViaOrgLink(e.browser(), address)
 		if links := evil.linkedSubjects(planted); len(links) != 0 {
 			t.Errorf("evil's identity provider is not authoritative for the address, but was linked to it: %v", links)
 		}
@@ -94,38 +94,38 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 		}
 	})
 	t.Run("invited in advance", func(t *testing.T) {
-		w := newTestEnv(t, false)
-		acme := w.addTenant("acme", "acme.example")
+		e := newTestEnv(t, false)
+		acme := e.addTenant("acme", "acme.example")
 		id := acme.addUser(directory.SourceInvited, address, address)
-		attackAsOutsider(t, w)
-		for _, email := range w.takeEmails() {
+		attackAsOutsider(t, e)
+		for _, email := range e.takeEmails() {
 			if email.To != address {
 				t.Errorf("unexpected email to %s", email.To)
 			}
 		}
 		acme.addIdPUser("sub-mallory", address, map[string]any{"email_verified": false})
-		b := w.browser()
-		w.wantRefusal(b, w.signIn(b, address), oidc.ReasonNotProvisioned)
+		b := e.browser()
+		e.wantRefusal(b, e.signIn(b, address), oidc.ReasonNotProvisioned)
 		acme.provider.RemoveUser("sub-mallory")
 		acme.addIdPUser("sub-victim", address, nil)
-		b = w.browser()
-		if w.signIn(b, address); w.sessionUserID(b) != id {
-			t.Errorf("the victim is signed in as %q", w.sessionUserID(b))
+		b = e.browser()
+		if e.signIn(b, address); e.sessionUserID(b) != id {
+			t.Errorf("the victim is signed in as %q", e.sessionUserID(b))
 		}
-		o, _ := w.ledger.FSM.View().Organization(acme.id)
+		o, _ := e.ledger.FSM.View().Organization(acme.id)
 		if _, hasCredentials := o.Credentials(address); hasCredentials || state.Sessions.Count(o) != 1 {
 			t.Errorf("%d sessions, has local credentials: %v", state.Sessions.Count(o), hasCredentials)
 		}
 	})
 	t.Run("by a self-asserted name", func(t *testing.T) {
-		w := newTestEnv(t, false)
-		acme := w.addTenant("acme", "acme.example")
+		e := newTestEnv(t, false)
+		acme := e.addTenant("acme", "acme.example")
 		id := acme.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
 		acme.addIdPUser("sub-mallory", "mallory@acme.example", map[string]any{
 			"preferred_username": invitedEmail, "upn": invitedEmail,
 		})
-		b := w.browser()
-		w.wantRefusal(b, acme.signInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonNotProvisioned)
+		b := e.browser()
+		e.wantRefusal(b, acme.signInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonNotProvisioned)
 		if links := acme.linkedSubjects(id); len(links) != 0 {
 			t.Errorf("the invited user is linked to %v", links)
 		}
@@ -135,20 +135,20 @@ func TestAttack30_accountPreHijacking(t *testing.T) {
 // A user who was deactivated or deleted through SCIM cannot come back by signing in, even if just-in-time provisioning
 // is enabled.
 func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.settings.JustInTime = true
 	acme.putConnection(true)
 	linked := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	unlinked := acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	w.signIn(w.browser(), "alice@acme.example")
+	e.signIn(e.browser(), "alice@acme.example")
 	wantRefused := func(why string) {
 		t.Helper()
 		for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
-			b := w.browser()
-			w.wantRefusal(b, w.signIn(b, email), oidc.ReasonInactive)
+			b := e.browser()
+			e.wantRefusal(b, e.signIn(b, email), oidc.ReasonInactive)
 		}
-		if o, _ := w.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceJIT) != 0 {
+		if o, _ := e.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceJIT) != 0 {
 			t.Errorf("%s: a user was created just in time", why)
 		}
 	}
@@ -162,7 +162,7 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
 	wantRefused("deleted, with another subject")
 	acme.addIdPUser("sub-carol", "carol@acme.example", nil)
-	if done := w.signIn(w.browser(), "carol@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.browser(), "carol@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("sign-in of a new user: status %d", done.status)
 	}
 }
@@ -170,12 +170,12 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 const userSchema = "urn:ietf:params:scim:schemas:core:2.0:User"
 
 // provision creates a user through SCIM with the given JSON fields, and returns the user's ID.
-func (x *tenant) provision(token, jsonFields string) string {
-	x.env.t.Helper()
-	a := x.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
+func (ten *tenant) provision(token, jsonFields string) string {
+	ten.env.t.Helper()
+	a := ten.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
 	var created struct{ ID string }
 	if err := json.Unmarshal([]byte(a.body), &created); err != nil || a.status != http.StatusCreated || created.ID == "" {
-		x.env.t.Fatalf("%d %s", a.status, a.body)
+		ten.env.t.Fatalf("%d %s", a.status, a.body)
 	}
 	return created.ID
 }
@@ -183,9 +183,9 @@ func (x *tenant) provision(token, jsonFields string) string {
 // An externalId is an opaque string that belongs to the identity provider. It is never treated as a number or as one of
 // our IDs, and no ID gives access to another organization.
 func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	evil := w.addTenant("evil", "evil.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	evil := e.addTenant("evil", "evil.example")
 	token, evilToken := acme.enableSCIM(), evil.enableSCIM()
 	alice := acme.provision(token, `"userName":"alice","externalId":"7"`)
 	bob := acme.provision(token, `"userName":"bob","externalId":"`+alice+`"`)
@@ -199,19 +199,19 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 		"7": alice, alice: bob, bob: "", "07": "", "7.0": "", "7e0": "", " 7": "", "+7": "", "７": "", "1": "", foreignID: "",
 	} {
 		t.Run("subject "+subject, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			acme.addIdPUser(subject, "login@x.example", map[string]any{"email": nil, "preferred_username": "nobody"})
 			defer acme.provider.RemoveUser(subject)
-			b := w.browser()
+			b := e.browser()
 			a := acme.signInViaOrgLink(b, "login@x.example")
 			if want == "" {
-				w.wantRefusal(b, a, oidc.ReasonNotProvisioned)
-			} else if got := w.sessionUserID(b); string(got) != want {
+				e.wantRefusal(b, a, oidc.ReasonNotProvisioned)
+			} else if got := e.sessionUserID(b); string(got) != want {
 				t.Errorf("signed in as %q, want %q: %d", got, want, a.status)
 			}
 		})
 	}
-	w.t = t
+	e.t = t
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":false}]}`
 	put := `{"schemas":["` + userSchema + `"],"userName":"mine","active":false}`
 	before := evil.doSCIM(evilToken, http.MethodGet, "/Users/"+foreignID, "").body
@@ -248,17 +248,17 @@ func TestAttack34_idsAreOpaqueAndScopedToOrganization(t *testing.T) {
 // SCIM cannot read or change an invited user who has accepted the invitation. Assigning another user's email address to
 // a SCIM user does not take over that user's account.
 func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	evil := w.addTenant("evil", "evil.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	evil := e.addTenant("evil", "evil.example")
 	token := acme.enableSCIM()
 	guest := acme.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
-	w.ledger.MustApply(acme.id, &command.PutPasskey{
+	e.ledger.MustApply(acme.id, &command.PutPasskey{
 		Email: invitedEmail, Handle: "guest", Passkey: directory.Passkey{ID: "guest", PublicKey: "key"},
 	})
 	victim := evil.addProvisionedUser("sub-victim", "victim@evil.example")
 	storedGuest := func() directory.User {
-		o, _ := w.ledger.FSM.View().Organization(acme.id)
+		o, _ := e.ledger.FSM.View().Organization(acme.id)
 		user, _ := o.User(guest)
 		return *user
 	}
@@ -285,33 +285,33 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	}
 	mallory := acme.provision(token, `"userName":"mallory@acme.example"`)
 	for _, address := range []string{invitedEmail, "victim@evil.example", "root@acme.example", "root@evil.example"} {
-		w.t = t
+		e.t = t
 		if a := acme.doSCIM(token, http.MethodPatch, "/Users/"+mallory, emailPatch(address)); a.status >= 500 {
 			t.Errorf("%s: %d %s", address, a.status, a.body)
 		}
 		t.Run("email set to "+address, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			// The invited user can still sign in with an emailed code, which is sent only to them.
-			b := w.browser()
-			w.do(b, http.MethodPost, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
-			emails := w.takeEmails()
+			b := e.browser()
+			e.do(b, http.MethodPost, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
+			emails := e.takeEmails()
 			if len(emails) != 1 || emails[0].To != invitedEmail {
 				t.Fatalf("want one email to the invited user, got %v", emails)
 			}
 			code := emailCodePattern.FindStringSubmatch(emails[0].String())[1]
-			w.do(b, http.MethodPost, "/login/local/code", url.Values{"code": {code}})
-			if got := w.sessionUserID(b); got != guest {
+			e.do(b, http.MethodPost, "/login/local/code", url.Values{"code": {code}})
+			if got := e.sessionUserID(b); got != guest {
 				t.Errorf("the guest is signed in as %q", got)
 			}
 			// The other organization's user still signs in to their own account through their own identity provider.
-			b = w.browser()
-			if w.signIn(b, "victim@evil.example"); w.sessionUserID(b) != victim {
-				t.Errorf("the victim is signed in as %q", w.sessionUserID(b))
+			b = e.browser()
+			if e.signIn(b, "victim@evil.example"); e.sessionUserID(b) != victim {
+				t.Errorf("the victim is signed in as %q", e.sessionUserID(b))
 			}
-			w.do(w.browser(), http.MethodPost, "/login/local/mail", url.Values{
+			e.do(e.browser(), http.MethodPost, "/login/local/mail", url.Values{
 				"email": {"root@acme.example"}, "organization": {"acme"},
 			})
-			if emails := w.takeEmails(); len(emails) != 0 {
+			if emails := e.takeEmails(); len(emails) != 0 {
 				t.Errorf("unexpected emails: %v", emails)
 			}
 		})
@@ -324,16 +324,16 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 // An attacker who has a user's session, but not their credentials, cannot link another identity to that user. Links are
 // created only by a sign-in, and only for the user whom the identity provider authenticated.
 func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	alice := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
-	victim := w.browser()
-	w.signIn(victim, "alice@acme.example")
-	stolen := w.cookies(victim, "domicile_session")
+	victim := e.browser()
+	e.signIn(victim, "alice@acme.example")
+	stolen := e.cookies(victim, "domicile_session")
 	newThiefBrowser := func() *oidctest.Browser {
-		b := w.browser()
-		b.SetCookies(w.serverURL(), stolen)
+		b := e.browser()
+		b.SetCookies(e.serverURL(), stolen)
 		return b
 	}
 	checkLinksUnchanged := func(when string) {
@@ -343,18 +343,18 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 		}
 	}
 	thief := newThiefBrowser()
-	if a := w.signIn(thief, "mallory@acme.example"); a.status < 400 {
+	if a := e.signIn(thief, "mallory@acme.example"); a.status < 400 {
 		t.Errorf("sign-in of mallory, who is not provisioned: status %d", a.status)
 	}
 	checkLinksUnchanged("an outsider's identity")
 	mallory := acme.addUser(directory.SourceSCIM, "mallory@acme.example", "mallory@acme.example")
-	w.signIn(thief, "mallory@acme.example")
-	if got := w.sessionUserID(thief); got != mallory {
+	e.signIn(thief, "mallory@acme.example")
+	if got := e.sessionUserID(thief); got != mallory {
 		t.Errorf("mallory is signed in as %q", got)
 	}
 	checkLinksUnchanged("a colleague's identity")
-	w.signIn(victim, "alice@acme.example")
-	stolen = w.cookies(victim, "domicile_session")
+	e.signIn(victim, "alice@acme.example")
+	stolen = e.cookies(victim, "domicile_session")
 	for _, r := range apiRoutes() {
 		if strings.Contains(r.Path, "/links") &&
 			(r.Method != http.MethodGet && r.Method != http.MethodDelete || r.MinAuthority > api.Owner) {
@@ -368,7 +368,7 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 		"/account/keys/passkey", "/account/keys/codes", base + "/setup-mails",
 	} {
 		for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodPatch} {
-			a := w.send(method, w.server.URL+path, "application/json", `{"subject":"sub-mallory","email":"alice@acme.example"}`,
+			a := e.send(method, e.server.URL+path, "application/json", `{"subject":"sub-mallory","email":"alice@acme.example"}`,
 				"Sec-Fetch-Site", "same-origin", "Cookie", stolen[0].Name+"="+stolen[0].Value)
 			if a.status < 400 {
 				t.Errorf("%s %s: %d %s", method, path, a.status, a.body)

@@ -11,18 +11,18 @@ import (
 )
 
 // useSharedRedirect switches the tenant's connection to the shared redirect URI.
-func (x *tenant) useSharedRedirect(namesIssuer bool) {
-	x.env.t.Helper()
-	x.settings.SharedRedirect, x.settings.NamesIssuer = true, namesIssuer
-	x.putConnection(true)
-	x.provider.SetClient(oidctest.Client{
-		ID: "client-" + x.slug, Secret: "client secret of " + x.slug, RedirectURIs: []string{x.env.server.URL + "/signin-oidc"},
+func (ten *tenant) useSharedRedirect(namesIssuer bool) {
+	ten.env.t.Helper()
+	ten.settings.SharedRedirect, ten.settings.NamesIssuer = true, namesIssuer
+	ten.putConnection(true)
+	ten.provider.SetClient(oidctest.Client{
+		ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug, RedirectURIs: []string{ten.env.server.URL + "/signin-oidc"},
 	})
 }
 
 // countTokenAndUserinfoCalls returns the number of requests to the identity provider's token and userinfo endpoints.
-func (x *tenant) countTokenAndUserinfoCalls() int {
-	return x.provider.Count(oidctest.EndpointToken) + x.provider.Count(oidctest.EndpointUserinfo)
+func (ten *tenant) countTokenAndUserinfoCalls() int {
+	return ten.provider.Count(oidctest.EndpointToken) + ten.provider.Count(oidctest.EndpointUserinfo)
 }
 
 // The organizations acme and evil share the redirect URI. Evil's authorization endpoint forwards a victim to acme's
@@ -38,35 +38,35 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 		"evil never advertised iss":  {false, []oidctest.Fault{oidctest.IssNotSupported}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestEnv(t, false)
-			acme := w.addTenant("acme", "acme.example")
-			evil := w.addTenant("evil", "evil.example")
+			e := newTestEnv(t, false)
+			acme := e.addTenant("acme", "acme.example")
+			evil := e.addTenant("evil", "evil.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.useSharedRedirect(true)
 			evil.useSharedRedirect(test.advertisedIss)
 			evil.provider.Script(oidctest.Faults{
 				Lasting: append(test.faults, oidctest.DiscoveryForeign), Foreign: acme.provider.Issuer(),
 			})
-			victim := w.browser()
-			sent, _ := w.startOrgSignIn(victim, "evil")
+			victim := e.browser()
+			sent, _ := e.startOrgSignIn(victim, "evil")
 			if !strings.HasPrefix(sent.String(), acme.provider.Issuer()+"/") ||
-				sent.Query().Get("redirect_uri") != w.server.URL+"/signin-oidc" {
+				sent.Query().Get("redirect_uri") != e.server.URL+"/signin-oidc" {
 				t.Fatalf("the victim was sent to %s", sent)
 			}
-			callback := w.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
+			callback := e.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
 			params := mustURL(t, callback).Query()
 			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() ||
 				params.Get("state") != sent.Query().Get("state") {
 				t.Fatalf("the honest identity provider redirected to %s", callback)
 			}
-			w.wantRefusal(victim, w.get(victim, callback), oidc.ReasonResponseIssuer)
+			e.wantRefusal(victim, e.get(victim, callback), oidc.ReasonResponseIssuer)
 			if acme.countTokenAndUserinfoCalls() != 0 || evil.countTokenAndUserinfoCalls() != 0 {
 				t.Errorf("acme's identity provider received %d requests, and evil's %d",
 					acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
 			}
 			// The mix-up was the only problem: acme's users can sign in through the same redirect URI.
-			if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("acme's own sign-in: %d %v", done.status, w.logs.last("sign-in refused"))
+			if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("acme's own sign-in: %d %v", done.status, e.logs.last("sign-in refused"))
 			}
 		})
 	}
@@ -75,19 +75,19 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 // A callback that repeats a significant parameter is rejected, whether the second value is the same, different or
 // empty. This also applies if one value is in the query and the other in the form.
 func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	wantRejected := func(t *testing.T, b *oidctest.Browser, a reply) {
 		t.Helper()
-		w.wantRefusal(b, a, oidc.ReasonRequest)
+		e.wantRefusal(b, a, oidc.ReasonRequest)
 		if a.status != http.StatusBadRequest || acme.countTokenAndUserinfoCalls() != 0 {
 			t.Errorf("status %d, and the identity provider received %d requests", a.status, acme.countTokenAndUserinfoCalls())
 		}
 	}
 	for _, name := range []string{"code", "state", "iss", "error"} {
 		t.Run(name, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			acme.configureIdP("")
 			if name == "error" {
 				acme.configureIdP("", oidctest.ResponseError)
@@ -97,8 +97,8 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 				"another":  func(string) string { return "another" },
 				"empty":    func(string) string { return "" },
 			} {
-				b := w.browser()
-				callback := mustURL(t, w.signInUntilCallback(b, "alice@acme.example", "/"))
+				b := e.browser()
+				callback := mustURL(t, e.signInUntilCallback(b, "alice@acme.example", "/"))
 				first := callback.Query().Get(name)
 				if first == "" {
 					t.Fatalf("there is no %s in %s", name, callback)
@@ -109,43 +109,43 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 				} {
 					twice := *callback
 					twice.RawQuery = query
-					clone := w.cloneBrowser(b)
-					wantRejected(t, clone, w.get(clone, twice.String()))
+					clone := e.cloneBrowser(b)
+					wantRejected(t, clone, e.get(clone, twice.String()))
 				}
-				postURL, clone := *callback, w.cloneBrowser(b)
+				postURL, clone := *callback, e.cloneBrowser(b)
 				postURL.RawQuery = name + "=" + value
-				wantRejected(t, clone, w.do(clone, http.MethodPost, postURL.String(), callback.Query()))
+				wantRejected(t, clone, e.do(clone, http.MethodPost, postURL.String(), callback.Query()))
 				if t.Failed() {
 					t.Fatalf("the second %s is %s", name, how)
 				}
 			}
 		})
 	}
-	w.t = t
+	e.t = t
 	acme.configureIdP("")
-	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("sign-in without duplicate parameters: status %d", done.status)
 	}
 }
 
 // cloneBrowser returns a new browser with a copy of b's cookies. It lets a test reuse cookies that a refused sign-in
 // would delete.
-func (w *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
-	clone := w.browser()
-	clone.SetCookies(w.serverURL(), w.cookies(b, ""))
+func (e *testEnv) cloneBrowser(b *oidctest.Browser) *oidctest.Browser {
+	clone := e.browser()
+	clone.SetCookies(e.serverURL(), e.cookies(b, ""))
 	return clone
 }
 
 // plantCookie sets a cookie in the browser, as a sibling host or an attacker with physical access could.
-func (w *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
-	b.SetCookies(w.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
+func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
+	b.SetCookies(e.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
 // The attacker has started a sign-in and has its cookie, callback URL and code. No matter which of these are planted in
 // the victim's browser, the victim is either signed in to their own account or not signed in at all.
 func TestAttack46_plantedTransaction(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
 	for _, test := range []struct {
@@ -158,55 +158,55 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 		{
 			"under the name that a sibling host can set",
 			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				w.plantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
+				e.plantCookie(victim, strings.TrimPrefix(planted.Name, "__Host-"), planted.Value)
 				return theirs.String()
 			}, oidc.ReasonTransactionMissing,
 		},
 		{"in place of the victim's", func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, _ *url.URL) string {
-			w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+			e.plantCookie(victim, e.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
 			return own.String()
 		}, oidc.ReasonTransactionInvalid},
 		{
 			"in place of the victim's, at the attacker's address",
 			func(victim *oidctest.Browser, _ *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				w.plantCookie(victim, w.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
+				e.plantCookie(victim, e.cookies(victim, "domicile_tx_")[0].Name, planted.Value)
 				return theirs.String()
 			}, oidc.ReasonTransactionMissing,
 		},
 		{
 			"the attacker's state, the victim's code",
 			func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				w.plantCookie(victim, planted.Name, planted.Value)
+				e.plantCookie(victim, planted.Name, planted.Value)
 				return rewriteQuery(own, "state", theirs.Query().Get("state"))
 			}, oidc.ReasonExchange,
 		},
 		{
 			"the victim's state, the attacker's code",
 			func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string {
-				w.plantCookie(victim, planted.Name, planted.Value)
+				e.plantCookie(victim, planted.Name, planted.Value)
 				return rewriteQuery(own, "code", theirs.Query().Get("code"))
 			}, oidc.ReasonExchange,
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
-			mallory, victim := w.browser(), w.browser()
-			theirs := mustURL(t, w.signInUntilCallback(mallory, "mallory@acme.example", "/"))
-			own := mustURL(t, w.signInUntilCallback(victim, "alice@acme.example", "/"))
-			target := test.plant(victim, own, w.cookies(mallory, "domicile_tx_")[0], theirs)
-			w.wantRefusal(victim, w.get(victim, target), test.want)
+			e.t = t
+			mallory, victim := e.browser(), e.browser()
+			theirs := mustURL(t, e.signInUntilCallback(mallory, "mallory@acme.example", "/"))
+			own := mustURL(t, e.signInUntilCallback(victim, "alice@acme.example", "/"))
+			target := test.plant(victim, own, e.cookies(mallory, "domicile_tx_")[0], theirs)
+			e.wantRefusal(victim, e.get(victim, target), test.want)
 		})
 	}
 	t.Run("in addition to the victim's", func(t *testing.T) {
-		w.t = t
-		mallory, victim := w.browser(), w.browser()
-		w.signInUntilCallback(mallory, "mallory@acme.example", "/")
-		planted := w.cookies(mallory, "domicile_tx_")[0]
-		w.plantCookie(victim, planted.Name, planted.Value)
-		if done := w.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("the victim's own sign-in: %d %v", done.status, w.logs.last("sign-in refused"))
+		e.t = t
+		mallory, victim := e.browser(), e.browser()
+		e.signInUntilCallback(mallory, "mallory@acme.example", "/")
+		planted := e.cookies(mallory, "domicile_tx_")[0]
+		e.plantCookie(victim, planted.Name, planted.Value)
+		if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
+			t.Fatalf("the victim's own sign-in: %d %v", done.status, e.logs.last("sign-in refused"))
 		}
-		_, who := w.session(victim)
+		_, who := e.session(victim)
 		if user, _ := who["user"].(map[string]any); user["email"] != "alice@acme.example" {
 			t.Errorf("the victim is signed in as %v", who)
 		}

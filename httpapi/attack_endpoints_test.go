@@ -187,15 +187,15 @@ func TestAttack39_redirectToInternalAddress(t *testing.T) {
 // An owner registers a valid issuer whose discovery URL redirects to an internal address.
 func TestAttack39_redirectDuringRegistration(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	o.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	env.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
 	for _, internalHost := range trap.internalHosts() {
 		m.withLock(func() {
 			m.redirects["/.well-known/openid-configuration"] = "https://" + internalHost + "/latest/meta-data/"
 		})
-		for _, a := range e.issuerRequests(m.issuer) {
-			if detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
+		for _, a := range f.issuerRequests(m.issuer) {
+			if detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
 				"unexpected status 307" {
 				t.Errorf("%s: %q", internalHost, detail)
 			}
@@ -203,7 +203,7 @@ func TestAttack39_redirectDuringRegistration(t *testing.T) {
 	}
 	trap.checkNoConnections(t)
 	m.resetBehavior()
-	o.mustDo(http.StatusCreated, e.issuerRequests(m.issuer)[0])
+	env.mustDo(http.StatusCreated, f.issuerRequests(m.issuer)[0])
 }
 
 // invalidCertificates returns certificates that must fail verification, keyed by the subdomain of acme.example that
@@ -225,15 +225,15 @@ func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certific
 func TestAttack58_invalidCertificateAtEachEndpoint(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.invalidCertificates(t)
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	o.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	env.setEgress(egress.Config{AllowLoopback: true, RootCAs: m.roots, Resolver: m.dns.Resolver()})
 	for name, certificate := range certs {
 		host := name + ".acme.example"
 		m.withLock(func() { m.certs[host] = certificate })
 		m.dns.SetAddresses(host, mustParseAddrs("127.0.0.1"))
-		for _, a := range e.issuerRequests("https://" + host + ":" + m.port) {
-			if detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
+		for _, a := range f.issuerRequests("https://" + host + ":" + m.port) {
+			if detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"]; detail != discoveryErrorPrefix+
 				"certificate is not trusted" {
 				t.Errorf("%s: %q", name, detail)
 			}

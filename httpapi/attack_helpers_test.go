@@ -18,24 +18,24 @@ type hostRewriter struct {
 	next      http.RoundTripper
 }
 
-func (d *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
-	if d.onRequest != nil {
-		d.onRequest(r)
+func (h *hostRewriter) RoundTrip(r *http.Request) (*http.Response, error) {
+	if h.onRequest != nil {
+		h.onRequest(r)
 	}
-	if to, known := d.hosts[r.URL.Host]; known {
+	if to, known := h.hosts[r.URL.Host]; known {
 		r = r.Clone(r.Context())
 		r.Host, r.URL.Host = r.URL.Host, to
 	}
-	return d.next.RoundTrip(r)
+	return h.next.RoundTrip(r)
 }
 
 // useHostRewriter replaces the nodes with new ones that send their requests to identity providers through d.
-func (w *testEnv) useHostRewriter(d *hostRewriter) {
-	w.t.Helper()
-	outbound := *w.parts.Providers.HTTP()
-	d.next, outbound.Transport = outbound.Transport, d
-	w.parts.SignIn = &outbound
-	w.replaceNodes(2)
+func (e *testEnv) useHostRewriter(h *hostRewriter) {
+	e.t.Helper()
+	outbound := *e.parts.Providers.HTTP()
+	h.next, outbound.Transport = outbound.Transport, h
+	e.parts.SignIn = &outbound
+	e.replaceNodes(2)
 }
 
 // knownIdPEnv is a test region whose fake identity provider has the host name of a well-known one, such as Google or
@@ -50,18 +50,18 @@ type knownIdPEnv struct {
 // URL.
 func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv {
 	t.Helper()
-	w := newTestEnv(t, false)
+	e := newTestEnv(t, false)
 	issuerURL, err := url.Parse(issuer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := &tenant{env: w, id: "acme", slug: "acme", connection: "cloud"}
-	x.settings.AuthMethod = directory.AuthPost
+	ten := &tenant{env: e, id: "acme", slug: "acme", connection: "cloud"}
+	ten.settings.AuthMethod = directory.AuthPost
 	address := ""
 	for range 10 { // another process may take the port in between
 		address = freeAddress(t)
-		x.provider, err = oidctest.New(oidctest.Config{
-			Addr: address, Issuer: issuer, TLS: w.tls, Now: w.ledger.Now, Outbound: w.parts.Providers.HTTP(),
+		ten.provider, err = oidctest.New(oidctest.Config{
+			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
 			Clients: []oidctest.Client{{ID: "client-acme", Secret: "client secret of acme"}},
 		})
 		if err == nil {
@@ -71,18 +71,18 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(x.provider.Close)
-	c := &knownIdPEnv{w, x, map[string]string{issuerURL.Host: address}}
-	w.useHostRewriter(&hostRewriter{hosts: c.hosts})
-	x.createOrg("Acme", domains...)
-	x.putConnection(true)
-	return c
+	t.Cleanup(ten.provider.Close)
+	p := &knownIdPEnv{e, ten, map[string]string{issuerURL.Host: address}}
+	e.useHostRewriter(&hostRewriter{hosts: p.hosts})
+	ten.createOrg("Acme", domains...)
+	ten.putConnection(true)
+	return p
 }
 
 // browser returns a browser that rewrites the same hosts as the nodes do.
-func (c *knownIdPEnv) browser() *oidctest.Browser {
-	plain := &http.Transport{TLSClientConfig: c.testEnv.clientTLSConfig(), DisableKeepAlives: true}
-	return oidctest.NewBrowser(&hostRewriter{hosts: c.hosts, next: plain})
+func (p *knownIdPEnv) browser() *oidctest.Browser {
+	plain := &http.Transport{TLSClientConfig: p.testEnv.clientTLSConfig(), DisableKeepAlives: true}
+	return oidctest.NewBrowser(&hostRewriter{hosts: p.hosts, next: plain})
 }
 
 func freeAddress(t *testing.T) string {
@@ -96,15 +96,15 @@ func freeAddress(t *testing.T) string {
 }
 
 // enableSCIM enables SCIM for the tenant and returns a new SCIM token.
-func (x *tenant) enableSCIM() string {
-	x.env.t.Helper()
-	x.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
-	return x.env.createSCIMToken(x.id)
+func (ten *tenant) enableSCIM() string {
+	ten.env.t.Helper()
+	ten.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
+	return ten.env.createSCIMToken(ten.id)
 }
 
 // doSCIM sends a SCIM request, as the tenant's identity provider would.
-func (x *tenant) doSCIM(token, method, path, body string) reply {
-	x.env.t.Helper()
-	return x.env.send(method, x.env.server.URL+"/scim/v2/"+string(x.id)+path, "application/scim+json", body,
+func (ten *tenant) doSCIM(token, method, path, body string) reply {
+	ten.env.t.Helper()
+	return ten.env.send(method, ten.env.server.URL+"/scim/v2/"+string(ten.id)+path, "application/scim+json", body,
 		"Authorization", "Bearer "+token)
 }

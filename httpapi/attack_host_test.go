@@ -37,16 +37,16 @@ var forgedHeaderSets = map[string]map[string]string{
 
 // doWithForgedHeaders sends a request with the browser's cookies and the given headers. It bypasses the browser, which
 // would select cookies by the forged Host header.
-func (w *testEnv) doWithForgedHeaders(
+func (e *testEnv) doWithForgedHeaders(
 	b *oidctest.Browser, method, target string, form url.Values, headers map[string]string,
 ) reply {
-	w.t.Helper()
-	request := w.newRequest(method, target, form.Encode())
+	e.t.Helper()
+	request := e.newRequest(method, target, form.Encode())
 	if method == http.MethodPost {
 		request.Header.Set("Content-Type", formType)
 		request.Header.Set("Sec-Fetch-Site", "same-origin")
 	}
-	for _, cookie := range w.cookies(b, "") {
+	for _, cookie := range e.cookies(b, "") {
 		request.AddCookie(cookie)
 	}
 	for name, value := range headers {
@@ -56,22 +56,22 @@ func (w *testEnv) doWithForgedHeaders(
 		}
 		request.Header.Set(name, value)
 	}
-	transport := http.Transport{TLSClientConfig: w.clientTLSConfig(), DisableKeepAlives: true}
-	resp := w.roundTrip(transport.RoundTrip, request)
-	b.SetCookies(w.serverURL(), (&http.Response{Header: resp.header}).Cookies())
+	transport := http.Transport{TLSClientConfig: e.clientTLSConfig(), DisableKeepAlives: true}
+	resp := e.roundTrip(transport.RoundTrip, request)
+	b.SetCookies(e.serverURL(), (&http.Response{Header: resp.header}).Cookies())
 	return resp
 }
 
 // checkNoForgedHost checks that the forged host name appears nowhere in the response.
-func (w *testEnv) checkNoForgedHost(a reply, what string) {
-	w.t.Helper()
+func (e *testEnv) checkNoForgedHost(a reply, what string) {
+	e.t.Helper()
 	for name, values := range a.header {
 		if strings.Contains(strings.Join(values, " "), "evil.example") {
-			w.t.Errorf("%s: %s: %s", what, name, values)
+			e.t.Errorf("%s: %s: %s", what, name, values)
 		}
 	}
 	if strings.Contains(a.body, "evil.example") {
-		w.t.Errorf("%s:\n%s", what, a.body)
+		e.t.Errorf("%s:\n%s", what, a.body)
 	}
 }
 
@@ -82,12 +82,12 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 		"directly":               nil,
 		"behind a trusted proxy": {netip.MustParsePrefix("127.0.0.0/8")},
 	} {
-		s := newAppEnv(t, false)
-		s.parts.TrustedProxies = proxies
-		s.replaceNodes(1)
+		env := newAppEnv(t, false)
+		env.parts.TrustedProxies = proxies
+		env.replaceNodes(1)
 		for name, headers := range forgedHeaderSets {
 			t.Run(setup+"/"+name, func(t *testing.T) {
-				s.testEnv.t = t
+				env.testEnv.t = t
 				clientIP := "127.0.0.1"
 				if proxies != nil { // the proxy appends the client address to X-Forwarded-For
 					proxied := map[string]string{}
@@ -98,7 +98,7 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 					proxied["X-Forwarded-For"] = strings.TrimPrefix(headers["X-Forwarded-For"]+", "+clientIP, ", ")
 					headers = proxied
 				}
-				s.checkFlowWithForgedHeaders(headers, clientIP)
+				env.checkFlowWithForgedHeaders(headers, clientIP)
 			})
 		}
 	}
@@ -106,65 +106,65 @@ func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 
 // checkFlowWithForgedHeaders signs in, fetches several pages and documents, and signs out, sending the given headers
 // with each request. The session must record clientIP as its address.
-func (s *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
-	w := s.testEnv
-	w.t.Helper()
-	b := w.browser()
-	started := w.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
-	w.checkNoForgedHost(started, "start")
+func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientIP string) {
+	e := env.testEnv
+	e.t.Helper()
+	b := e.browser()
+	started := e.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
+	e.checkNoForgedHost(started, "start")
 	idpURL := started.header.Get("Location")
-	if want := w.server.URL + "/signin-oidc/" + string(s.connection); mustURL(w.t, idpURL).Query().Get("redirect_uri") != want {
-		w.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
+	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustURL(e.t, idpURL).Query().Get("redirect_uri") != want {
+		e.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
 	}
-	callback := w.authenticateAtIdP(b, idpURL, appUserEmail)
-	done := w.doWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
-	w.checkNoForgedHost(done, "callback")
+	callback := e.authenticateAtIdP(b, idpURL, appUserEmail)
+	done := e.doWithForgedHeaders(b, http.MethodGet, callback, nil, headers)
+	e.checkNoForgedHost(done, "callback")
 	if done.status != http.StatusSeeOther || done.header.Get("Location") != "/" {
-		w.t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
+		e.t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 	}
 	for _, header := range done.header.Values("Set-Cookie") {
 		if c, err := http.ParseSetCookie(header); err != nil || c.Domain != "" || !c.Secure ||
 			!strings.HasPrefix(c.Name, "__Host-") {
-			w.t.Errorf("cookie %s: %v", header, err)
+			e.t.Errorf("cookie %s: %v", header, err)
 		}
 	}
-	session, _ := w.ledger.FSM.View().Session(tokenHash(w.cookies(b, "domicile_session")[0].Value))
+	session, _ := e.ledger.FSM.View().Session(tokenHash(e.cookies(b, "domicile_session")[0].Value))
 	if session == nil || session.Address != clientIP {
-		w.t.Errorf("the session was opened from %+v, want %s", session, clientIP)
+		e.t.Errorf("the session was opened from %+v, want %s", session, clientIP)
 	}
-	anonymous := w.browser()
+	anonymous := e.browser()
 	for _, path := range []string{
 		"/", "/login", "/login/acme", "/logout", "/nowhere", "/login?return_to=https://evil.example",
 		"/oidc/authorize?client_id=x",
 	} {
-		w.checkNoForgedHost(w.doWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
+		e.checkNoForgedHost(e.doWithForgedHeaders(anonymous, http.MethodGet, path, nil, headers), path)
 	}
 	for _, path := range []string{
 		"/", "/oidc/.well-known/openid-configuration", "/.well-known/oauth-authorization-server", "/api/v1/openapi.json",
 	} {
-		plain := w.get(b, path)
-		forged := w.doWithForgedHeaders(b, http.MethodGet, path, nil, headers)
-		w.checkNoForgedHost(forged, path)
+		plain := e.get(b, path)
+		forged := e.doWithForgedHeaders(b, http.MethodGet, path, nil, headers)
+		e.checkNoForgedHost(forged, path)
 		if forged.status != plain.status || forged.body != plain.body {
-			w.t.Errorf("%s differs: %d and %d\n%s", path, plain.status, forged.status, forged.body)
+			e.t.Errorf("%s differs: %d and %d\n%s", path, plain.status, forged.status, forged.body)
 		}
 	}
-	logoutResp := w.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
-	w.checkNoForgedHost(logoutResp, "sign-out")
-	if to := mustURL(w.t,
-		logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), w.server.URL+"/") {
-		w.t.Errorf("the sign-out returned %d to %s", logoutResp.status, to)
+	logoutResp := e.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
+	e.checkNoForgedHost(logoutResp, "sign-out")
+	if to := mustURL(e.t,
+		logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), e.server.URL+"/") {
+		e.t.Errorf("the sign-out returned %d to %s", logoutResp.status, to)
 	}
 }
 
 // No email contains a host name or IP address that the client supplied in a header.
 func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
-	p := newLocalEnv(t)
+	env := newLocalEnv(t)
 	for name, headers := range forgedHeaderSets {
 		form := url.Values{"email": {invitedEmail}, "organization": {"acme"}}
-		sent := p.doWithForgedHeaders(p.browser(), http.MethodPost, p.server.URL+"/login/local/mail", form, headers)
-		p.checkNoForgedHost(sent, name)
-		emails := p.takeEmails()
+		sent := env.doWithForgedHeaders(env.browser(), http.MethodPost, env.server.URL+"/login/local/mail", form, headers)
+		env.checkNoForgedHost(sent, name)
+		emails := env.takeEmails()
 		if len(emails) != 1 {
 			t.Fatalf("%s: status %d, emails %v", name, sent.status, emails)
 		}
@@ -172,6 +172,6 @@ func TestAttack49_forgedHeadersDoNotReachEmails(t *testing.T) {
 			strings.Contains(text, "evil.example") || strings.Contains(text, "198.51.100.66") {
 			t.Errorf("%s: unexpected email to %s\n%s", name, emails[0].To, text)
 		}
-		p.ledger.Advance(16 * time.Minute) // stay within the rate limit for emails
+		env.ledger.Advance(16 * time.Minute) // stay within the rate limit for emails
 	}
 }

@@ -61,7 +61,7 @@ func newForgedJWT(kind string, claims map[string]any) string {
 }
 
 // serveOnNode calls a node's handler directly, without a network connection.
-func (w *testEnv) serveOnNode(
+func (e *testEnv) serveOnNode(
 	node int, method, target, body string, header http.Header, cookies ...*http.Cookie,
 ) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(method, target, strings.NewReader(body))
@@ -73,7 +73,7 @@ func (w *testEnv) serveOnNode(
 		request.AddCookie(cookie)
 	}
 	recorder := httptest.NewRecorder()
-	w.nodes[node].ServeHTTP(recorder, request)
+	e.nodes[node].ServeHTTP(recorder, request)
 	return recorder
 }
 
@@ -83,11 +83,11 @@ func (w *testEnv) serveOnNode(
 func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	t.Parallel()
 	const count, step, refetchInterval = 10_000, 15 * time.Millisecond, 30 * time.Second
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	claims := func() map[string]any {
-		now := w.ledger.Now().Unix()
+		now := e.ledger.Now().Unix()
 		return map[string]any{
 			"iss": acme.provider.Issuer(), "aud": "client-acme", "sub": "sub-alice", "iat": now, "exp": now + 300,
 			"jti":   seal.NewID(),
@@ -98,28 +98,28 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	var forgers [2]*tokenForger
 	var honest atomic.Bool
 	honest.Store(true)
-	w.nodes = nil
+	e.nodes = nil
 	for i := range forgers {
 		forgers[i] = &tokenForger{
-			next: w.parts.Providers.HTTP().Transport, now: w.ledger.Now, claims: claims, disabled: &honest,
+			next: e.parts.Providers.HTTP().Transport, now: e.ledger.Now, claims: claims, disabled: &honest,
 		}
-		w.parts.SignIn = &http.Client{Transport: forgers[i]}
-		w.nodes = append(w.nodes, w.newNode())
+		e.parts.SignIn = &http.Client{Transport: forgers[i]}
+		e.nodes = append(e.nodes, e.newNode())
 	}
 	signInOnEachNode := func(when string) {
 		t.Helper()
-		for turn := range w.nodes {
-			w.activeNode.Store(int64(turn))
-			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("node %d, %s: %d %v", turn, when, done.status, w.logs.last("sign-in refused"))
+		for turn := range e.nodes {
+			e.activeNode.Store(int64(turn))
+			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("node %d, %s: %d %v", turn, when, done.status, e.logs.last("sign-in refused"))
 			}
 		}
 	}
 	signInOnEachNode("before the attack")
-	o, _ := w.ledger.FSM.View().Organization(acme.id)
+	o, _ := e.ledger.FSM.View().Organization(acme.id)
 	sessionsBefore := state.Sessions.Count(o)
 	honest.Store(false)
-	w.ledger.Advance(refetchInterval)
+	e.ledger.Advance(refetchInterval)
 	for _, f := range forgers {
 		f.fetched = nil
 	}
@@ -128,16 +128,16 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	for worker := range 8 {
 		group.Go(func() {
 			for i := worker; i < count && !t.Failed(); i += 8 {
-				w.ledger.Advance(step)
-				w.sendForgedTokens(t, acme, i%2, claims)
+				e.ledger.Advance(step)
+				e.sendForgedTokens(t, acme, i%2, claims)
 			}
 		})
 	}
 	group.Wait()
-	if n := strings.Count(w.logs.String(), `"reason":"`+string(oidc.ReasonTokenSignature)+`"`); n != 3*count {
+	if n := strings.Count(e.logs.String(), `"reason":"`+string(oidc.ReasonTokenSignature)+`"`); n != 3*count {
 		t.Errorf("%d of %d tokens were rejected because of their signature", n, 3*count)
 	}
-	if o, _ := w.ledger.FSM.View().Organization(acme.id); state.Sessions.Count(o) != sessionsBefore {
+	if o, _ := e.ledger.FSM.View().Organization(acme.id); state.Sessions.Count(o) != sessionsBefore {
 		t.Errorf("got %d sessions, want %d", state.Sessions.Count(o), sessionsBefore)
 	}
 	for i, f := range forgers {
@@ -156,26 +156,26 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 	if err := acme.provider.Rotate(); err != nil {
 		t.Fatal(err)
 	}
-	w.ledger.Advance(refetchInterval)
+	e.ledger.Advance(refetchInterval)
 	signInOnEachNode("after the provider changed its key")
 }
 
 // sendForgedTokens sends a forged ID token, logout token and revocation token to a node, and checks that each is
 // rejected.
-func (w *testEnv) sendForgedTokens(t *testing.T, x *tenant, node int, claims func() map[string]any) {
+func (e *testEnv) sendForgedTokens(t *testing.T, ten *tenant, node int, claims func() map[string]any) {
 	sameOrigin := http.Header{"Sec-Fetch-Site": {"same-origin"}}
-	started := w.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {x.slug}}.Encode(), sameOrigin)
+	started := e.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {ten.slug}}.Encode(), sameOrigin)
 	query := url.Values{
 		"code": {"code"}, "state": {parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")},
-		"iss": {x.provider.Issuer()},
+		"iss": {ten.provider.Issuer()},
 	}
-	callback := "/signin-oidc/" + string(x.connection) + "?" + query.Encode()
-	if a := w.serveOnNode(node, http.MethodGet, callback, "", http.Header{},
+	callback := "/signin-oidc/" + string(ten.connection) + "?" + query.Encode()
+	if a := e.serveOnNode(node, http.MethodGet, callback, "", http.Header{},
 		started.Result().Cookies()...); a.Code != http.StatusForbidden {
 		t.Errorf("sign-in: callback status %d, start status %d", a.Code, started.Code)
 	}
 	logout := url.Values{"logout_token": {newForgedJWT("logout+jwt", claims())}}.Encode()
-	if a := w.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(x.connection), logout,
+	if a := e.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(ten.connection), logout,
 		http.Header{}); a.Code != http.StatusBadRequest {
 		t.Errorf("a logout token: %d %s", a.Code, a.Body)
 	}
@@ -184,7 +184,7 @@ func (w *testEnv) sendForgedTokens(t *testing.T, x *tenant, node int, claims fun
 		"Authorization": {"Bearer " + newForgedJWT("global-token-revocation+jwt", claims())},
 	}
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
-	if a := w.serveOnNode(node, http.MethodPost, "/revoke/"+string(x.connection), body,
+	if a := e.serveOnNode(node, http.MethodPost, "/revoke/"+string(ten.connection), body,
 		bearer); a.Code != http.StatusUnauthorized {
 		t.Errorf("a revocation: %d %s", a.Code, a.Body)
 	}

@@ -17,29 +17,29 @@ import (
 // signed out after an hour.
 func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	const breakGlassEmail = "spare@globex.example"
-	w := newLocalEnv(t).testEnv
-	p := &localEnv{w, w.addTenant("globex", "globex.example")}
-	p.addProvisionedUser("sub-bob", "bob@globex.example")
-	p.setBreakGlass(breakGlassEmail)
-	key := p.newAuthenticator()
-	codes := p.enroll(breakGlassEmail, key)
+	e := newLocalEnv(t).testEnv
+	env := &localEnv{e, e.addTenant("globex", "globex.example")}
+	env.addProvisionedUser("sub-bob", "bob@globex.example")
+	env.setBreakGlass(breakGlassEmail)
+	key := env.newAuthenticator()
+	codes := env.enroll(breakGlassEmail, key)
 	checkSSOWorks := func() {
 		t.Helper()
-		if done := w.signIn(w.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-			t.Fatalf("sign-in through the identity provider: %d %v", done.status, w.logs.last("sign-in refused"))
+		if done := e.signIn(e.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
+			t.Fatalf("sign-in through the identity provider: %d %v", done.status, e.logs.last("sign-in refused"))
 		}
 	}
 	// evidence returns the audit log entries for break-glass sessions, and the number of notification emails queued for
 	// them.
 	evidence := func() (rows []*directory.AuditRow, notified int) {
-		o, _ := w.ledger.FSM.View().Organization(p.id)
+		o, _ := e.ledger.FSM.View().Organization(env.id)
 		for row := range o.Audit() {
 			if row.Event == "session.break_glass" {
 				rows = append(rows, row)
 			}
 		}
-		for message := range w.ledger.FSM.View().Messages() {
-			if message.Kind == directory.MessageBreakGlass && message.Organization == p.id &&
+		for message := range e.ledger.FSM.View().Messages() {
+			if message.Kind == directory.MessageBreakGlass && message.Organization == env.id &&
 				message.Subject == breakGlassEmail {
 				notified++
 			}
@@ -49,33 +49,33 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	checkSSOWorks()
 
 	// Neither a guessed recovery code nor the first factor alone opens a session.
-	b := p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+	b := env.browser()
+	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {"AAAAA-AAAAA-AAAAA-AAAAA"},
 	}), "/login/emergency/code")
-	p.wantSignedOut(b)
-	b = p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+	env.wantSignedOut(b)
+	b = env.browser()
+	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {codes[0]},
 	}), "/login/emergency/code")
-	p.extractFromEmail(breakGlassEmail, emailCodePattern)
-	p.wantSignedOut(b)
+	env.extractFromEmail(breakGlassEmail, emailCodePattern)
+	env.wantSignedOut(b)
 	if rows, notified := evidence(); len(rows) != 0 || notified != 0 {
 		t.Errorf("before any sign-in: %d audit entries, %d notifications", len(rows), notified)
 	}
 
 	for n, firstFactor := range []func() reply{
-		func() reply { return p.signInWithPasskey(b, "/login/emergency", key) },
+		func() reply { return env.signInWithPasskey(b, "/login/emergency", key) },
 		func() reply {
-			return p.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[1]}})
+			return env.post(b, "/login/emergency/recovery", url.Values{"email": {breakGlassEmail}, "recovery": {codes[1]}})
 		},
 	} {
-		b = p.browser()
-		p.wantRedirect(firstFactor(), "/login/emergency/code")
-		p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{
-			"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)},
+		b = env.browser()
+		env.wantRedirect(firstFactor(), "/login/emergency/code")
+		env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{
+			"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
 		}), "/")
-		session := p.sessionOf(b)
+		session := env.sessionOf(b)
 		if session == nil || session.Kind != directory.SessionBreakGlass || session.Email != breakGlassEmail {
 			t.Fatalf("session %+v", session)
 		}
@@ -89,25 +89,25 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 		}
 	}
 	checkSSOWorks()
-	p.checkBreakGlassPermissions(b)
+	env.checkBreakGlassPermissions(b)
 	if rows, notified := evidence(); len(rows) != 2 || notified != 2 {
 		t.Errorf("at the end: %d audit entries, %d notifications", len(rows), notified)
 	}
-	w.ledger.Advance(time.Duration(directory.BreakGlassLifetime)*time.Microsecond + time.Second)
-	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
+	e.ledger.Advance(time.Duration(directory.BreakGlassLifetime)*time.Microsecond + time.Second)
+	if page := env.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
 		t.Errorf("after an hour, the session endpoint returned %d, want 401", page.status)
 	}
 }
 
 // checkBreakGlassPermissions checks that a break-glass session can access what is needed to repair sign-in, but none of
 // the organization's other data.
-func (p *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
-	p.testEnv.t.Helper()
-	base := "/api/v1/organizations/" + string(p.id)
-	cookies := b.Cookies(mustURL(p.testEnv.t, p.origin()))
+func (env *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
+	env.testEnv.t.Helper()
+	base := "/api/v1/organizations/" + string(env.id)
+	cookies := b.Cookies(mustURL(env.testEnv.t, env.origin()))
 	i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "domicile_session" })
 	if i < 0 {
-		p.testEnv.t.Fatal("no session cookie")
+		env.testEnv.t.Fatal("no session cookie")
 	}
 	for what, want := range map[string]int{
 		"GET " + base + "/connections": http.StatusOK, "GET " + base + "/users": http.StatusForbidden,
@@ -116,11 +116,11 @@ func (p *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 		"POST " + base + "/scim-tokens": http.StatusForbidden,
 	} {
 		method, path, _ := strings.Cut(what, " ")
-		a := p.serveOnNode(0, method, path, "{}", http.Header{
+		a := env.serveOnNode(0, method, path, "{}", http.Header{
 			"Sec-Fetch-Site": {"same-origin"}, "Content-Type": {"application/json"},
 		}, cookies[i])
 		if a.Code != want {
-			p.testEnv.t.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
+			env.testEnv.t.Errorf("%s: %d, want %d\n%s", what, a.Code, want, a.Body)
 		}
 	}
 }

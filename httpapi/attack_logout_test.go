@@ -14,7 +14,7 @@ import (
 
 // A token that was issued for one purpose is rejected for every other purpose.
 func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	address := acme.connectionURL("/revoke/")
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
@@ -40,9 +40,9 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 		"revocation token":          revocation,
 	} {
 		t.Run(name+" as a logout token", func(t *testing.T) {
-			w.t = t
+			e.t = t
 			wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
-			w.wantSignedIn(b, true)
+			e.wantSignedIn(b, true)
 		})
 	}
 	for name, token := range map[string]string{
@@ -52,29 +52,29 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 		"logout token":           acme.logoutToken("sub-alice", ""),
 	} {
 		t.Run(name+" as a revocation token", func(t *testing.T) {
-			w.t = t
-			a := w.send(http.MethodPost, address, "application/json", body, "Authorization", "Bearer "+token)
+			e.t = t
+			a := e.send(http.MethodPost, address, "application/json", body, "Authorization", "Bearer "+token)
 			if a.status != http.StatusUnauthorized && a.status != http.StatusForbidden {
 				t.Errorf("status %d %s", a.status, a.body)
 			}
-			w.wantSignedIn(b, true)
+			e.wantSignedIn(b, true)
 		})
 	}
 	for _, fault := range []oidctest.Fault{oidctest.EventsClaim, oidctest.TypAccessToken} {
 		t.Run(string(fault)+" as an ID token", func(t *testing.T) {
-			w.t = t
-			b := w.browser()
-			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+			e.t = t
+			b := e.browser()
+			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 			acme.configureIdP("", fault)
-			w.wantRefusal(b, w.get(b, callback), oidc.ReasonTokenType)
+			e.wantRefusal(b, e.get(b, callback), oidc.ReasonTokenType)
 			acme.configureIdP("")
 		})
 	}
 }
 
 func TestAttack51_forgedBackChannelLogout(t *testing.T) {
-	w, acme := newLogoutEnv(t)
-	evil := w.addTenant("evil", "evil.example")
+	e, acme := newLogoutEnv(t)
+	evil := e.addTenant("evil", "evil.example")
 	evil.addProvisionedUser("sub-alice", "alice@evil.example") // same subject at a different identity provider
 	acme.provider.AddUser(oidctest.User{Subject: "unused"})
 	alice := acme.signInWithNewBrowser("alice@acme.example")
@@ -91,7 +91,7 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 		oidctest.DuplicateClaims, oidctest.CaseFoldedClaims, oidctest.BigToken,
 	} {
 		t.Run(string(fault), func(t *testing.T) {
-			w.t = t
+			e.t = t
 			token := acme.logoutToken("sub-alice", sid, fault)
 			if fault == oidctest.BigToken { // exceeds the request size limit
 				if a := acme.postLogoutToken(token); a.status != http.StatusRequestEntityTooLarge {
@@ -102,59 +102,59 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 			wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
 		})
 	}
-	w.t = t
-	w.wantSignedIn(alice, true)
+	e.t = t
+	e.wantSignedIn(alice, true)
 
 	t.Run("expired, even allowing for clock skew", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		token := acme.logoutToken("sub-alice", sid)
-		w.ledger.Advance(7*time.Minute + time.Second)
+		e.ledger.Advance(7*time.Minute + time.Second)
 		wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
-		w.wantSignedIn(alice, true)
+		e.wantSignedIn(alice, true)
 	})
 	t.Run("other tenant's provider at our connection", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		wantJSONError(t, acme.postLogoutToken(evil.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
 		foreign, err := evil.provider.LogoutToken("client-acme", "sub-alice", sid)
 		if err != nil {
 			t.Fatal(err)
 		}
 		wantJSONError(t, acme.postLogoutToken(foreign), http.StatusBadRequest, "invalid_request")
-		w.wantSignedIn(alice, true)
+		e.wantSignedIn(alice, true)
 	})
 	t.Run("other tenant's provider at its own connection", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		if a := evil.postLogoutToken(evil.logoutToken("sub-alice", "")); a.status != http.StatusOK {
 			t.Errorf("status %d", a.status)
 		}
-		w.wantSignedIn(mallory, false)
-		w.wantSignedIn(alice, true)
+		e.wantSignedIn(mallory, false)
+		e.wantSignedIn(alice, true)
 	})
 	t.Run("our token at another tenant's connection", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		wantJSONError(t, evil.postLogoutToken(acme.logoutToken("sub-alice", sid)), http.StatusBadRequest, "invalid_request")
-		w.wantSignedIn(alice, true)
+		e.wantSignedIn(alice, true)
 	})
 	t.Run("replayed", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		token := acme.logoutToken("sub-alice", sid)
 		if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 			t.Errorf("status %d", a.status)
 		}
-		w.wantSignedIn(alice, false)
+		e.wantSignedIn(alice, false)
 		newBrowser := acme.signInWithNewBrowser("alice@acme.example")
-		w.activeNode.Store(1)
+		e.activeNode.Store(1)
 		if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 			// the token names an IdP session that has already ended here
 			t.Errorf("status %d", a.status)
 		}
-		w.wantSignedIn(newBrowser, true)
+		e.wantSignedIn(newBrowser, true)
 	})
 }
 
 func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
-	w, acme := newLogoutEnv(t)
-	evil := w.addTenant("evil", "evil.example")
+	e, acme := newLogoutEnv(t)
+	evil := e.addTenant("evil", "evil.example")
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	sid, issuer := acme.providerSIDs()[0], acme.provider.Issuer()
 	for name, test := range map[string]struct {
@@ -175,13 +175,13 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 		"other connection":  {evil, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest},
 		"evil's own":        {evil, url.Values{"iss": {evil.provider.Issuer()}, "sid": {sid}}, http.StatusOK},
 		"unknown connection": {
-			&tenant{env: w, connection: "unknown"}, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest,
+			&tenant{env: e, connection: "unknown"}, url.Values{"iss": {issuer}, "sid": {sid}}, http.StatusBadRequest,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w.t = t
-			before := w.ledger.FSM.View().Seq()
-			a := w.frontchannelLogout(test.target, test.query)
+			e.t = t
+			before := e.ledger.FSM.View().Seq()
+			a := e.frontchannelLogout(test.target, test.query)
 			if a.status != test.want {
 				t.Errorf("status %d, want %d", a.status, test.want)
 			}
@@ -189,44 +189,44 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 				"frame-ancestors 'none'"); framed != (test.want != http.StatusOK) {
 				t.Errorf("policy %q", a.header.Get("Content-Security-Policy"))
 			}
-			if after := w.ledger.FSM.View().Seq(); after != before {
+			if after := e.ledger.FSM.View().Seq(); after != before {
 				t.Error("a forged request caused a write to the ledger")
 			}
-			w.wantSignedIn(b, true)
+			e.wantSignedIn(b, true)
 		})
 	}
-	w.t = t
+	e.t = t
 	query := url.Values{"iss": {issuer}, "sid": {sid}}
-	if a := w.send(http.MethodHead, acme.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "",
+	if a := e.send(http.MethodHead, acme.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "",
 		""); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("HEAD: %d", a.status)
 	}
-	if a := w.send(http.MethodPost, acme.connectionURL("/frontchannel-logout/"), formType,
+	if a := e.send(http.MethodPost, acme.connectionURL("/frontchannel-logout/"), formType,
 		query.Encode()); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("POST: %d", a.status)
 	}
-	w.wantSignedIn(b, true)
-	if a := w.frontchannelLogout(acme, query); a.status != http.StatusOK {
+	e.wantSignedIn(b, true)
+	if a := e.frontchannelLogout(acme, query); a.status != http.StatusOK {
 		t.Errorf("status %d", a.status)
 	}
-	w.wantSignedIn(b, false)
+	e.wantSignedIn(b, false)
 }
 
 func TestAttack59_forgedTokenRevocation(t *testing.T) {
-	w, acme := newLogoutEnv(t)
-	evil := w.addTenant("evil", "evil.example")
+	e, acme := newLogoutEnv(t)
+	evil := e.addTenant("evil", "evil.example")
 	evil.addProvisionedUser("sub-alice", "alice@evil.example")
 	evil.addUser(directory.SourceSCIM, "eve@evil.example", "shared@evil.example")
 	alice := acme.signInWithNewBrowser("alice@acme.example")
-	revoke := func(x *tenant, token, subject string) reply {
-		return w.send(http.MethodPost, x.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
+	revoke := func(ten *tenant, token, subject string) reply {
+		return e.send(http.MethodPost, ten.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
 			"Authorization", "Bearer "+token)
 	}
-	sign := func(x *tenant, client, endpoint string, faults ...oidctest.Fault) string {
+	sign := func(ten *tenant, client, endpoint string, faults ...oidctest.Fault) string {
 		t.Helper()
-		x.provider.Script(oidctest.Faults{Lasting: faults})
-		defer x.provider.Script(oidctest.Faults{})
-		token, err := x.provider.RevocationToken(client, endpoint)
+		ten.provider.Script(oidctest.Faults{Lasting: faults})
+		defer ten.provider.Script(oidctest.Faults{})
+		token, err := ten.provider.RevocationToken(client, endpoint)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -317,22 +317,22 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			if a := revoke(test.target, test.token, test.subject); a.status != test.want {
 				t.Errorf("status %d, want %d: %s", a.status, test.want, a.body)
 			}
-			w.wantSignedIn(alice, true)
+			e.wantSignedIn(alice, true)
 		})
 	}
-	w.t = t
+	e.t = t
 	// The same subject at the other identity provider is a different user.
 	mallory := evil.signInWithNewBrowser("alice@evil.example")
 	if a := revoke(evil, sign(evil, "client-evil", evilURL),
 		`{"format":"opaque","id":"sub-alice"}`); a.status != http.StatusNoContent {
 		t.Errorf("status %d", a.status)
 	}
-	w.wantSignedIn(mallory, false)
-	w.wantSignedIn(alice, true)
+	e.wantSignedIn(mallory, false)
+	e.wantSignedIn(alice, true)
 	// A token that has revoked one user's sessions cannot be reused for another user.
 	token := sign(acme, "client-acme", acmeURL)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
@@ -340,5 +340,5 @@ func TestAttack59_forgedTokenRevocation(t *testing.T) {
 		t.Errorf("status %d", a.status)
 	}
 	wantJSONError(t, revoke(acme, token, byEmail), http.StatusUnauthorized, "invalid_token")
-	w.wantSignedIn(alice, true)
+	e.wantSignedIn(alice, true)
 }

@@ -53,8 +53,8 @@ func newTrapListener(t *testing.T) *trapListener {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &trapListener{portNumber: listener.Addr().(*net.TCPAddr).AddrPort().Port()}
-	b.port = strconv.Itoa(int(b.portNumber))
+	tl := &trapListener{portNumber: listener.Addr().(*net.TCPAddr).AddrPort().Port()}
+	tl.port = strconv.Itoa(int(tl.portNumber))
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -63,7 +63,7 @@ func newTrapListener(t *testing.T) *trapListener {
 			if err != nil {
 				return
 			}
-			b.hits.Add(1)
+			tl.hits.Add(1)
 			_ = conn.Close()
 		}
 	}()
@@ -71,35 +71,35 @@ func newTrapListener(t *testing.T) *trapListener {
 		_ = listener.Close()
 		<-done
 	})
-	conn, err := net.Dial("tcp4", "0.0.0.0:"+b.port) // verify that dialing the unspecified address reaches this listener
+	conn, err := net.Dial("tcp4", "0.0.0.0:"+tl.port) // verify that dialing the unspecified address reaches this listener
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, _ = io.Copy(io.Discard, conn)
 	_ = conn.Close()
-	if n := b.hits.Swap(0); n != 1 {
+	if n := tl.hits.Swap(0); n != 1 {
 		t.Fatalf("the listener accepted %d connections, want 1", n)
 	}
-	return b
+	return tl
 }
 
 // checkNoConnections checks that the listener has accepted no connections since the last check.
-func (b *trapListener) checkNoConnections(t *testing.T) {
+func (tl *trapListener) checkNoConnections(t *testing.T) {
 	t.Helper()
-	if n := b.hits.Swap(0); n != 0 {
+	if n := tl.hits.Swap(0); n != 0 {
 		t.Errorf("%d connections reached the internal network", n)
 	}
 }
 
 // internalHosts returns hosts that no legitimate identity provider would use, each with the listener's port.
-func (b *trapListener) internalHosts() []string {
+func (tl *trapListener) internalHosts() []string {
 	var hosts []string
 	for _, host := range []string{
 		"0.0.0.0", "[::]", "[::ffff:0.0.0.0]", "[64:ff9b::7f00:1]", "169.254.169.254", "[fd00:ec2::254]", "[fe80::1]",
 		"10.0.0.1", "192.168.0.1",
 		"172.16.0.1", "100.64.0.1", "100.100.100.200", "metadata.acme.example", "0", "0x0.0x0",
 	} {
-		hosts = append(hosts, host+":"+b.port)
+		hosts = append(hosts, host+":"+tl.port)
 	}
 	return hosts
 }
@@ -132,11 +132,11 @@ const maliciousIdPHost = "idp.acme.example"
 
 func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	t.Helper()
-	w := newTestEnv(t, false)
-	m := &maliciousIdP{testEnv: w, tenant: &tenant{env: w, id: "acme", slug: "acme", connection: "mole"}, ca: newTestCA(t)}
+	e := newTestEnv(t, false)
+	m := &maliciousIdP{testEnv: e, tenant: &tenant{env: e, id: "acme", slug: "acme", connection: "mole"}, ca: newTestCA(t)}
 	m.key = newECDSAKey(t)
 	m.dns.SetAddresses(maliciousIdPHost, mustParseAddrs("127.0.0.1"))
-	w.roots.AddCert(m.ca.certificate)
+	e.roots.AddCert(m.ca.certificate)
 
 	server := httptest.NewUnstartedServer(m)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0) // silence the expected TLS handshake errors
@@ -159,7 +159,7 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	m.requestCounts = make(map[string]int)
 	m.certs = map[string]tls.Certificate{maliciousIdPHost: m.validCert}
 
-	secret, err := w.parts.Keyring.Seal(oidc.SecretPlace(testIdentity, m.id, m.connection), seal.NewSecret("hush"))
+	secret, err := e.parts.Keyring.Seal(oidc.ClientSecretScope(testIdentity, m.id, m.connection), seal.NewSecret("hush"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,24 +290,24 @@ func newECDSAKey(t *testing.T) *ecdsa.PrivateKey {
 
 func newTestCA(t *testing.T) *testCA {
 	t.Helper()
-	a := &testCA{key: newECDSAKey(t)}
-	a.certificate = &x509.Certificate{
+	c := &testCA{key: newECDSAKey(t)}
+	c.certificate = &x509.Certificate{
 		SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 		IsCA: true, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageCertSign,
 	}
-	der, err := x509.CreateCertificate(rand.Reader, a.certificate, a.certificate, a.key.Public(), a.key)
+	der, err := x509.CreateCertificate(rand.Reader, c.certificate, c.certificate, c.key.Public(), c.key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a.certificate, err = x509.ParseCertificate(der); err != nil {
+	if c.certificate, err = x509.ParseCertificate(der); err != nil {
 		t.Fatal(err)
 	}
-	return a
+	return c
 }
 
 // issue returns a certificate for host that is valid from 15 minutes before to 15 minutes after the given time.
-func (a *testCA) issue(t *testing.T, host string, around time.Time) tls.Certificate {
+func (c *testCA) issue(t *testing.T, host string, around time.Time) tls.Certificate {
 	t.Helper()
 	key := newECDSAKey(t)
 	leaf := &x509.Certificate{
@@ -315,7 +315,7 @@ func (a *testCA) issue(t *testing.T, host string, around time.Time) tls.Certific
 		NotAfter:    around.Add(15 * time.Minute),
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
-	der, err := x509.CreateCertificate(rand.Reader, leaf, a.certificate, key.Public(), a.key)
+	der, err := x509.CreateCertificate(rand.Reader, leaf, c.certificate, key.Public(), c.key)
 	if err != nil {
 		t.Fatal(err)
 	}

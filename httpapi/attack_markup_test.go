@@ -14,13 +14,13 @@ import (
 
 // checkSecurityHeaders checks that a page's headers forbid framing and prevent injected content from running. If
 // allowScripts is true, the policy must allow our own scripts.
-func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) {
-	w.t.Helper()
+func (e *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) {
+	e.t.Helper()
 	policy := map[string]string{}
 	for directive := range strings.SplitSeq(a.header.Get("Content-Security-Policy"), ";") {
 		name, sources, _ := strings.Cut(strings.TrimSpace(directive), " ")
 		if _, twice := policy[name]; twice {
-			w.t.Errorf("%s: duplicate directive %s", what, name)
+			e.t.Errorf("%s: duplicate directive %s", what, name)
 		}
 		policy[name] = sources
 	}
@@ -28,7 +28,7 @@ func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 		"default-src": "'none'", "style-src": "'self'", "img-src": "'self'", "form-action": "'self' https:",
 		"frame-ancestors": "'none'", "base-uri": "'none'",
 	}
-	if w.parts.Dev {
+	if e.parts.Dev {
 		want["form-action"] += " http:"
 	}
 	if allowScripts {
@@ -36,23 +36,23 @@ func (w *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 	}
 	for name, sources := range want {
 		if policy[name] != sources {
-			w.t.Errorf("%s: %s is %q, want %q", what, name, policy[name], sources)
+			e.t.Errorf("%s: %s is %q, want %q", what, name, policy[name], sources)
 		}
 	}
 	if len(policy) != len(want) {
-		w.t.Errorf("%s: policy %v", what, policy)
+		e.t.Errorf("%s: policy %v", what, policy)
 	}
 	if a.header.Get("X-Content-Type-Options") != "nosniff" || a.header.Get("X-Frame-Options") != "DENY" ||
 		!strings.HasPrefix(a.header.Get("Content-Type"), "text/html; charset=utf-8") {
-		w.t.Errorf("%s: headers %v", what, a.header)
+		e.t.Errorf("%s: headers %v", what, a.header)
 	}
 }
 
 // A user who is created just in time gets their name from a claim, which may contain markup. Pages must show the name
 // as text. Even if they did not, the Content Security Policy would keep the markup from running.
 func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.settings.JustInTime = true
 	acme.putConnection(true)
 	for i, name := range []string{
@@ -63,40 +63,40 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 		subject := "sub-" + string(rune('a'+i))
 		email := subject + "@acme.example"
 		acme.addIdPUser(subject, email, map[string]any{"name": name})
-		b := w.browser()
-		if done := w.signIn(b, email); done.status != http.StatusSeeOther {
-			t.Fatalf("%q: %d %v", name, done.status, w.logs.last("sign-in refused"))
+		b := e.browser()
+		if done := e.signIn(b, email); done.status != http.StatusSeeOther {
+			t.Fatalf("%q: %d %v", name, done.status, e.logs.last("sign-in refused"))
 		}
-		home := w.get(b, "/")
+		home := e.get(b, "/")
 		wantName := strings.ReplaceAll(name, "\u202e", "") // bidirectional override characters are removed
 		if home.status != http.StatusOK || !strings.Contains(home.body, "<h1>"+html.EscapeString(wantName)+"</h1>") {
 			t.Errorf("%q is not displayed as text: %d\n%s", name, home.status, home.body)
 		}
-		w.checkSecurityHeaders(home, "home", false)
-		if a := w.get(b, "/api/v1/session"); !strings.HasPrefix(a.header.Get("Content-Type"), "application/json") ||
+		e.checkSecurityHeaders(home, "home", false)
+		if a := e.get(b, "/api/v1/session"); !strings.HasPrefix(a.header.Get("Content-Type"), "application/json") ||
 			a.header.Get("X-Content-Type-Options") != "nosniff" || strings.ContainsAny(a.body, "<>") {
 			t.Errorf("session: %v\n%s", a.header, a.body)
 		}
 	}
 	markup := url.QueryEscape(`"><script>alert(1)</script>`)
-	anonymous := w.browser()
+	anonymous := e.browser()
 	for _, path := range []string{
 		"/login", "/login/acme", "/login/" + markup, "/login?return_to=" + markup, "/login?error=" + markup, "/logout",
 		"/" + markup,
 		"/signin-oidc/" + markup + "?state=" + markup + "&error=" + markup, "/signin-oidc?error_description=" + markup,
 	} {
-		page := w.get(anonymous, path)
-		w.checkSecurityHeaders(page, path, false)
+		page := e.get(anonymous, path)
+		e.checkSecurityHeaders(page, path, false)
 		if strings.Contains(page.body, "<script") {
 			t.Errorf("%s:\n%s", path, page.body)
 		}
 	}
 	acme.configureIdP("", oidctest.ResponseError)
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "sub-a@acme.example", "/")
-	page := w.get(b, callback)
-	w.wantRefusal(b, page, oidc.ReasonProviderRefused)
-	w.checkSecurityHeaders(page, "the provider's error", false)
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "sub-a@acme.example", "/")
+	page := e.get(b, callback)
+	e.wantRefusal(b, page, oidc.ReasonProviderRefused)
+	e.checkSecurityHeaders(page, "the provider's error", false)
 	if description := mustURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
 		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool {
 			return strings.ContainsRune("<>/", r)

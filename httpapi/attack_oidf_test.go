@@ -40,68 +40,68 @@ type oidfEnv struct {
 
 func newOIDFEnv(t *testing.T, mode directory.ResponseMode) *oidfEnv {
 	t.Helper()
-	p := &oidfEnv{testEnv: newTestEnv(t, false)}
-	p.useHostRewriter(&hostRewriter{onRequest: func(r *http.Request) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.idpRequests = append(p.idpRequests, r.Clone(r.Context()))
+	env := &oidfEnv{testEnv: newTestEnv(t, false)}
+	env.useHostRewriter(&hostRewriter{onRequest: func(r *http.Request) {
+		env.mu.Lock()
+		defer env.mu.Unlock()
+		env.idpRequests = append(env.idpRequests, r.Clone(r.Context()))
 	}})
-	p.tenant = p.testEnv.addTenant("acme", "acme.example")
-	p.settings.ResponseMode = mode
-	p.putConnection(true)
-	p.addProvisionedUser("sub-alice", "alice@acme.example")
-	return p
+	env.tenant = env.testEnv.addTenant("acme", "acme.example")
+	env.settings.ResponseMode = mode
+	env.putConnection(true)
+	env.addProvisionedUser("sub-alice", "alice@acme.example")
+	return env
 }
 
 // onlyRequestTo checks that the identity provider received exactly one request for path, and returns that request.
-func (p *oidfEnv) onlyRequestTo(path string) *http.Request {
-	p.testEnv.t.Helper()
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (env *oidfEnv) onlyRequestTo(path string) *http.Request {
+	env.testEnv.t.Helper()
+	env.mu.Lock()
+	defer env.mu.Unlock()
 	var found []*http.Request
-	for _, r := range p.idpRequests {
+	for _, r := range env.idpRequests {
 		if r.URL.Path == path {
 			found = append(found, r)
 		}
 	}
 	if len(found) != 1 {
-		p.testEnv.t.Fatalf("the identity provider received %d requests for %s, want 1", len(found), path)
+		env.testEnv.t.Fatalf("the identity provider received %d requests for %s, want 1", len(found), path)
 	}
 	return found[0]
 }
 
-func (p *oidfEnv) authorizationURL(b *oidctest.Browser) string {
-	p.testEnv.t.Helper()
-	idpURL, _ := p.startOrgSignIn(b, p.slug)
+func (env *oidfEnv) authorizationURL(b *oidctest.Browser) string {
+	env.testEnv.t.Helper()
+	idpURL, _ := env.startOrgSignIn(b, env.slug)
 	return idpURL.String()
 }
 
 func (m *oidfModule) run(t *testing.T, mode directory.ResponseMode) {
-	p := newOIDFEnv(t, mode)
-	p.configureIdP(m.algorithm)
-	b := p.browser()
-	idpURL := p.authorizationURL(b)
-	p.configureIdP(m.algorithm, m.faults...)
-	page := p.completeSignIn(b, idpURL, "alice@acme.example")
+	env := newOIDFEnv(t, mode)
+	env.configureIdP(m.algorithm)
+	b := env.browser()
+	idpURL := env.authorizationURL(b)
+	env.configureIdP(m.algorithm, m.faults...)
+	page := env.completeSignIn(b, idpURL, "alice@acme.example")
 	if m.want != "" {
-		p.wantRefusal(b, page, m.want)
+		env.wantRefusal(b, page, m.want)
 		return
 	}
-	if status, who := p.session(b); page.status != http.StatusOK || status != http.StatusOK {
+	if status, who := env.session(b); page.status != http.StatusOK || status != http.StatusOK {
 		t.Fatalf("the sign-in ended with %d, and the session endpoint returned %d %v: %v", page.status, status, who,
-			p.logs.last("sign-in refused"))
+			env.logs.last("sign-in refused"))
 	}
 	if m.check != nil {
-		m.check(t, p)
+		m.check(t, env)
 	}
 }
 
 // basicModules returns the modules of the Basic RP plan, which are also part of the Form Post RP plan.
 func basicModules() []oidfModule {
 	return []oidfModule{
-		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, p *oidfEnv) {
-			if p.provider.Count(oidctest.EndpointToken) != 1 || p.provider.Count(oidctest.EndpointUserinfo) != 1 {
-				t.Errorf("the identity provider received %v", p.provider.Requests())
+		{name: "oidcc-client-test", faults: []oidctest.Fault{oidctest.ThinToken}, check: func(t *testing.T, env *oidfEnv) {
+			if env.provider.Count(oidctest.EndpointToken) != 1 || env.provider.Count(oidctest.EndpointUserinfo) != 1 {
+				t.Errorf("the identity provider received %v", env.provider.Requests())
 			}
 		}},
 		{name: "oidcc-client-test-invalid-iss", faults: []oidctest.Fault{oidctest.IssWrong}, want: oidc.ReasonTokenIssuer},
@@ -134,15 +134,15 @@ func basicModules() []oidfModule {
 
 // checkScopes checks that the required scopes are requested, and that the user was linked based on the userinfo claims
 // alone.
-func checkScopes(t *testing.T, p *oidfEnv) {
-	query := mustURL(t, p.authorizationURL(p.browser())).Query()
+func checkScopes(t *testing.T, env *oidfEnv) {
+	query := mustURL(t, env.authorizationURL(env.browser())).Query()
 	scopes := strings.Fields(query.Get("scope"))
 	for _, scope := range []string{"openid", "profile", "email"} {
 		if !slices.Contains(scopes, scope) {
 			t.Errorf("scopes %q", scopes)
 		}
 	}
-	o, _ := p.ledger.FSM.View().Organization(p.tenant.id)
+	o, _ := env.ledger.FSM.View().Organization(env.tenant.id)
 	user, _ := o.UserByName("alice@acme.example")
 	links := 0
 	for link := range o.LinksOf(user.ID) {
@@ -156,8 +156,8 @@ func checkScopes(t *testing.T, p *oidfEnv) {
 }
 
 // checkBasicAuth checks that the client secret is sent only in the Authorization header.
-func checkBasicAuth(t *testing.T, p *oidfEnv) {
-	request := p.onlyRequestTo("/token")
+func checkBasicAuth(t *testing.T, env *oidfEnv) {
+	request := env.onlyRequestTo("/token")
 	body, err := request.GetBody()
 	if err != nil {
 		t.Fatal(err)
@@ -195,8 +195,8 @@ func TestOIDF_basic(t *testing.T) {
 		{name: "oidcc-client-test-invalid-chash", faults: []oidctest.Fault{oidctest.CHashWrong}, want: oidc.ReasonTokenHash},
 		{
 			name: "oidcc-client-test-userinfo-bearer-header", faults: []oidctest.Fault{oidctest.ThinToken},
-			check: func(t *testing.T, p *oidfEnv) {
-				request := p.onlyRequestTo("/userinfo")
+			check: func(t *testing.T, env *oidfEnv) {
+				request := env.onlyRequestTo("/userinfo")
 				if request.Method != http.MethodGet || request.URL.RawQuery != "" ||
 					!strings.HasPrefix(request.Header.Get("Authorization"), "Bearer ") {
 					t.Errorf("%s %s", request.Method, request.URL)
@@ -207,19 +207,19 @@ func TestOIDF_basic(t *testing.T) {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseQuery) })
 	}
 	t.Run("oidcc-client-test-aggregated-claims", func(t *testing.T) {
-		p := newOIDFEnv(t, directory.ResponseQuery)
-		verified, err := p.provider.IDToken("client-acme", "sub-alice", "")
+		env := newOIDFEnv(t, directory.ResponseQuery)
+		verified, err := env.provider.IDToken("client-acme", "sub-alice", "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.checkClaimSourcesIgnored(t, map[string]any{"JWT": verified})
+		env.checkClaimSourcesIgnored(t, map[string]any{"JWT": verified})
 	})
 	t.Run("oidcc-client-test-distributed-claims", func(t *testing.T) {
-		p := newOIDFEnv(t, directory.ResponseQuery)
+		env := newOIDFEnv(t, directory.ResponseQuery)
 		var hits atomic.Int32
 		source := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { hits.Add(1) }))
 		defer source.Close()
-		p.checkClaimSourcesIgnored(t, map[string]any{"endpoint": source.URL, "access_token": "token"})
+		env.checkClaimSourcesIgnored(t, map[string]any{"endpoint": source.URL, "access_token": "token"})
 		if hits.Load() != 0 {
 			t.Error("the node fetched a URL from a token")
 		}
@@ -228,22 +228,22 @@ func TestOIDF_basic(t *testing.T) {
 
 // checkClaimSourcesIgnored signs in users whose tokens refer to another source for the email claims (OpenID Connect
 // Core §5.6.2). Claims from that source must be ignored, while the identity provider's own claims still apply.
-func (p *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) {
+func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) {
 	t.Helper()
 	claims := map[string]any{
 		"_claim_names":   map[string]string{"email": "other", "email_verified": "other", "preferred_username": "other"},
 		"_claim_sources": map[string]any{"other": source},
 	}
-	p.addIdPUser("sub-alice", "alice@acme.example", claims)
-	b := p.browser()
-	if page := p.completeSignIn(b, p.authorizationURL(b), "alice@acme.example"); page.status != http.StatusOK {
-		t.Errorf("the sign-in ended with %d: %v", page.status, p.logs.last("sign-in refused"))
+	env.addIdPUser("sub-alice", "alice@acme.example", claims)
+	b := env.browser()
+	if page := env.completeSignIn(b, env.authorizationURL(b), "alice@acme.example"); page.status != http.StatusOK {
+		t.Errorf("the sign-in ended with %d: %v", page.status, env.logs.last("sign-in refused"))
 	}
-	p.addProvisionedUser("sub-bob", "bob@acme.example")
+	env.addProvisionedUser("sub-bob", "bob@acme.example")
 	claims["email"], claims["preferred_username"] = nil, nil
-	p.addIdPUser("sub-mallory", "mallory@acme.example", claims)
-	b = p.browser()
-	p.wantRefusal(b, p.completeSignIn(b, p.authorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
+	env.addIdPUser("sub-mallory", "mallory@acme.example", claims)
+	b = env.browser()
+	env.wantRefusal(b, env.completeSignIn(b, env.authorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
 }
 
 // TestOIDF_formPost runs the basic modules with the form_post response mode, plus a module that returns an error in
@@ -261,12 +261,12 @@ func TestOIDF_formPost(t *testing.T) {
 // TestOIDF_config runs the modules of the Config RP plan.
 func TestOIDF_config(t *testing.T) {
 	for _, m := range []oidfModule{
-		{name: "oidcc-client-test-discovery-openid-config", check: func(t *testing.T, p *oidfEnv) {
-			if r := p.onlyRequestTo("/.well-known/openid-configuration"); r.Method != http.MethodGet {
+		{name: "oidcc-client-test-discovery-openid-config", check: func(t *testing.T, env *oidfEnv) {
+			if r := env.onlyRequestTo("/.well-known/openid-configuration"); r.Method != http.MethodGet {
 				t.Errorf("%s %s", r.Method, r.URL)
 			}
 		}},
-		{name: "oidcc-client-test-discovery-jwks-uri-keys", check: func(t *testing.T, p *oidfEnv) { p.onlyRequestTo("/keys") }},
+		{name: "oidcc-client-test-discovery-jwks-uri-keys", check: func(t *testing.T, env *oidfEnv) { env.onlyRequestTo("/keys") }},
 		{
 			name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone},
 			want: oidc.ReasonTokenAlgorithm,
@@ -275,57 +275,57 @@ func TestOIDF_config(t *testing.T) {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseQuery) })
 	}
 	t.Run("oidcc-client-test-discovery-issuer-mismatch", func(t *testing.T) {
-		p := newOIDFEnv(t, directory.ResponseQuery)
-		p.configureIdP("", oidctest.DiscoveryWrongIssuer)
-		idpURL, page := p.startSignIn(p.browser(), url.Values{"organization": {"acme"}})
-		if idpURL != "" || page.status != http.StatusForbidden || p.provider.Count(oidctest.EndpointAuthorize) != 0 {
+		env := newOIDFEnv(t, directory.ResponseQuery)
+		env.configureIdP("", oidctest.DiscoveryWrongIssuer)
+		idpURL, page := env.startSignIn(env.browser(), url.Values{"organization": {"acme"}})
+		if idpURL != "" || page.status != http.StatusForbidden || env.provider.Count(oidctest.EndpointAuthorize) != 0 {
 			t.Errorf("the sign-in started despite the issuer mismatch: %d %q", page.status, idpURL)
 		}
 	})
-	wantSignIn := func(t *testing.T, p *oidfEnv, beforeCallback func()) {
+	wantSignIn := func(t *testing.T, env *oidfEnv, beforeCallback func()) {
 		t.Helper()
-		b := p.browser()
-		callback := p.signInUntilCallback(b, "alice@acme.example", "/")
+		b := env.browser()
+		callback := env.signInUntilCallback(b, "alice@acme.example", "/")
 		beforeCallback()
-		if done := p.get(b, callback); done.status != http.StatusSeeOther {
-			t.Errorf("callback: %d %v", done.status, p.logs.last("sign-in refused"))
+		if done := env.get(b, callback); done.status != http.StatusSeeOther {
+			t.Errorf("callback: %d %v", done.status, env.logs.last("sign-in refused"))
 		}
 	}
-	rotate := func(t *testing.T, p *oidfEnv) {
+	rotate := func(t *testing.T, env *oidfEnv) {
 		t.Helper()
-		if err := p.provider.Rotate(); err != nil {
+		if err := env.provider.Rotate(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	t.Run("oidcc-client-test-signing-key-rotation-just-before-signing", func(t *testing.T) {
-		p := newOIDFEnv(t, directory.ResponseQuery)
-		wantSignIn(t, p, func() {})
-		wantSignIn(t, p, func() { rotate(t, p) })
+		env := newOIDFEnv(t, directory.ResponseQuery)
+		wantSignIn(t, env, func() {})
+		wantSignIn(t, env, func() { rotate(t, env) })
 	})
 	t.Run("oidcc-client-test-signing-key-rotation", func(t *testing.T) {
-		p := newOIDFEnv(t, directory.ResponseQuery)
-		wantSignIn(t, p, func() {})
-		rotate(t, p)
-		wantSignIn(t, p, func() {})
-		wantSignIn(t, p, func() {})
+		env := newOIDFEnv(t, directory.ResponseQuery)
+		wantSignIn(t, env, func() {})
+		rotate(t, env)
+		wantSignIn(t, env, func() {})
+		wantSignIn(t, env, func() {})
 	})
 }
 
 // The identity provider can initiate a sign-in with either GET or POST.
 func TestOIDF_thirdPartyInitiated(t *testing.T) {
 	t.Run("oidcc-client-test-3rd-party-init-login", func(t *testing.T) {
-		p := newOIDFEnv(t, directory.ResponseQuery)
+		env := newOIDFEnv(t, directory.ResponseQuery)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			for _, path := range []string{"/login/initiate/" + string(p.connection), "/login"} {
-				b := p.browser()
-				idpURL := p.initiate(b, method, path, url.Values{
-					"iss": {p.provider.Issuer()}, "login_hint": {"alice@acme.example"},
-					"target_link_uri": {p.server.URL + "/deep"},
+			for _, path := range []string{"/login/initiate/" + string(env.connection), "/login"} {
+				b := env.browser()
+				idpURL := env.initiate(b, method, path, url.Values{
+					"iss": {env.provider.Issuer()}, "login_hint": {"alice@acme.example"},
+					"target_link_uri": {env.server.URL + "/deep"},
 				}).header.Get("Location")
 				if hint := mustURL(t, idpURL).Query().Get("login_hint"); hint != "alice@acme.example" {
 					t.Errorf("%s %s: login_hint %q", method, path, hint)
 				}
-				done := p.get(b, p.authenticateAtIdP(b, idpURL, "alice@acme.example"))
+				done := env.get(b, env.authenticateAtIdP(b, idpURL, "alice@acme.example"))
 				if done.status != http.StatusSeeOther || done.header.Get("Location") != "/deep" {
 					t.Errorf("%s %s: %d to %q", method, path, done.status, done.header.Get("Location"))
 				}

@@ -19,18 +19,18 @@ import (
 // The current and previous client secrets are sent only to the identity provider that they were entered for, no matter
 // what an owner or operator changes.
 func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
-	o := newAdminEnv(t)
-	e, thief := o.newOrgFixture("acme"), admintest.NewIssuer(t)
-	path := e.path + "/connections/" + e.params["connection"]
+	env := newAdminEnv(t)
+	f, thief := env.newOrgFixture("acme"), admintest.NewIssuer(t)
+	path := f.path + "/connections/" + f.params["connection"]
 	stored := func() *directory.Connection {
-		connection, ok := e.view().Connection(directory.ConnectionID(e.params["connection"]))
+		connection, ok := f.view().Connection(directory.ConnectionID(f.params["connection"]))
 		if !ok {
 			t.Fatal("connection not found")
 		}
 		return connection
 	}
-	o.mustDo(http.StatusOK, adminRequest{
-		method: "POST", path: path + "/secret", session: e.owner, body: `{"client_secret":"newer"}`,
+	env.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: path + "/secret", session: f.owner, body: `{"client_secret":"newer"}`,
 	})
 	before := *stored()
 	if len(before.PreviousSecret) == 0 {
@@ -44,14 +44,14 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 			fmt.Sprintf(`"issuer":%q,"client_id":%q`, thief.URL, before.ClientID),
 			fmt.Sprintf(`"issuer":%q,"client_id":"another"`, before.Issuer),
 		} {
-			a := o.do(adminRequest{method: "PUT", path: path, body: `{` + target + masked + `}`})
+			a := env.do(adminRequest{method: "PUT", path: path, body: `{` + target + masked + `}`})
 			if a.status != http.StatusBadRequest || stored().Version != before.Version {
 				t.Errorf("%s with %s: %d %s", target, name, a.status, a.body)
 			}
 		}
 	}
 	// If a new secret is supplied, the new identity provider gets only that secret and neither of the old ones.
-	o.mustDo(http.StatusOK, adminRequest{
+	env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: path,
 		body: fmt.Sprintf(`{"issuer":%q,"client_id":%q,"client_secret":"own"}`, thief.URL, before.ClientID),
 	})
@@ -61,16 +61,16 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 		t.Errorf("the connection kept a secret of the previous identity provider: %+v", after)
 	}
 	// A connection request cannot bypass this rule either.
-	created := o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/connection-requests",
-		session: e.owner, body: fmt.Sprintf(
-			`{"connection":%q,"issuer":%q,"client_id":%q}`, e.params["connection"], before.Issuer, before.ClientID),
+	created := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/connection-requests",
+		session: f.owner, body: fmt.Sprintf(
+			`{"connection":%q,"issuer":%q,"client_id":%q}`, f.params["connection"], before.Issuer, before.ClientID),
 	})
 	if created["client_secret_state"] != "missing" {
 		t.Errorf("the request has a secret: %v", created["client_secret_state"])
 	}
-	o.wantProblem(adminRequest{
-		method: "POST", path: e.path + "/connection-requests/" + created["id"].(string) + "/submit", session: e.owner,
+	env.wantProblem(adminRequest{
+		method: "POST", path: f.path + "/connection-requests/" + created["id"].(string) + "/submit", session: f.owner,
 		body: `{}`,
 	},
 		http.StatusBadRequest, "client_secret")
@@ -79,25 +79,25 @@ func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 // A sibling host can set cookies for the whole domain, but not cookies with the __Host- prefix. The server therefore
 // ignores cookies without that prefix.
 func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
-	attacker, victim := w.browser(), w.browser()
-	w.signIn(attacker, "mallory@acme.example")
-	alice := w.signIn(victim, "alice@acme.example")
+	attacker, victim := e.browser(), e.browser()
+	e.signIn(attacker, "mallory@acme.example")
+	alice := e.signIn(victim, "alice@acme.example")
 	for _, header := range alice.header.Values("Set-Cookie") {
 		c, err := http.ParseSetCookie(header)
 		if err != nil || !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || c.Path != "/" || c.Domain != "" {
 			t.Errorf("cookie %s, %v", header, err)
 		}
 	}
-	planted, own := w.cookies(attacker, "domicile_session")[0], w.cookies(victim, "domicile_session")[0]
+	planted, own := e.cookies(attacker, "domicile_session")[0], e.cookies(victim, "domicile_session")[0]
 	if planted.Name != "__Host-domicile_session" {
 		t.Fatalf("the session's cookie is %s", planted.Name)
 	}
 	getSession := func(cookies string) (int, string) {
-		a := w.do(w.browser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
+		a := e.do(e.browser(), http.MethodGet, "/api/v1/session", nil, "Cookie", cookies)
 		return a.status, a.body
 	}
 	for _, name := range []string{
@@ -115,23 +115,23 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 				t.Errorf("%s together with the victim's cookie: %d %s", name, status, body)
 			}
 		}
-		if a := w.do(w.browser(), http.MethodGet, "/", nil, "Cookie", tossed); a.header.Get("Location") != "/login" {
+		if a := e.do(e.browser(), http.MethodGet, "/", nil, "Cookie", tossed); a.header.Get("Location") != "/login" {
 			t.Errorf("%s: the home page redirects to %q", name, a.header.Get("Location"))
 		}
-		w.do(w.browser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
+		e.do(e.browser(), http.MethodPost, "/logout", nil, "Cookie", tossed)
 	}
-	w.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
+	e.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
 	// The cookie of the attacker's own pending sign-in is also ignored without the prefix.
-	callback := w.signInUntilCallback(attacker, "mallory@acme.example", "/")
-	tx := w.cookies(attacker, "domicile_tx_")[0]
+	callback := e.signInUntilCallback(attacker, "mallory@acme.example", "/")
+	tx := e.cookies(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")
 	if !ok {
 		t.Fatalf("the transaction's cookie is %s", tx.Name)
 	}
-	fresh := w.browser()
+	fresh := e.browser()
 	for _, name := range []string{bare, "__Secure-" + bare, "__host-" + bare} {
-		w.wantRefusal(fresh, w.do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value),
+		e.wantRefusal(fresh, e.do(fresh, http.MethodGet, callback, nil, "Cookie", name+"="+tx.Value),
 			oidc.ReasonTransactionMissing)
 	}
 }
@@ -139,29 +139,29 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 // A sign-in that is initiated by an identity provider, or by an attacker posing as one, ends on one of our pages even
 // if it names a malicious target.
 func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
+	b := e.browser()
 	for _, target := range []string{
 		"https://evil.example/", "//evil.example", `/\evil.example`, "/%2f%2fevil.example", "javascript:alert(1)",
 		"data:text/html,x",
-		w.server.URL + "@evil.example", w.server.URL + ".evil.example", w.server.URL + "//evil.example",
-		w.server.URL + `\evil.example`,
-		"http://" + strings.TrimPrefix(w.server.URL, "https://"), "/\t/evil.example", "/x\r\nSet-Cookie: a=b",
+		e.server.URL + "@evil.example", e.server.URL + ".evil.example", e.server.URL + "//evil.example",
+		e.server.URL + `\evil.example`,
+		"http://" + strings.TrimPrefix(e.server.URL, "https://"), "/\t/evil.example", "/x\r\nSet-Cookie: a=b",
 		" https://evil.example",
 		"/login/../..//evil.example", strings.Repeat("/x", 2100),
 	} {
 		for _, path := range []string{"/login", "/login/initiate/" + string(acme.connection)} {
-			started := w.initiate(b, http.MethodGet, path, url.Values{
+			started := e.initiate(b, http.MethodGet, path, url.Values{
 				"iss": {acme.provider.Issuer()}, "target_link_uri": {target},
 			})
 			idpURL := started.header.Get("Location")
 			if !strings.HasPrefix(idpURL, acme.provider.Issuer()+"/") || strings.Contains(idpURL, "evil") {
 				t.Fatalf("%q: %d to %q", target, started.status, idpURL)
 			}
-			if done := w.get(b,
-				w.authenticateAtIdP(b, idpURL, "alice@acme.example")); done.status != http.StatusSeeOther ||
+			if done := e.get(b,
+				e.authenticateAtIdP(b, idpURL, "alice@acme.example")); done.status != http.StatusSeeOther ||
 				done.header.Get("Location") != "/" {
 				t.Errorf("%q: %d to %q", target, done.status, done.header.Get("Location"))
 			}
@@ -170,8 +170,8 @@ func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	// An unsolicited response is rejected, no matter which issuer it names.
 	for _, issuer := range []string{acme.provider.Issuer(), "https://evil.example"} {
 		query := url.Values{"iss": {issuer}, "code": {"code"}, "state": {"state"}, "target_link_uri": {"https://evil.example"}}
-		fresh := w.browser()
-		w.wantRefusal(fresh, w.get(fresh, "/signin-oidc/"+string(acme.connection)+"?"+query.Encode()),
+		fresh := e.browser()
+		e.wantRefusal(fresh, e.get(fresh, "/signin-oidc/"+string(acme.connection)+"?"+query.Encode()),
 			oidc.ReasonTransactionMissing)
 	}
 }
@@ -217,21 +217,21 @@ func parseURLOrEmpty(address string) *url.URL {
 
 // probe calls try and returns the fingerprint of the response, along with the number of ledger writes and identity
 // provider requests that it caused. If two probes cause the same work, their timing differs only by noise.
-func (w *testEnv) probe(x *tenant, try func() reply) string {
-	w.t.Helper()
-	seq := w.ledger.FSM.View().Seq()
-	idpRequests := len(x.provider.Requests())
+func (e *testEnv) probe(ten *tenant, try func() reply) string {
+	e.t.Helper()
+	seq := e.ledger.FSM.View().Seq()
+	idpRequests := len(ten.provider.Requests())
 	a := try()
-	w.waitForEmails()
-	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), w.ledger.FSM.View().Seq()-seq,
-		len(x.provider.Requests())-idpRequests)
+	e.waitForEmails()
+	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), e.ledger.FSM.View().Seq()-seq,
+		len(ten.provider.Requests())-idpRequests)
 }
 
 // newEnumerationEnv creates an organization with active, deactivated, deleted, invited and break-glass users.
 func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 	t.Helper()
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	bob := acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	carol := acme.addProvisionedUser("sub-carol", "carol@acme.example")
@@ -244,8 +244,8 @@ func newEnumerationEnv(t *testing.T) (*testEnv, *tenant) {
 		ID: formerGuest, UserFields: newUserFields("gone@acme.example", false, "gone@acme.example"),
 	})
 	acme.setBreakGlass("spare@acme.example")
-	w.signIn(w.browser(), "alice@acme.example") // cache the identity provider's discovery document and keys
-	return w, acme
+	e.signIn(e.browser(), "alice@acme.example") // cache the identity provider's discovery document and keys
+	return e, acme
 }
 
 // enumerationEmails returns the email addresses of current, former and nonexistent users.
@@ -260,13 +260,13 @@ func enumerationEmails() []string {
 // No page or form reveals to an outsider whether a user exists, is deactivated or was deleted. The existence of an
 // organization without an enabled connection is not revealed either.
 func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
-	w, acme := newEnumerationEnv(t)
-	dormant := w.addTenant("dormant", "dormant.example")
+	e, acme := newEnumerationEnv(t)
+	dormant := e.addTenant("dormant", "dormant.example")
 	dormant.addProvisionedUser("sub-x", "x@dormant.example")
 	dormant.putConnection(false)
-	get := func(path string) func() reply { return func() reply { return w.get(w.browser(), path) } }
+	get := func(path string) func() reply { return func() reply { return e.get(e.browser(), path) } }
 	post := func(path string, form url.Values) func() reply {
-		return func() reply { return w.do(w.browser(), http.MethodPost, path, form) }
+		return func() reply { return e.do(e.browser(), http.MethodPost, path, form) }
 	}
 	groups := make(map[string][]func() reply)
 	add := func(name string, try func() reply) { groups[name] = append(groups[name], try) }
@@ -307,17 +307,17 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	}
 	for name, tries := range groups {
 		t.Run(name, func(t *testing.T) {
-			w.t = t
-			first := w.probe(acme, tries[0])
+			e.t = t
+			first := e.probe(acme, tries[0])
 			for i, try := range tries[1:] {
-				if got := w.probe(acme, try); got != first {
+				if got := e.probe(acme, try); got != first {
 					t.Errorf("probe %d:\n%s\nwant:\n%s", i+1, got, first)
 				}
 			}
 		})
 	}
-	w.t = t
-	for _, email := range w.takeEmails() {
+	e.t = t
+	for _, email := range e.takeEmails() {
 		if email.To != "guest@acme.example" {
 			t.Errorf("unexpected email to %s", email.To)
 		}
@@ -327,7 +327,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 // A user who authenticates at the identity provider but is refused here cannot tell from the response which users
 // exist.
 func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
-	w, acme := newEnumerationEnv(t)
+	e, acme := newEnumerationEnv(t)
 	for _, justInTime := range []bool{false, true} {
 		acme.settings.JustInTime = justInTime
 		acme.putConnection(true)
@@ -339,7 +339,7 @@ func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 		}
 		first := ""
 		for _, login := range logins {
-			got := fingerprint(acme.signInViaOrgLink(w.browser(), login))
+			got := fingerprint(acme.signInViaOrgLink(e.browser(), login))
 			if first == "" {
 				first = got
 			}

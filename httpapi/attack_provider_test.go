@@ -16,13 +16,13 @@ import (
 
 // startOrgSignIn starts a sign-in to an organization, and returns the identity provider's authorization URL and its
 // query parameters.
-func (w *testEnv) startOrgSignIn(b *oidctest.Browser, slug string) (*url.URL, url.Values) {
-	w.t.Helper()
-	location, page := w.startSignIn(b, url.Values{"organization": {slug}})
+func (e *testEnv) startOrgSignIn(b *oidctest.Browser, slug string) (*url.URL, url.Values) {
+	e.t.Helper()
+	location, page := e.startSignIn(b, url.Values{"organization": {slug}})
 	if location == "" {
-		w.t.Fatalf("the sign-in did not start: %d\n%s", page.status, page.body)
+		e.t.Fatalf("the sign-in did not start: %d\n%s", page.status, page.body)
 	}
-	u := mustURL(w.t, location)
+	u := mustURL(e.t, location)
 	return u, u.Query()
 }
 
@@ -39,38 +39,38 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 // at evil's token endpoint. This does not happen, because acme's identity provider never redirects to evil's redirect
 // URI.
 func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	evil := w.addTenant("evil", "evil.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.IssNotSupported)
 	evil.provider.Script(oidctest.Faults{
 		Lasting: []oidctest.Fault{oidctest.DiscoveryForeign, oidctest.IssNotSupported}, Foreign: acme.provider.Issuer(),
 	})
-	victim, attacker := w.browser(), w.browser()
-	w.signIn(victim, "alice@acme.example") // so that acme's provider asks for no password
+	victim, attacker := e.browser(), e.browser()
+	e.signIn(victim, "alice@acme.example") // so that acme's provider asks for no password
 	acme.provider.ResetRequests()
-	own, attackerQuery := w.startOrgSignIn(attacker, "acme")
-	lured, victimQuery := w.startOrgSignIn(victim, "evil")
+	own, attackerQuery := e.startOrgSignIn(attacker, "acme")
+	lured, victimQuery := e.startOrgSignIn(victim, "evil")
 	for name, address := range map[string]string{
 		"evil's redirect URI": rewriteQuery(lured, "client_id", "client-acme", "code_challenge",
 			attackerQuery.Get("code_challenge"), "nonce", attackerQuery.Get("nonce")),
 		"unchanged": lured.String(),
-		"shared redirect URI": rewriteQuery(own, "redirect_uri", w.server.URL+"/signin-oidc", "state",
+		"shared redirect URI": rewriteQuery(own, "redirect_uri", e.server.URL+"/signin-oidc", "state",
 			victimQuery.Get("state")),
 	} {
-		if page := w.get(victim, address); page.status < 400 || page.header.Get("Location") != "" {
+		if page := e.get(victim, address); page.status < 400 || page.header.Get("Location") != "" {
 			t.Errorf("%s: the honest identity provider returned %d to %q", name, page.status, page.header.Get("Location"))
 		}
 	}
 	// With acme's own redirect URI, the identity provider does issue a code. But the code arrives at acme's callback,
 	// which cannot complete a sign-in that was started with evil.
-	page := w.get(victim, rewriteQuery(own, "state", victimQuery.Get("state")))
+	page := e.get(victim, rewriteQuery(own, "state", victimQuery.Get("state")))
 	code := mustURL(t, page.header.Get("Location"))
 	if page.status != http.StatusSeeOther || !strings.HasPrefix(code.Path, "/signin-oidc/"+string(acme.connection)) {
 		t.Fatalf("%d to %s", page.status, code)
 	}
-	if a := w.get(victim, code.String()); a.status < 400 {
+	if a := e.get(victim, code.String()); a.status < 400 {
 		t.Errorf("acme's callback returned %d", a.status)
 	}
 	if n := evil.provider.Count(oidctest.EndpointToken) + acme.provider.Count(oidctest.EndpointToken); n != 0 {
@@ -82,8 +82,8 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 // warning. So does the operator, who must explicitly trust the identity provider before the connection can be
 // activated.
 func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	withoutIss := admintest.NewIssuer(t)
 	withIss := admintest.NewIssuer(t)
 	withIss.Set("authorization_response_iss_parameter_supported", true)
@@ -91,8 +91,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 		return strings.Contains(fmt.Sprint(doc["discovery"]), "shared_redirect_without_iss")
 	}
 	createRequest := func(issuer *admintest.Issuer, shared bool) map[string]any {
-		return o.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: e.path + "/connection-requests", session: e.owner,
+		return env.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: f.path + "/connection-requests", session: f.owner,
 			body: fmt.Sprintf(`{"issuer":%q,"client_id":"second","client_secret":"hush","shared_redirect":%t}`,
 				issuer.URL, shared),
 		})
@@ -101,45 +101,45 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 		t.Error("unexpected warning")
 	}
 	created := createRequest(withoutIss, true)
-	path := e.path + "/connection-requests/" + created["id"].(string)
+	path := f.path + "/connection-requests/" + created["id"].(string)
 	if !hasWarning(created) {
 		t.Errorf("no warning for the owner: %v", created["discovery"])
 	}
 	for _, step := range []string{"approve", "enable"} {
-		o.wantProblem(adminRequest{method: "POST", path: path + "/" + step, session: e.owner, body: `{}`},
+		env.wantProblem(adminRequest{method: "POST", path: path + "/" + step, session: f.owner, body: `{}`},
 			http.StatusUnauthorized, "")
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/submit", session: e.owner, body: `{}`})
-	o.wantProblem(adminRequest{method: "POST", path: path + "/activate", session: e.owner, body: `{}`},
+	env.mustDo(http.StatusOK, adminRequest{method: "POST", path: path + "/submit", session: f.owner, body: `{}`})
+	env.wantProblem(adminRequest{method: "POST", path: path + "/activate", session: f.owner, body: `{}`},
 		http.StatusConflict, "state")
-	if checked := o.mustDo(http.StatusOK,
+	if checked := env.mustDo(http.StatusOK,
 		adminRequest{method: "GET", path: path + "/discovery"}); !strings.Contains(fmt.Sprint(checked),
 		"shared_redirect_without_iss") {
 		t.Errorf("no warning for the operator: %v", checked)
 	}
 	approval := func(extraFields string) adminRequest {
-		version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["version"]
+		version := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: path})["version"]
 		return adminRequest{
 			method: "POST", path: path + "/approve", body: fmt.Sprintf(`{"version":%.0f%s}`, version, extraFields),
 		}
 	}
-	o.wantProblem(approval(""), http.StatusConflict, "trust_shared_callback")
-	o.wantProblem(adminRequest{
-		method: "POST", path: path + "/submit", session: e.owner, body: `{"trust_shared_callback":true}`,
+	env.wantProblem(approval(""), http.StatusConflict, "trust_shared_callback")
+	env.wantProblem(adminRequest{
+		method: "POST", path: path + "/submit", session: f.owner, body: `{"trust_shared_callback":true}`,
 	}, http.StatusBadRequest, "trust_shared_callback")
-	if approved := o.mustDo(http.StatusOK,
+	if approved := env.mustDo(http.StatusOK,
 		approval(`,"trust_shared_callback":true`)); !strings.HasPrefix(approved["note"].(string),
 		"Trusted at the shared redirect address") {
 		t.Errorf("approved with the note %q", approved["note"])
 	}
 	put := adminRequest{
-		method: "POST", path: e.path + "/connections",
+		method: "POST", path: f.path + "/connections",
 		body: fmt.Sprintf(`{"issuer":%q,"client_id":"third","client_secret":"hush","shared_redirect":true}`, withoutIss.URL),
 	}
-	o.wantProblem(put, http.StatusConflict, "trust_shared_callback")
+	env.wantProblem(put, http.StatusConflict, "trust_shared_callback")
 	put.body = strings.TrimSuffix(put.body, "}") + `,"trust_shared_callback":true}`
-	o.mustDo(http.StatusCreated, put)
-	if log := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body; !strings.Contains(log,
+	env.mustDo(http.StatusCreated, put)
+	if log := env.do(adminRequest{method: "GET", path: f.path + "/audit"}).body; !strings.Contains(log,
 		"created, shared_callback_trusted") {
 		t.Errorf("the audit log does not record the trust decision: %s", log)
 	}
@@ -148,28 +148,28 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 // If an identity provider that uses the shared redirect URI advertised the iss parameter when it was connected, the
 // parameter stays required even after the provider stops advertising it.
 func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.settings.SharedRedirect, acme.settings.NamesIssuer = true, true
 	acme.putConnection(true)
 	acme.provider.SetClient(oidctest.Client{
-		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{w.server.URL + "/signin-oidc"},
+		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{e.server.URL + "/signin-oidc"},
 	})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Fatalf("sign-in with iss: %d\n%s", done.status, done.body)
 	}
 	acme.configureIdP("", oidctest.IssNotSupported)
-	w.ledger.Advance(25 * time.Hour) // expire the cached discovery document
-	b := w.browser()
-	w.wantRefusal(b, w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
+	e.ledger.Advance(25 * time.Hour) // expire the cached discovery document
+	b := e.browser()
+	e.wantRefusal(b, e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
 }
 
 // Users can sign in through an identity provider that does not check the PKCE verifier. A code stolen from one browser
 // is still useless in another, because its ID token contains the nonce of the first browser.
 func TestAttack23_idpIgnoresPKCE(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	for _, test := range []struct {
 		name   string
@@ -188,35 +188,35 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 		{"verified", nil, oidc.ReasonExchange},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			acme.configureIdP("", test.faults...)
-			stolen := mustURL(t, w.signInUntilCallback(w.browser(), "alice@acme.example", "/")).Query().Get("code")
-			attacker := w.browser()
-			own := mustURL(t, w.signInUntilCallback(attacker, "alice@acme.example", "/"))
-			w.wantRefusal(attacker, w.get(attacker, rewriteQuery(own, "code", stolen)), test.want)
+			stolen := mustURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
+			attacker := e.browser()
+			own := mustURL(t, e.signInUntilCallback(attacker, "alice@acme.example", "/"))
+			e.wantRefusal(attacker, e.get(attacker, rewriteQuery(own, "code", stolen)), test.want)
 		})
 	}
-	w.t = t
+	e.t = t
 	acme.configureIdP("", oidctest.PKCEIgnored)
-	idpURL, query := w.startOrgSignIn(w.browser(), "acme")
+	idpURL, query := e.startOrgSignIn(e.browser(), "acme")
 	if query.Get("code_challenge_method") != "S256" || len(query.Get("code_challenge")) != 43 {
 		t.Errorf("no challenge is sent: %s", idpURL)
 	}
-	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("sign-in without an attack: status %d", done.status)
 	}
 }
 
 // A valid ID token is rejected if it was issued for another browser's sign-in with the same identity provider.
 func TestAttack06_nonceOfAnotherBrowser(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	victim, attacker := w.browser(), w.browser()
-	_, first := w.startOrgSignIn(victim, "acme")
-	idpURL, _ := w.startOrgSignIn(attacker, "acme")
-	callback := w.authenticateAtIdP(attacker, rewriteQuery(idpURL, "nonce", first.Get("nonce")), "alice@acme.example")
-	w.wantRefusal(attacker, w.get(attacker, callback), oidc.ReasonTokenNonce)
+	victim, attacker := e.browser(), e.browser()
+	_, first := e.startOrgSignIn(victim, "acme")
+	idpURL, _ := e.startOrgSignIn(attacker, "acme")
+	callback := e.authenticateAtIdP(attacker, rewriteQuery(idpURL, "nonce", first.Get("nonce")), "alice@acme.example")
+	e.wantRefusal(attacker, e.get(attacker, callback), oidc.ReasonTokenNonce)
 }
 
 const (
@@ -231,9 +231,9 @@ func entraIssuer(tenant string) string {
 // All Entra ID tenants share the same host and keys, and their administrators can give users any email address. Here, a
 // user of tenant B has the email address of a user of tenant A.
 func TestAttack25_otherEntraTenant(t *testing.T) {
-	c := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
-	victim := c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	c.addIdPUser("sub-mallory", "mallory@evil.example", map[string]any{
+	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
+	victim := p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	p.addIdPUser("sub-mallory", "mallory@evil.example", map[string]any{
 		"tid": tenantB, "oid": "b-mallory", "email": "alice@acme.example", "email_verified": true, "xms_edov": true,
 		"preferred_username": "alice@acme.example", "upn": "alice@acme.example",
 	})
@@ -245,15 +245,15 @@ func TestAttack25_otherEntraTenant(t *testing.T) {
 		"placeholder":           entraIssuer("{tenantid}"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.testEnv.t = t
-			c.provider.Script(oidctest.Faults{
+			p.testEnv.t = t
+			p.provider.Script(oidctest.Faults{
 				Lasting: []oidctest.Fault{oidctest.IssWrong, oidctest.IssNotSupported}, Foreign: foreign,
 			})
-			b := c.browser()
-			c.wantRefusal(b, c.signInViaOrgLink(b, "mallory@evil.example"), oidc.ReasonTokenIssuer)
+			b := p.browser()
+			p.wantRefusal(b, p.signInViaOrgLink(b, "mallory@evil.example"), oidc.ReasonTokenIssuer)
 		})
 	}
-	o, _ := c.ledger.FSM.View().Organization(c.id)
+	o, _ := p.ledger.FSM.View().Organization(p.id)
 	for link := range o.LinksOf(victim) {
 		t.Errorf("the victim is linked to %s", link.Subject)
 	}
@@ -262,37 +262,37 @@ func TestAttack25_otherEntraTenant(t *testing.T) {
 // A low-privileged administrator of tenant A assigns a colleague's email address to another account. If the colleague
 // has signed in before, the address no longer gives access to the colleague's account.
 func TestAttack25_emailReassignedWithinTenant(t *testing.T) {
-	c := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
-	c.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
-	c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	c.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"tid": tenantA, "oid": "a-alice"})
-	if done := c.signInViaOrgLink(c.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-		t.Fatalf("alice's own sign-in: %d %v", done.status, c.logs.last("sign-in refused"))
+	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
+	p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
+	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	p.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"tid": tenantA, "oid": "a-alice"})
+	if done := p.signInViaOrgLink(p.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+		t.Fatalf("alice's own sign-in: %d %v", done.status, p.logs.last("sign-in refused"))
 	}
-	c.provider.RemoveUser("sub-alice")
-	c.addIdPUser("sub-mallory", "alice@acme.example", map[string]any{
+	p.provider.RemoveUser("sub-alice")
+	p.addIdPUser("sub-mallory", "alice@acme.example", map[string]any{
 		"tid": tenantA, "oid": "a-mallory", "preferred_username": "mallory@acme.example", "xms_edov": true,
 	})
-	b := c.browser()
-	c.wantRefusal(b, c.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
+	b := p.browser()
+	p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
 // A multi-tenant issuer URL is rejected when it is entered, before any request is sent to it. It is also rejected if a
 // discovery document names it as the issuer.
 func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
-	o := newAdminEnv(t)
-	e, issuer := o.newOrgFixture("acme"), admintest.NewIssuer(t)
-	connection := e.path + "/connections/" + e.params["connection"]
-	request := e.path + "/connection-requests/" + e.params["request"]
+	env := newAdminEnv(t)
+	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)
+	connection := f.path + "/connections/" + f.params["connection"]
+	request := f.path + "/connection-requests/" + f.params["request"]
 	wantRejected := func(t *testing.T, authority string) {
 		body := fmt.Sprintf(`{"issuer":%q,"client_id":"x","client_secret":"y"}`, authority)
 		for _, a := range []adminRequest{
-			{method: "POST", path: e.path + "/connection-requests", session: e.owner, body: body},
-			{method: "PUT", path: request, session: e.breakGlass, body: body},
-			{method: "POST", path: e.path + "/connections", body: body},
+			{method: "POST", path: f.path + "/connection-requests", session: f.owner, body: body},
+			{method: "PUT", path: request, session: f.breakGlass, body: body},
+			{method: "POST", path: f.path + "/connections", body: body},
 			{method: "PUT", path: connection, body: body},
 		} {
-			detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
+			detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
 			if !strings.Contains(detail, "any tenant") {
 				t.Errorf("%s %s: %q", a.method, authority, detail)
 			}
@@ -324,8 +324,8 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 // Anyone can have a Google account, and all accounts have the same issuer. Only the hosted domain (the hd claim) shows
 // which organization an account belongs to.
 func TestAttack27_googleAccountOutsideHostedDomain(t *testing.T) {
-	c := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
-	c.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
+	p := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
+	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	for name, hosted := range map[string]any{
 		"none":            nil,
 		"empty":           "",
@@ -341,23 +341,23 @@ func TestAttack27_googleAccountOutsideHostedDomain(t *testing.T) {
 		"consumer domain": "gmail.com",
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.testEnv.t = t
+			p.testEnv.t = t
 			subject := "sub of " + name
-			c.addIdPUser(subject, "alice@acme.example", map[string]any{"hd": hosted})
-			defer c.provider.RemoveUser(subject)
-			b := c.browser()
-			c.wantRefusal(b, c.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonForeignAccount)
+			p.addIdPUser(subject, "alice@acme.example", map[string]any{"hd": hosted})
+			defer p.provider.RemoveUser(subject)
+			b := p.browser()
+			p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonForeignAccount)
 		})
 	}
-	c.testEnv.t = t
+	p.testEnv.t = t
 	t.Run("account removed from the domain", func(t *testing.T) {
-		c.testEnv.t = t
-		c.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"hd": "Acme.example"})
-		if done := c.signInViaOrgLink(c.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Errorf("the organization's own account: %d %v", done.status, c.logs.last("sign-in refused"))
+		p.testEnv.t = t
+		p.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"hd": "Acme.example"})
+		if done := p.signInViaOrgLink(p.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+			t.Errorf("the organization's own account: %d %v", done.status, p.logs.last("sign-in refused"))
 		}
-		c.addIdPUser("sub-alice", "alice@acme.example", nil)
-		b := c.browser()
-		c.wantRefusal(b, c.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonForeignAccount)
+		p.addIdPUser("sub-alice", "alice@acme.example", nil)
+		b := p.browser()
+		p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonForeignAccount)
 	})
 }

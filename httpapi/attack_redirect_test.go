@@ -29,15 +29,15 @@ type returnURLInput struct {
 // sign-in. None may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_openRedirectCorpus(t *testing.T) {
 	t.Parallel()
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	base := mustURL(t, w.server.URL+"/signin-oidc/x?code=y")
-	targets := redirect.Targets(w.server.URL)
-	for _, g := range w.returnURLInputs(acme) {
+	base := mustURL(t, e.server.URL+"/signin-oidc/x?code=y")
+	targets := redirect.Targets(e.server.URL)
+	for _, g := range e.returnURLInputs(acme) {
 		t.Run(g.name, func(t *testing.T) {
-			w.t = t
-			b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: w.clientTLSConfig()})
+			e.t = t
+			b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: e.clientTLSConfig()})
 			if got := g.submit(b, "/projects/7?tab=b"); got != "/projects/7?tab=b" {
 				t.Fatalf("a valid local path redirects to %q", got)
 			}
@@ -47,22 +47,22 @@ func TestAttack45_openRedirectCorpus(t *testing.T) {
 					continue
 				}
 				got := g.submit(b, target)
-				if origin := redirect.Origin(base, got); origin != w.server.URL {
+				if origin := redirect.Origin(base, got); origin != e.server.URL {
 					t.Errorf("%.200q leads to %q, %s", target, got, origin)
 				}
 				path := target
 				if g.stripsOrigin {
-					path = strings.TrimPrefix(path, w.server.URL)
+					path = strings.TrimPrefix(path, e.server.URL)
 				}
 				switch {
 				case got == "/":
 				case got != path:
 					t.Errorf("%.200q became %q", target, got)
-				case redirect.Origin(base, path) != w.server.URL:
+				case redirect.Origin(base, path) != e.server.URL:
 					t.Errorf("%.200q was accepted", target)
 				default:
 					accepted++
-					w.checkStaysOnOrigin(b, base, got)
+					e.checkStaysOnOrigin(b, base, got)
 				}
 			}
 			if accepted > len(targets)/10 {
@@ -74,18 +74,18 @@ func TestAttack45_openRedirectCorpus(t *testing.T) {
 
 // checkStaysOnOrigin opens an accepted URL, which need not exist, and checks that any further redirects stay on our
 // origin.
-func (w *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target string) {
-	w.t.Helper()
+func (e *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target string) {
+	e.t.Helper()
 	for range 3 {
 		if strings.HasPrefix(target, "/") {
-			target = w.server.URL + target
+			target = e.server.URL + target
 		}
-		next := w.get(b, target).header.Get("Location")
+		next := e.get(b, target).header.Get("Location")
 		if next == "" {
 			return
 		}
-		if origin := redirect.Origin(base, next); origin != w.server.URL {
-			w.t.Errorf("%q redirects to %q, origin %s", target, next, origin)
+		if origin := redirect.Origin(base, next); origin != e.server.URL {
+			e.t.Errorf("%q redirects to %q, origin %s", target, next, origin)
 			return
 		}
 		target = next
@@ -94,11 +94,11 @@ func (w *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target 
 
 // returnURLInputs returns all places that accept a return URL. If the URL is used only at the end of a sign-in, the
 // submit function runs the whole sign-in.
-func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
+func (e *testEnv) returnURLInputs(ten *tenant) []returnURLInput {
 	finish := func(b *oidctest.Browser, page reply) string {
-		location := w.get(b, w.authenticateAtIdP(b, page.header.Get("Location"), "alice@acme.example")).header.Get("Location")
+		location := e.get(b, e.authenticateAtIdP(b, page.header.Get("Location"), "alice@acme.example")).header.Get("Location")
 		if strings.HasPrefix(location, "/login/back/") { // long return URLs take an extra redirect
-			location = w.get(b, location).header.Get("Location")
+			location = e.get(b, location).header.Get("Location")
 		}
 		return location
 	}
@@ -114,41 +114,41 @@ func (w *testEnv) returnURLInputs(x *tenant) []returnURLInput {
 	}
 	return []returnURLInput{
 		{name: "form", submit: func(b *oidctest.Browser, target string) string {
-			_, page := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}, "return_to": {target}})
+			_, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}, "return_to": {target}})
 			return finish(b, page)
 		}},
 		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
 			return finish(b,
-				w.initiate(b, http.MethodGet, "/login/initiate/"+string(x.connection), url.Values{"target_link_uri": {target}}))
+				e.initiate(b, http.MethodGet, "/login/initiate/"+string(ten.connection), url.Values{"target_link_uri": {target}}))
 		}},
 		{
 			name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10,
 			submit: func(b *oidctest.Browser, target string) string {
-				callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-				w.overwriteReturnURL(b, target)
-				return w.get(b, callback).header.Get("Location")
+				callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+				e.overwriteReturnURL(b, target)
+				return e.get(b, callback).header.Get("Location")
 			},
 		},
 		{name: "page", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(w.get(b, query("/login", "return_to", target)))
+			return returnToInPage(e.get(b, query("/login", "return_to", target)))
 		}},
 		{name: "page of an organization", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(w.get(b, query("/login/"+x.slug, "return_to", target)))
+			return returnToInPage(e.get(b, query("/login/"+ten.slug, "return_to", target)))
 		}},
 		{name: "local sign-in page", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(w.get(b, query("/login/local", "return_to", target)))
+			return returnToInPage(e.get(b, query("/login/local", "return_to", target)))
 		}},
 		{name: "proxy, signed out", submit: func(b *oidctest.Browser, target string) string {
-			return returnURLOf(w.get(b, query("/auth/start", "rd", target)))
+			return returnURLOf(e.get(b, query("/auth/start", "rd", target)))
 		}},
 		{name: "proxy, signed out, encoded URL", submit: func(b *oidctest.Browser, target string) string {
-			return returnURLOf(w.get(b, "/auth/start?to="+base64.RawURLEncoding.EncodeToString([]byte(target))))
+			return returnURLOf(e.get(b, "/auth/start?to="+base64.RawURLEncoding.EncodeToString([]byte(target))))
 		}},
 		{name: "proxy, signed in", submit: func(b *oidctest.Browser, target string) string {
-			if len(w.cookies(b, "domicile_session")) == 0 {
-				w.signIn(b, "alice@acme.example")
+			if len(e.cookies(b, "domicile_session")) == 0 {
+				e.signIn(b, "alice@acme.example")
 			}
-			return w.get(b, query("/auth/start", "rd", target)).header.Get("Location")
+			return e.get(b, query("/auth/start", "rd", target)).header.Get("Location")
 		}},
 	}
 }
@@ -165,62 +165,62 @@ func returnToInPage(page reply) string {
 
 // overwriteReturnURL replaces the return URL in the cookie of the browser's only pending sign-in. It simulates a buggy
 // node that stored the URL without validating it.
-func (w *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
-	w.t.Helper()
-	cookies := w.cookies(b, "domicile_tx_")
+func (e *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
+	e.t.Helper()
+	cookies := e.cookies(b, "domicile_tx_")
 	if len(cookies) != 1 {
-		w.t.Fatalf("got %d pending sign-ins, want 1", len(cookies))
+		e.t.Fatalf("got %d pending sign-ins, want 1", len(cookies))
 	}
-	cookie, box := cookies[0], w.parts.Keyring.Box("login transaction", testIdentity.Region, testIdentity.Cluster)
+	cookie, box := cookies[0], e.parts.Keyring.Box("login transaction", testIdentity.Region, testIdentity.Cluster)
 	sealed, err := base64.RawURLEncoding.DecodeString(cookie.Value)
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	plain, err := box.Open(nil, sealed, []byte(cookie.Name))
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	var transaction map[string]any
 	if err := json.Unmarshal(plain, &transaction); err != nil || transaction["to"] != "/" {
-		w.t.Fatalf("%v in %s", err, plain)
+		e.t.Fatalf("%v in %s", err, plain)
 	}
 	transaction["to"] = target
 	if plain, err = json.Marshal(transaction); err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	cookie.Value = base64.RawURLEncoding.EncodeToString(box.Seal(nil, plain, []byte(cookie.Name)))
 	cookie.Path, cookie.Secure = "/", true
-	b.SetCookies(w.serverURL(), cookies)
+	b.SetCookies(e.serverURL(), cookies)
 }
 
 // An application's redirect URI and post-logout redirect URI must exactly match a registered URI.
 func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
-	s := newAppEnv(t, false)
+	env := newAppEnv(t, false)
 	registered := []string{shopLogoutURI, "https://shop.example/"}
-	b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: s.clientTLSConfig()})
-	base := mustURL(t, s.server.URL+apps.PathLogout)
+	b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: env.clientTLSConfig()})
+	base := mustURL(t, env.server.URL+apps.PathLogout)
 	externalRedirect := func(a reply) string {
 		location := a.header.Get("Location")
-		if location == "" || redirect.Origin(base, location) == s.server.URL {
+		if location == "" || redirect.Origin(base, location) == env.server.URL {
 			return ""
 		}
 		return location
 	}
-	if got := externalRedirect(s.get(b,
+	if got := externalRedirect(env.get(b,
 		apps.PathLogout+"?client_id=shop&post_logout_redirect_uri="+url.QueryEscape(shopLogoutURI))); got != shopLogoutURI {
 		t.Fatalf("the registered address leads to %q", got)
 	}
 	for _, target := range redirect.Targets("https://shop.example") {
 		form := url.Values{"client_id": {"shop"}, "post_logout_redirect_uri": {target}}
 		for name, a := range map[string]reply{
-			"logout":           s.get(b, apps.PathLogout+"?"+form.Encode()),
-			"confirmed logout": s.do(b, http.MethodPost, apps.PathLogout, withOverrides(form, "confirm", "yes")),
+			"logout":           env.get(b, apps.PathLogout+"?"+form.Encode()),
+			"confirmed logout": env.do(b, http.MethodPost, apps.PathLogout, withOverrides(form, "confirm", "yes")),
 		} {
 			if got := externalRedirect(a); got != "" && !(got == target && slices.Contains(registered, got)) {
 				t.Errorf("%s: %.200q leads to %q", name, target, got)
 			}
 		}
-		if got := externalRedirect(s.get(b, s.authorizePath("redirect_uri", target))); got != "" {
+		if got := externalRedirect(env.get(b, env.authorizePath("redirect_uri", target))); got != "" {
 			t.Errorf("authorization: %.200q leads to %q", target, got)
 		}
 	}

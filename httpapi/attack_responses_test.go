@@ -95,13 +95,13 @@ type meteredTransport struct {
 	bytesRead atomic.Int64 // total for all responses from path
 }
 
-func (s *meteredTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if path := s.path.Load(); path == nil || *path != r.URL.Path {
-		return s.normal.RoundTrip(r)
+func (m *meteredTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if path := m.path.Load(); path == nil || *path != r.URL.Path {
+		return m.normal.RoundTrip(r)
 	}
-	resp, err := s.forPath.RoundTrip(r)
+	resp, err := m.forPath.RoundTrip(r)
 	if err == nil {
-		resp.Body = &meteredBody{resp.Body, &s.bytesRead}
+		resp.Body = &meteredBody{resp.Body, &m.bytesRead}
 	}
 	return resp, err
 }
@@ -111,9 +111,9 @@ type meteredBody struct {
 	bytesRead *atomic.Int64
 }
 
-func (w *meteredBody) Read(p []byte) (int, error) {
-	n, err := w.ReadCloser.Read(p)
-	w.bytesRead.Add(int64(n))
+func (m *meteredBody) Read(p []byte) (int, error) {
+	n, err := m.ReadCloser.Read(p)
+	m.bytesRead.Add(int64(n))
 	return n, err
 }
 
@@ -162,17 +162,17 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]oidctest.Fault{"code": oidctest.TokenHang, "keys": oidctest.KeysHang} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestEnv(t, false)
-			w.parts.Providers = egress.New(egress.Config{
-				AllowLoopback: true, RootCAs: w.roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout,
+			e := newTestEnv(t, false)
+			e.parts.Providers = egress.New(egress.Config{
+				AllowLoopback: true, RootCAs: e.roots, HeaderTimeout: hangTimeout, TotalTimeout: hangTimeout,
 				BeforeConnect: egresstest.LoopbackOnly(t),
 			})
-			w.useHostRewriter(new(hostRewriter))
-			acme := w.addTenant("acme", "acme.example")
-			globex := w.addTenant("globex", "globex.example")
+			e.useHostRewriter(new(hostRewriter))
+			acme := e.addTenant("acme", "acme.example")
+			globex := e.addTenant("globex", "globex.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			globex.addProvisionedUser("sub-bob", "bob@globex.example")
-			code := mustURL(t, w.signInUntilCallback(w.browser(), "alice@acme.example", "/")).Query().Get("code")
+			code := mustURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
 			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // so that one code is enough
 
 			ctx, cancel := context.WithCancel(t.Context())
@@ -183,7 +183,7 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 			for _, callback := range acme.newCallbackRequests(ctx, maxWaitingSignIns+excessSignIns, code) {
 				wg.Go(func() {
 					recorder := httptest.NewRecorder()
-					w.nodes[0].ServeHTTP(recorder, callback)
+					e.nodes[0].ServeHTTP(recorder, callback)
 					finished <- recorder
 				})
 			}
@@ -192,11 +192,11 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 					t.Errorf("sign-in above the limit: %d %s", a.Code, a.Body)
 				}
 			}
-			if n := strings.Count(w.logs.String(), `"reason":"`+string(oidc.ReasonProviderBusy)+`"`); n != excessSignIns {
+			if n := strings.Count(e.logs.String(), `"reason":"`+string(oidc.ReasonProviderBusy)+`"`); n != excessSignIns {
 				t.Errorf("%d sign-ins were refused because the identity provider was busy", n)
 			}
-			if done := w.signIn(w.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in to the other organization: %d %v", done.status, w.logs.last("sign-in refused"))
+			if done := e.signIn(e.browser(), "bob@globex.example"); done.status != http.StatusSeeOther {
+				t.Errorf("sign-in to the other organization: %d %v", done.status, e.logs.last("sign-in refused"))
 			}
 			if len(finished) != 0 || acme.provider.Count(oidctest.EndpointToken) > maxWaitingSignIns {
 				t.Errorf("%d more sign-ins finished; the identity provider received %v", len(finished),
@@ -205,24 +205,24 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 			cancel()
 			wg.Wait()
 			acme.configureIdP("")
-			w.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
-			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status, w.logs.last("sign-in refused"))
+			e.ledger.Advance(5 * time.Second) // wait for the cached failure to expire
+			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("sign-in after the identity provider recovered: %d %v", done.status, e.logs.last("sign-in refused"))
 			}
 		})
 	}
 }
 
 // newCallbackRequests starts n sign-ins and returns their callback requests, which all carry the given code.
-func (x *tenant) newCallbackRequests(ctx context.Context, n int, code string) []*http.Request {
+func (ten *tenant) newCallbackRequests(ctx context.Context, n int, code string) []*http.Request {
 	callbacks := make([]*http.Request, n)
-	form := url.Values{"organization": {x.slug}}.Encode()
+	form := url.Values{"organization": {ten.slug}}.Encode()
 	for i := range callbacks {
-		started := x.env.serveOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
+		started := ten.env.serveOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
 		state := parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")
-		query := url.Values{"code": {code}, "iss": {x.provider.Issuer()}, "state": {state}}
+		query := url.Values{"code": {code}, "iss": {ten.provider.Issuer()}, "state": {state}}
 		callbacks[i] = httptest.NewRequestWithContext(ctx, http.MethodGet,
-			"/signin-oidc/"+string(x.connection)+"?"+query.Encode(), nil)
+			"/signin-oidc/"+string(ten.connection)+"?"+query.Encode(), nil)
 		for _, cookie := range started.Result().Cookies() {
 			callbacks[i].AddCookie(cookie)
 		}

@@ -15,25 +15,25 @@ import (
 )
 
 // setEgress replaces the node with one that uses cfg for outbound connections. The ledger is kept.
-func (o *adminEnv) setEgress(cfg egress.Config) {
-	o.t.Helper()
-	cfg.Resolver = cmp.Or(cfg.Resolver, o.dns.Resolver())
-	cfg.BeforeConnect = egresstest.LoopbackOnly(o.t, unallocatedIP)
-	o.parts.Providers = egress.New(cfg)
-	o.replaceNodes(1)
+func (env *adminEnv) setEgress(cfg egress.Config) {
+	env.t.Helper()
+	cfg.Resolver = cmp.Or(cfg.Resolver, env.dns.Resolver())
+	cfg.BeforeConnect = egresstest.LoopbackOnly(env.t, unallocatedIP)
+	env.parts.Providers = egress.New(cfg)
+	env.replaceNodes(1)
 }
 
 // issuerRequests returns every kind of request through which an owner or operator can set an issuer URL.
-func (e *orgFixture) issuerRequests(issuer string) []adminRequest {
+func (f *orgFixture) issuerRequests(issuer string) []adminRequest {
 	body := fmt.Sprintf(`{"issuer":%q,"client_id":"x","client_secret":"y"}`, issuer)
 	return []adminRequest{
-		{method: "POST", path: e.path + "/connection-requests", session: e.owner, site: "same-origin", body: body},
+		{method: "POST", path: f.path + "/connection-requests", session: f.owner, site: "same-origin", body: body},
 		{
-			method: "PUT", path: e.path + "/connection-requests/" + e.params["request"], session: e.breakGlass,
+			method: "PUT", path: f.path + "/connection-requests/" + f.params["request"], session: f.breakGlass,
 			site: "same-origin", body: body,
 		},
-		{method: "POST", path: e.path + "/connections", body: body},
-		{method: "PUT", path: e.path + "/connections/" + e.params["connection"], body: body},
+		{method: "POST", path: f.path + "/connections", body: body},
+		{method: "PUT", path: f.path + "/connections/" + f.params["connection"], body: body},
 	}
 }
 
@@ -48,17 +48,17 @@ const unallocatedIP = "3000::1"
 // The issuer's host name resolves to a public address at first and to an internal address afterward, or to both at
 // once. The owner learns only that the address is not allowed.
 func TestAttack40_rebindingAtRegistration(t *testing.T) {
-	o := newAdminEnv(t)
-	e, trap := o.newOrgFixture("acme"), newTrapListener(t)
-	o.setEgress(egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
+	env := newAdminEnv(t)
+	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
+	env.setEgress(egress.Config{AllowPorts: []uint16{trap.portNumber}, AllowHTTP: true, ConnectTimeout: 200 * time.Millisecond})
 	const host = "idp.rebind.example"
 	issuer := "https://" + host + ":" + trap.port
 	register := func(t *testing.T, a adminRequest) string {
 		t.Helper()
-		o.t = t
-		lookups := o.dns.QueryCount("udp")
-		detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
-		if o.dns.QueryCount("udp") == lookups {
+		env.t = t
+		lookups := env.dns.QueryCount("udp")
+		detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
+		if env.dns.QueryCount("udp") == lookups {
 			t.Error("no DNS lookup was made")
 		}
 		return detail
@@ -70,8 +70,8 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 		"255.255.255.255",
 	} {
 		t.Run(internalIP, func(t *testing.T) {
-			o.dns.SetAddresses(host, mustParseAddrs(internalIP))
-			for _, a := range e.issuerRequests(issuer) {
+			env.dns.SetAddresses(host, mustParseAddrs(internalIP))
+			for _, a := range f.issuerRequests(issuer) {
 				if detail := register(t, a); detail != addressNotAllowedError {
 					t.Errorf("%s: %q", a.path, detail)
 				}
@@ -89,8 +89,8 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 			"before a public one":        {mustParseAddrs(internalIP, unallocatedIP), mustParseAddrs(internalIP)},
 		} {
 			t.Run(internalIP+" "+name, func(t *testing.T) {
-				o.dns.SetAddresses(host, answers...)
-				a := e.issuerRequests(issuer)[0]
+				env.dns.SetAddresses(host, answers...)
+				a := f.issuerRequests(issuer)[0]
 				if detail := register(t, a); !slices.Contains(first, detail) {
 					t.Errorf("first attempt: %q", detail)
 				}
@@ -105,17 +105,17 @@ func TestAttack40_rebindingAtRegistration(t *testing.T) {
 
 // An issuer URL with an internal address is rejected, no matter how the address is written.
 func TestAttack38_internalIssuersAreRejected(t *testing.T) {
-	o := newAdminEnv(t)
-	e, trap := o.newOrgFixture("acme"), newTrapListener(t)
-	o.dns.SetAddresses("localhost", mustParseAddrs("127.0.0.1"))
-	o.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
+	env := newAdminEnv(t)
+	f, trap := env.newOrgFixture("acme"), newTrapListener(t)
+	env.dns.SetAddresses("localhost", mustParseAddrs("127.0.0.1"))
+	env.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
 	for name, cfg := range map[string]egress.Config{
 		"production": {}, "with a port": {AllowPorts: []uint16{trap.portNumber}},
 		"in development": {AllowPorts: []uint16{trap.portNumber}, AllowLoopback: true, AllowHTTP: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.t = t
-			o.setEgress(cfg)
+			env.t = t
+			env.setEgress(cfg)
 			hosts := trap.internalHosts()
 			if !cfg.AllowLoopback {
 				for _, loopback := range []string{
@@ -128,8 +128,8 @@ func TestAttack38_internalIssuersAreRejected(t *testing.T) {
 			for _, host := range hosts {
 				for _, scheme := range []string{"https://", "http://", "HTTPS://", "ftp://", "file://", "gopher://"} {
 					for _, path := range []string{"", "/latest/meta-data", "/.well-known/openid-configuration"} {
-						a := e.issuerRequests(scheme + host + path)[0]
-						detail := o.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
+						a := f.issuerRequests(scheme + host + path)[0]
+						detail := env.wantProblem(a, http.StatusBadRequest, "issuer")["detail"].(string)
 						if strings.Contains(detail, trap.port) || strings.Contains(detail, "169.254") ||
 							strings.Contains(detail, "refused") {
 							t.Errorf("%s%s%s: %q", scheme, host, path, detail)

@@ -11,47 +11,47 @@ import (
 )
 
 func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	urn := e.params["urn"]
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	urn := f.params["urn"]
 	wantList := func(want ...string) {
 		t.Helper()
-		if got := fetchJSON[api.Organization](o, adminRequest{method: "GET", path: e.path}).Withheld; !slices.Equal(got, want) {
+		if got := fetchJSON[api.Organization](env, adminRequest{method: "GET", path: f.path}).Withheld; !slices.Equal(got, want) {
 			t.Fatalf("%q are withheld, want %q", got, want)
 		}
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"withheld_attributes":["custom"]}`})
-	e.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
-	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {urn + ":x"}})
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"withheld_attributes":["custom"]}`})
+	f.submitAsOwner("/attributes", url.Values{"do": {"withhold"}, "name": {"title"}})
+	f.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {urn + ":x"}})
 	wantList("custom", "title")
-	if page := e.openPage("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") ||
+	if page := f.openPage("/attributes").body; !strings.Contains(page, "Stop withholding all custom attributes") ||
 		strings.Contains(page, `value="`+urn+`:x"`) {
 		t.Errorf("the page does not show that all custom attributes are withheld:\n%s", page)
 	}
 
-	o.mustDo(http.StatusOK, adminRequest{
-		method: "PUT", path: e.path + "/schemas/" + urn,
+	env.mustDo(http.StatusOK, adminRequest{
+		method: "PUT", path: f.path + "/schemas/" + urn,
 		body: `{"resource":"User","id":"` + urn +
 			`","name":"X","attributes":[{"name":"x","type":"string"},{"name":"salary","type":"string"}]}`,
 	})
-	user := e.mustSCIM("POST", "/Users",
+	user := f.mustSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","`+urn+`"],"userName":"ada@acme.example","`+urn+
 			`":{"salary":"1"}}`)
 	read := adminRequest{
-		method: "GET", path: e.path + "/users/" + user["id"].(string),
-		token: o.newRegionKeyHeader(`"rights":["people:read"],"attributes":["custom"]`),
+		method: "GET", path: f.path + "/users/" + user["id"].(string),
+		token: env.newRegionKeyHeader(`"rights":["people:read"],"attributes":["custom"]`),
 	}
-	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 0 {
+	if got := fetchJSON[api.User](env, read).Attributes; len(got) != 0 {
 		t.Errorf("the API key can read withheld attributes: %s", got)
 	}
 
-	e.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
-	if page := e.openPage("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") ||
+	f.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"custom"}})
+	if page := f.openPage("/attributes").body; !strings.Contains(page, "<strong>salary</strong>") ||
 		!strings.Contains(page, `value="`+urn+`:salary"`) {
 		t.Errorf("the page does not offer to withhold the salary alone:\n%s", page)
 	}
 	wantList("title")
-	if got := fetchJSON[api.User](o, read).Attributes; len(got) != 1 {
+	if got := fetchJSON[api.User](env, read).Attributes; len(got) != 1 {
 		t.Errorf("the API key reads %s, want the salary", got)
 	}
 }

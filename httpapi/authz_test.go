@@ -31,98 +31,98 @@ type orgFixture struct {
 	member     string            // session token of an invited user
 }
 
-func (o *adminEnv) newOrgFixture(slug string) *orgFixture {
-	o.t.Helper()
+func (env *adminEnv) newOrgFixture(slug string) *orgFixture {
+	env.t.Helper()
 	domain := slug + ".example"
-	created := o.mustDo(http.StatusCreated, adminRequest{
+	created := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: organizationsPath,
 		body: `{"slug":"` + slug + `","name":"x","scim":"active",` +
 			`"domains":["` + domain + `"],"root":{"email":"root@` + domain + `"},"break_glass":["help@` + domain + `"]}`,
 	})
-	e := &orgFixture{env: o, slug: slug, id: directory.OrganizationID(created["id"].(string))}
-	e.path = organizationsPath + "/" + string(e.id)
-	issuer := admintest.NewIssuer(o.t)
+	f := &orgFixture{env: env, slug: slug, id: directory.OrganizationID(created["id"].(string))}
+	f.path = organizationsPath + "/" + string(f.id)
+	issuer := admintest.NewIssuer(env.t)
 	registration := func(client string) string {
 		return `"issuer":"` + issuer.URL + `","client_id":"` + client + `","client_secret":"hush"`
 	}
-	e.params = map[string]string{
-		"id":         string(e.id),
-		"token":      e.create("/scim-tokens", `{"name":"x"}`),
-		"client":     e.create("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
-		"user":       e.create("/users", `{"email":"ann@`+domain+`"}`),
-		"connection": e.create("/connections", `{`+registration(slug)+`}`),
-		"request":    e.create("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
+	f.params = map[string]string{
+		"id":         string(f.id),
+		"token":      f.create("/scim-tokens", `{"name":"x"}`),
+		"client":     f.create("/scim-clients", `{"name":"x","redirect_uris":["https://x.example/"]}`),
+		"user":       f.create("/users", `{"email":"ann@`+domain+`"}`),
+		"connection": f.create("/connections", `{`+registration(slug)+`}`),
+		"request":    f.create("/connection-requests", `{`+registration("next-"+slug)+`,"domains":["claimed.`+domain+`"]}`),
 		"name":       "claimed." + domain,
 		"urn":        "urn:example:" + slug + ":User",
-		"team":       e.create("/teams", `{"name":"Payments"}`),
-		"link":       e.create("/setup-links", `{"steps":["domains"]}`),
-		"key":        e.create("/keys", `{"name":"x","rights":["people:read"]}`),
-		"webhook":    e.create("/webhooks", `{"name":"x","url":"https://x.example/"}`),
+		"team":       f.create("/teams", `{"name":"Payments"}`),
+		"link":       f.create("/setup-links", `{"steps":["domains"]}`),
+		"key":        f.create("/keys", `{"name":"x","rights":["people:read"]}`),
+		"webhook":    f.create("/webhooks", `{"name":"x","url":"https://x.example/"}`),
 		"row":        "1.0", "application": "none", "role": "administrator", "group": "none", "loss": "1",
 		"organization": "none",
 	}
-	o.mustDo(http.StatusOK, adminRequest{
-		method: "POST", path: e.path + "/connection-requests/" + e.params["request"] + "/submit", body: `{}`,
+	env.mustDo(http.StatusOK, adminRequest{
+		method: "POST", path: f.path + "/connection-requests/" + f.params["request"] + "/submit", body: `{}`,
 	})
-	o.mustDo(http.StatusCreated, adminRequest{
-		method: "PUT", path: e.path + "/schemas/" + e.params["urn"],
-		body: `{"resource":"User","id":"` + e.params["urn"] +
+	env.mustDo(http.StatusCreated, adminRequest{
+		method: "PUT", path: f.path + "/schemas/" + f.params["urn"],
+		body: `{"resource":"User","id":"` + f.params["urn"] +
 			`","name":"X","attributes":[{"name":"x","type":"string"}]}`,
 	})
-	e.owner, e.params["session"] = e.signInLocal("root@"+domain, "")
-	e.breakGlass, _ = e.signInLocal("help@"+domain, "")
-	e.member, _ = e.signInLocal("ann@"+domain, directory.ResourceID(e.params["user"]))
-	e.linkIdentity()
-	e.params["credentials"] = "handle-" + slug
-	e.propose(&command.PutRecovery{
-		Email: "ann@" + domain, Handle: e.params["credentials"], Hashes: []directory.Hash{directory.Hash(seal.HashToken(slug))},
+	f.owner, f.params["session"] = f.signInLocal("root@"+domain, "")
+	f.breakGlass, _ = f.signInLocal("help@"+domain, "")
+	f.member, _ = f.signInLocal("ann@"+domain, directory.ResourceID(f.params["user"]))
+	f.linkIdentity()
+	f.params["credentials"] = "handle-" + slug
+	f.propose(&command.PutRecovery{
+		Email: "ann@" + domain, Handle: f.params["credentials"], Hashes: []directory.Hash{directory.Hash(seal.HashToken(slug))},
 	})
-	return e
+	return f
 }
 
-func (e *orgFixture) create(path, body string) string {
-	e.env.t.Helper()
-	return e.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + path, body: body})["id"].(string)
+func (f *orgFixture) create(path, body string) string {
+	f.env.t.Helper()
+	return f.env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: f.path + path, body: body})["id"].(string)
 }
 
-func (e *orgFixture) propose(p command.Payload) {
-	e.env.t.Helper()
-	e.env.ledger.MustApply(e.id, p)
+func (f *orgFixture) propose(p command.Payload) {
+	f.env.t.Helper()
+	f.env.ledger.MustApply(f.id, p)
 }
 
 // signInLocal opens a session for the email address and returns the session's token and ID.
-func (e *orgFixture) signInLocal(email string, user directory.ResourceID) (token, id string) {
-	e.env.t.Helper()
-	return e.env.signInLocal(e.id, email, user)
+func (f *orgFixture) signInLocal(email string, user directory.ResourceID) (token, id string) {
+	f.env.t.Helper()
+	return f.env.signInLocal(f.id, email, user)
 }
 
 // signInLocal opens a session for an email address in the organization, as a passkey sign-in would. It returns the
 // session's token and ID.
-func (w *testEnv) signInLocal(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
-	w.t.Helper()
+func (e *testEnv) signInLocal(org directory.OrganizationID, email string, user directory.ResourceID) (token, id string) {
+	e.t.Helper()
 	cookie, hash := seal.MintToken("dom_us_session_")
 	_, challenge := seal.MintToken("c")
 	session := directory.SessionID(seal.NewID())
-	w.ledger.MustApply(org, &command.OpenLocalSession{
+	e.ledger.MustApply(org, &command.OpenLocalSession{
 		ID: session, Hash: hash, Email: email, User: cmp.Or(user, directory.ResourceID(seal.NewID())), Challenge: challenge,
-		ChallengeExpiry: directory.Time(w.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
+		ChallengeExpiry: directory.Time(e.ledger.Now().Add(time.Minute).UnixMicro()), Lifetime: time.Hour.Microseconds(),
 	})
 	return cookie.Reveal(), string(session)
 }
 
 // linkIdentity signs the invited user in through the identity provider, which links an identity to the user.
-func (e *orgFixture) linkIdentity() {
-	e.env.t.Helper()
-	e.signInWithAlgorithm("")
-	links := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/links"})["links"].([]any)
-	e.params["link"] = links[0].(map[string]any)["id"].(string)
+func (f *orgFixture) linkIdentity() {
+	f.env.t.Helper()
+	f.signInWithAlgorithm("")
+	links := f.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/links"})["links"].([]any)
+	f.params["link"] = links[0].(map[string]any)["id"].(string)
 }
 
-func (e *orgFixture) view() *state.View {
-	e.env.t.Helper()
-	view, err := e.env.ledger.View(e.env.t.Context(), state.Confirmed())
+func (f *orgFixture) view() *state.View {
+	f.env.t.Helper()
+	view, err := f.env.ledger.View(f.env.t.Context(), state.Confirmed())
 	if err != nil {
-		e.env.t.Fatal(err)
+		f.env.t.Fatal(err)
 	}
 	return view
 }
@@ -130,8 +130,8 @@ func (e *orgFixture) view() *state.View {
 var pathParamPattern = regexp.MustCompile(`:(\w+)`)
 
 // expandPath replaces the parameters in a route's path with the IDs of the fixture's resources.
-func (e *orgFixture) expandPath(pattern string) string {
-	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return e.params[p[1:]] })
+func (f *orgFixture) expandPath(pattern string) string {
+	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return f.params[p[1:]] })
 }
 
 // sampleBodies maps operation IDs to request bodies that would make a change if they were accepted. Other operations
@@ -158,19 +158,19 @@ func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 // Every API route is called with each kind of caller that is not an owner of the organization. No rejected request may
 // reach the ledger.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
-	o := newAdminEnv(t)
-	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
+	env := newAdminEnv(t)
+	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
 	for _, r := range apiRoutes() {
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
-			o.t = t
-			defer o.expectUnchanged(theirs)()
+			env.t = t
+			defer env.expectUnchanged(theirs)()
 			orgScoped := strings.Contains(r.Path, "/organizations/:id")
 			if api.Owner.AtLeast(r.MinAuthority) && !orgScoped {
 				t.Fatal("the route is open to owners but is not scoped to an organization")
 			}
-			wantStatus := func(session string, e *orgFixture, want int) {
+			wantStatus := func(session string, f *orgFixture, want int) {
 				t.Helper()
-				got := o.do(adminRequest{method: r.Method, path: e.expandPath(r.Path), session: session, body: bodyFor(r)})
+				got := env.do(adminRequest{method: r.Method, path: f.expandPath(r.Path), session: session, body: bodyFor(r)})
 				if got.status != want {
 					t.Errorf("status %d, want %d: %s", got.status, want, got.body)
 				}
@@ -196,7 +196,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 				"no credentials":                   {token: "-"},
 			} {
 				a.method, a.path, a.body = r.Method, theirs.expandPath(r.Path), bodyFor(r)
-				if got := o.do(a); got.status != http.StatusUnauthorized {
+				if got := env.do(a); got.status != http.StatusUnauthorized {
 					t.Errorf("%s: status %d", name, got.status)
 				}
 			}
@@ -206,15 +206,15 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 
 // Every write route that is open to owners must reject the requests that another site can make a browser send.
 func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for _, r := range apiRoutes() {
 		if isReadRoute(r) || !api.Owner.AtLeast(r.MinAuthority) {
 			continue
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
-			o.t = t
-			defer o.expectUnchanged(e)()
+			env.t = t
+			defer env.expectUnchanged(f)()
 			for name, test := range map[string]struct {
 				adminRequest
 				want int
@@ -231,8 +231,8 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 					adminRequest{origin: "https://us.example.com", contentType: "text/plain"}, http.StatusUnsupportedMediaType,
 				},
 			} {
-				test.method, test.path, test.session, test.body = r.Method, e.expandPath(r.Path), e.owner, bodyFor(r)
-				if got := o.do(test.adminRequest); got.status != test.want {
+				test.method, test.path, test.session, test.body = r.Method, f.expandPath(r.Path), f.owner, bodyFor(r)
+				if got := env.do(test.adminRequest); got.status != test.want {
 					t.Errorf("%s: status %d, want %d: %s", name, got.status, test.want, got.body)
 				}
 			}
@@ -243,26 +243,26 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 // An owner must get 404 from every route if the path combines the owner's own organization with the ID of another
 // organization's resource.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
-	o := newAdminEnv(t)
-	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
+	env := newAdminEnv(t)
+	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
 	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // their IDs are only unique within an organization
 	for _, r := range apiRoutes() {
 		if !api.Owner.AtLeast(r.MinAuthority) || strings.Count(r.Path, ":") < 2 || slices.Contains(skipped, r.ID) {
 			continue
 		}
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
-			o.t = t
-			before := o.snapshotOrg(theirs)
+			env.t = t
+			before := env.snapshotOrg(theirs)
 			path := strings.Replace(theirs.expandPath(r.Path), string(theirs.id), string(mine.id), 1)
 			if r.ID == api.Do.ExplainUserAccess.ID {
 				path += "?of=member"
 			}
-			if got := o.do(adminRequest{
+			if got := env.do(adminRequest{
 				method: r.Method, path: path, session: mine.owner, body: bodyFor(r),
 			}); got.status != http.StatusNotFound {
 				t.Errorf("status %d: %s", got.status, got.body)
 			}
-			if after := o.snapshotOrg(theirs); !sameJSON(before, after) {
+			if after := env.snapshotOrg(theirs); !sameJSON(before, after) {
 				t.Errorf("changed %v\nto %v", before, after)
 			}
 		})
@@ -271,52 +271,52 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 
 // expectUnchanged records the organization's state. The returned function checks that the state is still the same and
 // that no command has reached the ledger since.
-func (o *adminEnv) expectUnchanged(e *orgFixture) func() {
-	o.t.Helper()
-	seq, before := e.view().Seq(), o.snapshotOrg(e)
+func (env *adminEnv) expectUnchanged(f *orgFixture) func() {
+	env.t.Helper()
+	seq, before := f.view().Seq(), env.snapshotOrg(f)
 	return func() {
-		o.t.Helper()
-		if now := e.view().Seq(); now != seq {
-			o.t.Errorf("%d commands reached the ledger", now-seq)
+		env.t.Helper()
+		if now := f.view().Seq(); now != seq {
+			env.t.Errorf("%d commands reached the ledger", now-seq)
 		}
-		if after := o.snapshotOrg(e); !sameJSON(before, after) {
-			o.t.Errorf("changed %v\nto %v", before, after)
+		if after := env.snapshotOrg(f); !sameJSON(before, after) {
+			env.t.Errorf("changed %v\nto %v", before, after)
 		}
 	}
 }
 
 // snapshotOrg returns the organization and its resources as the API shows them to the operator.
-func (o *adminEnv) snapshotOrg(e *orgFixture) map[string]any {
-	o.t.Helper()
+func (env *adminEnv) snapshotOrg(f *orgFixture) map[string]any {
+	env.t.Helper()
 	all := make(map[string]any)
 	for _, list := range []string{
 		"", "/scim-tokens", "/scim-clients", "/schemas", "/users", "/connections", "/connection-requests", "/domains",
 		"/links", "/sessions",
 	} {
-		all[list] = o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + list})
+		all[list] = env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + list})
 	}
 	return all
 }
 
 // The audit log attributes each change to the caller who made it.
 func TestAuthz_auditLogRecordsCaller(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	root := o.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: e.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
-	o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/domains", body: `{"name":"one.example"}`, session: e.owner, site: "same-origin",
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	root := env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: f.path + "/users?source=root"})["users"].([]any)[0].(map[string]any)["id"].(string)
+	env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/domains", body: `{"name":"one.example"}`, session: f.owner, site: "same-origin",
 	})
-	o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/domains", body: `{"name":"two.example"}`, session: e.breakGlass,
+	env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/domains", body: `{"name":"two.example"}`, session: f.breakGlass,
 		origin: "https://us.example.com",
 	})
-	o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: e.path + "/domains", body: `{"name":"three.example"}`})
-	rows := o.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: e.path + "/audit?page_size=3", session: e.owner})["audit"].([]any)
+	env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: f.path + "/domains", body: `{"name":"three.example"}`})
+	rows := env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: f.path + "/audit?page_size=3", session: f.owner})["audit"].([]any)
 	var breakGlassID string // ID of the break-glass session
-	for _, session := range o.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: e.path + "/sessions"})["sessions"].([]any) {
+	for _, session := range env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: f.path + "/sessions"})["sessions"].([]any) {
 		if session := session.(map[string]any); session["kind"] == "break_glass" {
 			breakGlassID = session["id"].(string)
 		}
@@ -333,8 +333,8 @@ func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 // An owner may change some fields of the organization, and a break-glass session may change none. The test fails if a
 // field is missing from its lists.
 func TestAuthz_restrictsOrganizationFields(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	ownerFields := map[string]string{
 		"name": `"Acme 2"`, "sign_in": `{"session_idle":600}`, "break_glass": `["a@it.acme.example"]`,
 		"phone":        `{"may_change":true}`,
@@ -347,14 +347,14 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		"suspended": `true`, "reference_id": `"7"`,
 	}
 	change := func(session, field, value string) reply {
-		return o.do(adminRequest{method: "PATCH", path: e.path, session: session, body: `{"` + field + `":` + value + `}`})
+		return env.do(adminRequest{method: "PATCH", path: f.path, session: session, body: `{"` + field + `":` + value + `}`})
 	}
 	var doc struct {
 		Components struct {
 			Schemas map[string]struct{ Properties map[string]json.RawMessage }
 		}
 	}
-	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
+	if err := json.Unmarshal([]byte(env.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
 		t.Fatal(err)
 	}
 	for field := range doc.Components.Schemas["OrganizationChange"].Properties {
@@ -363,32 +363,32 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 		}
 	}
 	for field, value := range operatorFields {
-		for _, session := range []string{e.owner, e.breakGlass} {
+		for _, session := range []string{f.owner, f.breakGlass} {
 			if got := change(session, field, value); got.status != http.StatusForbidden {
 				t.Errorf("%s: status %d: %s", field, got.status, got.body)
 			}
 		}
 	}
 	for field := range ownerFields { // includes the break-glass list, so that one hour of access cannot be made permanent
-		if got := change(e.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
+		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}
 	}
 	for field, value := range ownerFields {
-		if got := change(e.owner, field, value); got.status != http.StatusOK {
+		if got := change(f.owner, field, value); got.status != http.StatusOK {
 			t.Errorf("owner, %s: status %d: %s", field, got.status, got.body)
 		}
 	}
-	if got := o.do(adminRequest{method: "GET", path: e.path, session: e.breakGlass}); got.status != http.StatusUnauthorized {
+	if got := env.do(adminRequest{method: "GET", path: f.path, session: f.breakGlass}); got.status != http.StatusUnauthorized {
 		t.Errorf("session of a removed break-glass address: status %d, want 401", got.status)
 	}
-	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path, session: e.owner})
+	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path, session: f.owner})
 	if got["name"] != "Acme 2" ||
 		!sameJSON(got["sign_in"], map[string]any{"session_lifetime": 43200, "session_idle": 600, "require_sso": false}) {
 		t.Fatalf("changed to %v", got)
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"root":{"email":"new@acme.example"}}`})
-	if got := o.do(adminRequest{method: "GET", path: e.path, session: e.owner}); got.status != http.StatusUnauthorized {
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"root":{"email":"new@acme.example"}}`})
+	if got := env.do(adminRequest{method: "GET", path: f.path, session: f.owner}); got.status != http.StatusUnauthorized {
 		t.Fatalf("session of the former root user: status %d, want 401", got.status)
 	}
 }

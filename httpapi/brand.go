@@ -29,58 +29,58 @@ const (
 func setBrandOrganization(c *gin.Context, name string) { c.Set(keyBrandOrganization, name) }
 
 // brandOrganization returns a name of the organization whose brand the response should show, or "" if it is unknown.
-func (a *server) brandOrganization(c *gin.Context) string {
+func (ser *server) brandOrganization(c *gin.Context) string {
 	if name, ok := c.Get(keyBrandOrganization); ok {
 		return name.(string)
 	}
 	named := cmp.Or(c.Param("slug"), c.Param("connection"))
-	if token := c.Param("token"); token != "" && a.Local != nil {
-		named = string(a.Local.OrganizationOf(token))
+	if token := c.Param("token"); token != "" && ser.Local != nil {
+		named = string(ser.Local.OrganizationOf(token))
 	}
 	if strings.HasPrefix(c.FullPath(), pathLogin) { // ignore the current session, which may belong to another organization
-		return cmp.Or(named, a.resolveSlug(c, c.Request.Form.Get("organization"), true))
+		return cmp.Or(named, ser.resolveSlug(c, c.Request.Form.Get("organization"), true))
 	}
 	return cmp.Or(named, c.GetString(keySessionOrganization))
 }
 
 // applyBrand returns page with the brand of the request's organization.
-func (a *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
+func (ser *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	if login, ok := page.(ui.Login); ok { // the general sign-in page has no slug and shows no organization's brand
 		setBrandOrganization(c, login.Slug)
 	}
-	name := a.brandOrganization(c)
+	name := ser.brandOrganization(c)
 	if name == "" {
 		return page
 	}
-	return ui.WithBrand(page, a.brands.Find(c.Request.Context(), name))
+	return ui.WithBrand(page, ser.brands.Find(c.Request.Context(), name))
 }
 
 // saveBrand stores the request's organization in a cookie if the organization has a brand. A later page reads the
 // cookie with restoreBrand.
-func (a *server) saveBrand(c *gin.Context) {
-	if o, ok := a.brands.Owner(c.Request.Context(), a.brandOrganization(c)); ok {
-		a.setCookie(c, a.cookieName(brandCookie), o.Slug, brandMaxAge)
+func (ser *server) saveBrand(c *gin.Context) {
+	if o, ok := ser.brands.Owner(c.Request.Context(), ser.brandOrganization(c)); ok {
+		ser.setCookie(c, ser.cookieName(brandCookie), o.Slug, brandMaxAge)
 	} else {
-		a.deleteCookiesIfSet(c, a.cookieName(brandCookie))
+		ser.deleteCookiesIfSet(c, ser.cookieName(brandCookie))
 	}
 }
 
 // restoreBrand selects the brand of the organization that saveBrand stored.
-func (a *server) restoreBrand(c *gin.Context) {
-	setBrandOrganization(c, cookieValue(c.Request, a.cookieName(brandCookie)))
+func (ser *server) restoreBrand(c *gin.Context) {
+	setBrandOrganization(c, cookieValue(c.Request, ser.cookieName(brandCookie)))
 }
 
 // brandedLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
 // unchanged.
-func (a *server) brandedLink(c *gin.Context, link string) string {
-	o, branded := a.brands.Owner(c.Request.Context(), a.brandOrganization(c))
+func (ser *server) brandedLink(c *gin.Context, link string) string {
+	o, branded := ser.brands.Owner(c.Request.Context(), ser.brandOrganization(c))
 	to, err := url.Parse(link)
 	if !branded || err != nil || to.Host != "" {
 		return link
 	}
 	if to.Path == pathLogin {
 		to.Path = pathLocal
-		if _, hasSSO, _ := a.SignIn.Organization(c.Request.Context(), o.Slug); hasSSO {
+		if _, hasSSO, _ := ser.SignIn.Organization(c.Request.Context(), o.Slug); hasSSO {
 			to.Path = pathLogin + "/" + o.Slug
 		}
 	}
@@ -93,7 +93,7 @@ func (a *server) brandedLink(c *gin.Context, link string) string {
 }
 
 // getBrandAsset handles GET /static/brands/:organization/:file.
-func (a *server) getBrandAsset(c *gin.Context) error {
-	asset, ok := a.brands.Asset(c.Request.Context(), c.Param("organization"), c.Param("file"))
+func (ser *server) getBrandAsset(c *gin.Context) error {
+	asset, ok := ser.brands.Asset(c.Request.Context(), c.Param("organization"), c.Param("file"))
 	return sendAsset(c, asset, ok)
 }

@@ -23,8 +23,8 @@ const (
 	brandLogo = `<svg xmlns="http://www.w3.org/2000/svg"><circle r="1"/></svg>`
 )
 
-func (x *tenant) setBrand() {
-	x.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
+func (ten *tenant) setBrand() {
+	ten.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
 }
 
 // wantBrand checks that a page shows the brand from setBrand if want is true, and no part of it otherwise.
@@ -41,108 +41,108 @@ var brandAssetPattern = regexp.MustCompile(`/static/brands/[^"]+`)
 
 func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	t.Parallel()
-	w := newTestEnv(t, true)
-	acme := w.addTenant("acme", "acme.example")
-	other := w.addTenant("other", "other.example")
+	e := newTestEnv(t, true)
+	acme := e.addTenant("acme", "acme.example")
+	other := e.addTenant("other", "other.example")
 	acme.addProvisionedUser("ann", "ann@acme.example")
 	acme.addIdPUser("stranger", "stranger@acme.example", nil)
 	other.addProvisionedUser("bob", "bob@other.example")
-	b := w.browser()
-	plain := w.get(b, "/login/acme")
+	b := e.browser()
+	plain := e.get(b, "/login/acme")
 	acme.setBrand()
-	page := w.get(b, "/login/acme")
+	page := e.get(b, "/login/acme")
 	wantBrand(t, "organization's sign-in page", page, true)
 	if got, want := page.header.Get("Content-Security-Policy"), plain.header.Get("Content-Security-Policy"); got != want {
 		t.Errorf("Content-Security-Policy = %s, want %s", got, want)
 	}
 	for _, address := range brandAssetPattern.FindAllString(page.body, -1) {
-		got := w.get(b, address)
+		got := e.get(b, address)
 		if got.status != http.StatusOK || !strings.Contains(got.header.Get("Cache-Control"), "immutable") ||
 			strings.HasSuffix(address, ".svg") &&
 				(got.body != brandLogo || !strings.HasSuffix(got.header.Get("Content-Security-Policy"), "; sandbox")) {
 			t.Errorf("%s: %d %v\n%s", address, got.status, got.header, got.body)
 		}
-		if got := w.get(b, strings.Replace(address, string(acme.id), string(other.id), 1)); got.status != http.StatusNotFound {
+		if got := e.get(b, strings.Replace(address, string(acme.id), string(other.id), 1)); got.status != http.StatusNotFound {
 			t.Errorf("%s of another organization: %d", address, got.status)
 		}
 	}
-	wantBrand(t, "a refusal", w.signIn(b, "stranger@acme.example"), true)
+	wantBrand(t, "a refusal", e.signIn(b, "stranger@acme.example"), true)
 
-	b = w.browser()
-	w.signIn(b, "ann@acme.example")
+	b = e.browser()
+	e.signIn(b, "ann@acme.example")
 	for path, want := range map[string]bool{
 		"/": true, "/account": true, "/logout": true, "/login": false, "/login/other": false, "/login/local": false,
 	} {
-		wantBrand(t, path, w.get(b, path), want)
+		wantBrand(t, path, e.get(b, path), want)
 	}
-	w.do(b, http.MethodPost, "/logout", url.Values{})
+	e.do(b, http.MethodPost, "/logout", url.Values{})
 	for _, path := range []string{"/logout", "/logout/done"} {
-		page = w.get(b, path)
+		page = e.get(b, path)
 		if wantBrand(t, "signed out", page, true); !strings.Contains(page.body, `href="/login/acme"`) {
 			t.Errorf("%s does not link to the organization's sign-in page:\n%s", path, page.body)
 		}
 	}
-	w.signIn(b, "bob@other.example")
-	wantBrand(t, "home page of another organization", w.get(b, "/"), false)
-	w.do(b, http.MethodPost, "/logout", url.Values{})
-	wantBrand(t, "signed out of another organization", w.get(b, "/logout"), false)
+	e.signIn(b, "bob@other.example")
+	wantBrand(t, "home page of another organization", e.get(b, "/"), false)
+	e.do(b, http.MethodPost, "/logout", url.Values{})
+	wantBrand(t, "signed out of another organization", e.get(b, "/logout"), false)
 }
 
 func TestBrand_appearsDuringLocalSignIn(t *testing.T) {
 	t.Parallel()
-	p := newLocalEnv(t)
-	p.setBrand()
-	b, link := p.browser(), p.sendEnrollmentLink(invitedEmail)
+	env := newLocalEnv(t)
+	env.setBrand()
+	b, link := env.browser(), env.sendEnrollmentLink(invitedEmail)
 	for path, want := range map[string]bool{
 		link: true, "/login/local?organization=acme": true, "/login/emergency?organization=acme": true,
 		"/login/local": false, "/login/acme": false, "/login/setup/none": false,
 	} {
-		wantBrand(t, path, p.getPage(b, path), want)
+		wantBrand(t, path, env.getPage(b, path), want)
 	}
-	refused := p.post(b, "/login/local/passkey", url.Values{"response": {"{}"}, "organization": {"acme"}})
+	refused := env.post(b, "/login/local/passkey", url.Values{"response": {"{}"}, "organization": {"acme"}})
 	if wantBrand(t, "a refused passkey", refused, true); !strings.Contains(refused.body,
 		`href="/login/local?organization=acme"`) {
 		t.Errorf("the retry link does not name the organization:\n%s", refused.body)
 	}
-	p.post(b, link+"/mail", nil)
-	wantBrand(t, "the code of an invitation", p.getPage(b, "/login/local/code"), true)
-	if emails := p.takeEmails(); len(emails) != 1 || emails[0].Organization != p.id {
+	env.post(b, link+"/mail", nil)
+	wantBrand(t, "the code of an invitation", env.getPage(b, "/login/local/code"), true)
+	if emails := env.takeEmails(); len(emails) != 1 || emails[0].Organization != env.id {
 		t.Errorf("want one email for the organization, got %+v", emails)
 	}
 	for _, c := range []struct{ email, organization string }{
 		{invitedEmail, "acme"}, {invitedEmail, ""}, {"nobody@contractor.org", "acme"},
 	} {
 		// the brand must not reveal which organization invited the user
-		p.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}})
-		wantBrand(t, fmt.Sprint("the code for ", c), p.getPage(b, "/login/local/code"), c.organization != "")
+		env.post(b, "/login/local/mail", url.Values{"email": {c.email}, "organization": {c.organization}})
+		wantBrand(t, fmt.Sprint("the code for ", c), env.getPage(b, "/login/local/code"), c.organization != "")
 		wantBrand(t, fmt.Sprint("a wrong code for ", c),
-			p.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
+			env.post(b, "/login/local/code", url.Values{"code": {"00000000"}}), c.organization != "")
 	}
-	p.takeEmails()
-	if _, err := p.nodes[0].services().Local.MailSetup(t.Context(), api.Call{Organization: string(p.id)},
+	env.takeEmails()
+	if _, err := env.nodes[0].services().Local.MailSetup(t.Context(), api.Call{Organization: string(env.id)},
 		api.SetupMail{Email: rootEmail}); err != nil {
 		t.Fatal(err)
 	}
-	if emails := p.takeEmails(); len(emails) != 1 ||
+	if emails := env.takeEmails(); len(emails) != 1 ||
 		!strings.Contains(emails[0].String(), "/login/emergency?organization=acme") {
 		t.Errorf("the break-glass link in the email does not name the organization: %v", emails)
 	}
-	p.sendEnrollmentLink(invitedEmail)
-	wantBrand(t, "a link that was replaced", p.getPage(b, link), true)
+	env.sendEnrollmentLink(invitedEmail)
+	wantBrand(t, "a link that was replaced", env.getPage(b, link), true)
 }
 
 func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
 	t.Parallel()
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	path, logo := e.path+"/brand", base64.StdEncoding.EncodeToString([]byte(brandLogo))
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	path, logo := f.path+"/brand", base64.StdEncoding.EncodeToString([]byte(brandLogo))
 	patch := func(body string) adminRequest { return adminRequest{method: "PATCH", path: path, body: body} }
 	var wg sync.WaitGroup
 	for _, body := range []string{
 		`{"name":" Harbour "}`, `{"color":"FC0"}`, `{"support_url":"it@harbour.example"}`,
 		`{"logo":"data:image/png;base64,` + logo + `"}`,
 	} {
-		wg.Go(func() { o.do(patch(body)) })
+		wg.Go(func() { env.do(patch(body)) })
 	}
 	wg.Wait()
 	want := api.BrandFields{
@@ -154,18 +154,18 @@ func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
 		`{"logo":"https://harbour.example/logo.png"}`: "logo", `{"logo":"R0lGODlh"}`: "logo",
 		`{"logo":"` + strings.Repeat("A", 400_000) + `"}`: "logo",
 	} {
-		o.wantProblem(patch(body), http.StatusBadRequest, field)
+		env.wantProblem(patch(body), http.StatusBadRequest, field)
 	}
 	var got api.Brand
-	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: path, session: e.owner}).body),
+	if err := json.Unmarshal([]byte(env.do(adminRequest{method: "GET", path: path, session: f.owner}).body),
 		&got); err != nil || got.BrandFields != want {
 		t.Errorf("the owner reads %+v: %v", got, err)
 	}
-	o.mustDo(http.StatusOK, patch(`{"logo":"`+logo+`"}`)) // no change
+	env.mustDo(http.StatusOK, patch(`{"logo":"`+logo+`"}`)) // no change
 	for range 2 {
-		o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
+		env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
 	}
-	audit := o.do(adminRequest{method: "GET", path: e.path + "/audit"}).body
+	audit := env.do(adminRequest{method: "GET", path: f.path + "/audit"}).body
 	if strings.Count(audit, "brand.changed") != 4 || strings.Count(audit, "brand.deleted") != 1 ||
 		strings.Count(audit, "sha256:") != 2 || strings.Count(audit, "#ffcc00") != 2 {
 		t.Errorf("the audit log has %s", audit)
@@ -174,13 +174,13 @@ func TestBrand_apiValidatesAndAuditsChanges(t *testing.T) {
 
 func TestBrand_isEditableInConsole(t *testing.T) {
 	t.Parallel()
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	const page = "/console/acme/brand"
 	save := func(file string, typed ...string) reply {
 		var body bytes.Buffer
 		parts := multipart.NewWriter(&body)
-		form := withFormValues(defaultFormValues(t, o.do(adminRequest{method: "GET", path: page}), "save"), typed...)
+		form := withFormValues(defaultFormValues(t, env.do(adminRequest{method: "GET", path: page}), "save"), typed...)
 		form.Del("logo")
 		for name := range form {
 			_ = parts.WriteField(name, form.Get(name))
@@ -189,14 +189,14 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 		to, _ := parts.CreateFormFile("logo", strings.Repeat("x", min(len(file), 1)))
 		_, _ = to.Write([]byte(file))
 		_ = parts.Close()
-		return o.do(adminRequest{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
+		return env.do(adminRequest{method: "POST", path: page, body: body.String(), contentType: parts.FormDataContentType()})
 	}
 	save(brandLogo, "name", brandName)
 	wantBrand(t, "saved without a file", save("", "color", "navy"), true)
-	if got := e.openPage(""); len(brandAssetPattern.FindAllString(got.body, -1)) != 3 { // icon, colors and logo
+	if got := f.openPage(""); len(brandAssetPattern.FindAllString(got.body, -1)) != 3 { // icon, colors and logo
 		t.Errorf("the owner's console:\n%s", got.body)
 	}
-	wantBrand(t, "the region's console", o.do(adminRequest{method: "GET", path: "/region"}), false)
+	wantBrand(t, "the region's console", env.do(adminRequest{method: "GET", path: "/region"}), false)
 	for file, reason := range map[string]string{"GIF89a": "is not a PNG", strings.Repeat("x", 300<<10): "at most 256 KiB"} {
 		got := save(file, "name", "Typed")
 		if got.status != http.StatusBadRequest || !strings.Contains(got.body, reason) ||
@@ -205,7 +205,7 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 		}
 	}
 	do := func(form string) reply {
-		return o.do(adminRequest{method: "POST", path: page, body: form, contentType: "application/x-www-form-urlencoded"})
+		return env.do(adminRequest{method: "POST", path: page, body: form, contentType: "application/x-www-form-urlencoded"})
 	}
 	if got := do("do=remove-logo"); strings.Contains(got.body, "/logo.") || !strings.Contains(got.body, "/brand.") {
 		t.Errorf("without the logo:\n%s", got.body)
@@ -216,17 +216,17 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 // The stored logo is not validated again, because a logo that an earlier release accepted may fail the current checks.
 func TestBrand_storedLogoDoesNotBlockOtherChanges(t *testing.T) {
 	t.Parallel()
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	const logo = `<svg xmlns="http://www.w3.org/2000/svg"><style>@import "fonts.css";</style></svg>`
 	patch := func(body string) adminRequest {
-		return adminRequest{method: "PATCH", path: e.path + "/brand", body: body}
+		return adminRequest{method: "PATCH", path: f.path + "/brand", body: body}
 	}
-	o.wantProblem(patch(`{"logo":"`+base64.StdEncoding.EncodeToString([]byte(logo))+`"}`), http.StatusBadRequest, "logo")
-	id := directory.OrganizationID(e.path[strings.LastIndexByte(e.path, '/')+1:])
-	o.ledger.MustApply(id, &command.PutBrand{BrandFields: directory.BrandFields{Logo: logo}})
-	o.mustDo(http.StatusOK, patch(`{"color":"navy"}`))
-	if org, _ := o.ledger.FSM.View().Organization(id); org.Brand().Logo != logo || org.Brand().Color != "#000080" {
+	env.wantProblem(patch(`{"logo":"`+base64.StdEncoding.EncodeToString([]byte(logo))+`"}`), http.StatusBadRequest, "logo")
+	id := directory.OrganizationID(f.path[strings.LastIndexByte(f.path, '/')+1:])
+	env.ledger.MustApply(id, &command.PutBrand{BrandFields: directory.BrandFields{Logo: logo}})
+	env.mustDo(http.StatusOK, patch(`{"color":"navy"}`))
+	if org, _ := env.ledger.FSM.View().Organization(id); org.Brand().Logo != logo || org.Brand().Color != "#000080" {
 		t.Errorf("the brand is %+v", org.Brand())
 	}
 }

@@ -10,9 +10,9 @@ import (
 )
 
 func TestConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.propose(&command.StepMove{
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.propose(&command.StepMove{
 		To:          directory.MoveRequested,
 		Destination: directory.Cluster{Region: directory.Region{ID: "eu", Name: "Europe"}, ID: "two"},
 	})
@@ -21,46 +21,46 @@ func TestConsent_requiresOwnerOrOwnersAPIKey(t *testing.T) {
 		by.path = path
 		by.site = "same-origin"
 		by.body = `{"name":"x","rights":["keys:write","organizations:write"]}`
-		created := o.mustDo(http.StatusCreated, by)
+		created := env.mustDo(http.StatusCreated, by)
 		return adminRequest{token: "Bearer " + created["key"].(string)}, created["id"].(string)
 	}
 	consent := func(by adminRequest) int {
 		by.method = "POST"
-		by.path = e.path + "/move/consent"
+		by.path = f.path + "/move/consent"
 		by.site = "same-origin"
 		by.body = `{"region":"eu"}`
-		return o.do(by).status
+		return env.do(by).status
 	}
-	keys, browser := e.path+"/keys", adminRequest{linkCookie: o.signInAsOperator()}
+	keys, browser := f.path+"/keys", adminRequest{linkCookie: env.signInAsOperator()}
 	operatorKey, _ := newKey(keys, adminRequest{})
 	operatorChildKey, _ := newKey(keys, operatorKey)
 	browserKey, _ := newKey(keys, browser)
 	regionKey, _ := newKey(keysPath, adminRequest{})
 	regionChildKey, _ := newKey(keys, regionKey)
-	link := o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/setup-links", body: `{"steps":["sign-in"]}`, session: e.owner, site: "same-origin",
+	link := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/setup-links", body: `{"steps":["sign-in"]}`, session: f.owner, site: "same-origin",
 	})
 	for name, by := range map[string]adminRequest{
 		"the operator": {}, "the operator's browser": browser, "a key that the operator created": operatorKey,
 		"a key created by that key":         operatorChildKey,
 		"a key from the operator's browser": browserKey, "a key of the region": regionKey,
 		"a key created by a key of the region": regionChildKey,
-		"an owner's setup link":                {linkCookie: o.followLink("GET", linkPath(t, link), "/console/acme/sign-in")},
+		"an owner's setup link":                {linkCookie: env.followLink("GET", linkPath(t, link), "/console/acme/sign-in")},
 	} {
 		if status := consent(by); status != http.StatusForbidden {
 			t.Errorf("%s gets %d", name, status)
 		}
 	}
 
-	ownerKey, first := newKey(keys, adminRequest{session: e.owner})
+	ownerKey, first := newKey(keys, adminRequest{session: f.owner})
 	ownerChildKey, second := newKey(keys, ownerKey)
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keys + "/" + first})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keys + "/" + first})
 	if status := consent(ownerChildKey); status != http.StatusOK {
 		t.Fatalf("a key that descends from an owner gets %d", status)
 	}
-	stored, _ := e.view().Organization(e.id)
+	stored, _ := f.view().Organization(f.id)
 	root, _ := stored.RootUser()
-	row := o.do(adminRequest{method: "GET", path: e.path + "/audit?page_size=1"}).body
+	row := env.do(adminRequest{method: "GET", path: f.path + "/audit?page_size=1"}).body
 	for _, want := range []string{
 		"move.consented", `"key:` + second, "key_created_by", `"user:` + string(root.ID), `"kind":"user"`,
 	} {

@@ -15,23 +15,23 @@ import (
 // keep any changes that others have made since the page was loaded. If the user and someone else changed the same
 // field, it returns a conflict. The page then shows both values, and submitting the form again overwrites the other
 // change.
-func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request) error {
-	current := *v
+func (ser *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
+	current := *req
 	current.Form = nil
 	data, err := page.Show(&current)
 	if err != nil {
 		return nil // the resource no longer exists, which the action itself reports
 	}
-	forms, err := a.pages.Forms(v.Language, a.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
+	forms, err := ser.pages.Forms(req.Language, ser.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
 		return err
 	}
 	for _, form := range forms {
-		if !form.Matches(v.Form) {
+		if !form.Matches(req.Form) {
 			continue
 		}
-		untouched, conflicts := form.Merge(v.Form)
-		v.Untouched = untouched
+		untouched, conflicts := form.Merge(req.Form)
+		req.Untouched = untouched
 		var errs []error
 		for _, field := range conflicts {
 			if value := form.DisplayValue(field); value != "" {
@@ -51,55 +51,55 @@ func (a *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pa
 
 // renderPageWithErrors renders a page with the errors of a rejected form or search. If conflictLink is not empty, it is
 // the path of the resource that caused the conflict.
-func (a *server) renderPageWithErrors(
-	c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request, err error, conflictLink string,
+func (ser *server) renderPageWithErrors(
+	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, err error, conflictLink string,
 ) error {
-	data, loadErr := page.Show(v)
+	data, loadErr := page.Show(req)
 	if loadErr != nil {
 		return err
 	}
 	if conflictLink != "" {
-		conflictLink = v.URL(conflictLink)
+		conflictLink = req.URL(conflictLink)
 	}
-	r := toHTTPError(err)
-	fieldErrors := []ui.FormError{{Field: r.field, Text: r.translate(v.Language)}}
-	for _, other := range r.also {
+	he := toHTTPError(err)
+	fieldErrors := []ui.FormError{{Field: he.field, Text: he.translate(req.Language)}}
+	for _, other := range he.also {
 		fieldErrors = append(fieldErrors, ui.FormError{
-			Field: other.Field, Text: ui.ToSentence(v.Language.Translate(other.Message())),
+			Field: other.Field, Text: ui.ToSentence(req.Language.Translate(other.Message())),
 		})
 	}
-	return a.render(c, r.status, a.withLayout(c, all, page, v, ui.Console{
-		File: page.File, Faults: fieldErrors, There: conflictLink, Typed: v.Form, Data: data,
+	return ser.render(c, he.status, ser.withLayout(c, all, page, req, ui.Console{
+		File: page.File, Faults: fieldErrors, There: conflictLink, Typed: req.Form, Data: data,
 		Keep: func(field, secret string) string {
-			return a.Console.SealFormSecret(secret, formSecretScope(c, v, field)...)
+			return ser.Console.SealFormSecret(secret, formSecretScope(c, req, field)...)
 		},
 	}))
 }
 
 // renderPageWithInput renders a page with the submitted values filled into one of its forms.
-func (a *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, v *pages.Request) error {
-	v.Form.Del("back")
-	data, err := page.Show(v)
+func (ser *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
+	req.Form.Del("back")
+	data, err := page.Show(req)
 	if err != nil {
 		return err
 	}
-	return a.render(c, http.StatusOK, a.withLayout(c, all, page, v, ui.Console{File: page.File, Typed: v.Form, Data: data}))
+	return ser.render(c, http.StatusOK, ser.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
 }
 
 // restoreFormSecrets restores the secrets that the user entered before the form was rejected, unless the user has
 // entered new ones.
-func (a *server) restoreFormSecrets(c *gin.Context, v *pages.Request) {
-	for _, entry := range v.Form[ui.FieldKept] {
+func (ser *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
+	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")
-		if secret := a.Console.OpenFormSecret(sealed, formSecretScope(c, v, field)...); secret != "" &&
-			v.Form.Get(field) == "" {
-			v.Form.Set(field, secret)
+		if secret := ser.Console.OpenFormSecret(sealed, formSecretScope(c, req, field)...); secret != "" &&
+			req.Form.Get(field) == "" {
+			req.Form.Set(field, secret)
 		}
 	}
-	v.Form.Del(ui.FieldKept)
+	req.Form.Del(ui.FieldKept)
 }
 
 // formSecretScope returns the actor, page and field that a sealed form secret is bound to.
-func formSecretScope(c *gin.Context, v *pages.Request, field string) []string {
-	return []string{v.Caller.Actor, c.Request.URL.Path, field}
+func formSecretScope(c *gin.Context, req *pages.Request, field string) []string {
+	return []string{req.Caller.Actor, c.Request.URL.Path, field}
 }

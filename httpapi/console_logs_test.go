@@ -14,24 +14,24 @@ var htmlTagPattern = regexp.MustCompile(`(?s)<[^>]*>`)
 // The logs show the names of users, teams and API keys instead of their IDs, and link to their pages. Fields and roles
 // have readable labels.
 func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	sam := e.provisionUser("sam")
-	e.putSCIMGroup("Sales", sam)
-	deletedTeam := e.create("/teams", `{"name":"Short-lived"}`)
-	e.submitAsOwner("/teams/"+e.params["team"], url.Values{
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	sam := f.provisionUser("sam")
+	f.putSCIMGroup("Sales", sam)
+	deletedTeam := f.create("/teams", `{"name":"Short-lived"}`)
+	f.submitAsOwner("/teams/"+f.params["team"], url.Values{
 		"do": {"put"}, "user": {"ann@acme.example"}, "role": {"administrator"},
 	})
-	e.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
-	e.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
-	hook := e.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
-	deletedHook := e.create("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
-	e.submitAsOwner("/webhooks/"+deletedHook, url.Values{"do": {"delete"}, "sure": {"true"}})
-	e.submitAsOwner("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
-	e.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}})
+	f.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"put"}, "user": {"ann@acme.example"}, "role": {"member"}})
+	f.submitAsOwner("/teams/"+deletedTeam, url.Values{"do": {"delete"}})
+	hook := f.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	deletedHook := f.create("/webhooks", `{"name":"Past","url":"https://past.example/events"}`)
+	f.submitAsOwner("/webhooks/"+deletedHook, url.Values{"do": {"delete"}, "sure": {"true"}})
+	f.submitAsOwner("/settings", url.Values{"do": {"save"}, "scim_token_mode": {"single"}})
+	f.submitAsOwner("/people", url.Values{"do": {"take"}, "ids": {sam}})
 	read := func(path string) (page, text string) {
 		t.Helper()
-		got := o.do(adminRequest{method: "GET", path: "/console/acme" + path, session: e.owner})
+		got := env.do(adminRequest{method: "GET", path: "/console/acme" + path, session: f.owner})
 		if got.status != http.StatusOK {
 			t.Fatalf("%s: %d\n%s", path, got.status, got.body)
 		}
@@ -51,11 +51,11 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 		}
 	}
 	for _, kind := range []string{"user", "team", "connection", "request", "token", "client", "key"} {
-		if strings.Contains(text, e.params[kind]) {
+		if strings.Contains(text, f.params[kind]) {
 			t.Errorf("the audit log shows the ID of a %s\n%s", kind, text)
 		}
 	}
-	for _, target := range []string{"teams/" + e.params["team"], "webhooks/" + hook} {
+	for _, target := range []string{"teams/" + f.params["team"], "webhooks/" + hook} {
 		if !strings.Contains(page, `href="/console/acme/`+target) {
 			t.Errorf("the audit log does not link to %s\n%s", target, page)
 		}
@@ -83,8 +83,8 @@ func TestConsole_logsShowNamesInsteadOfIDs(t *testing.T) {
 			t.Errorf("the events do not contain %q\n%s", want, text)
 		}
 	}
-	if all := o.do(adminRequest{
-		method: "GET", path: "/region/events", linkCookie: o.signInAsOperator(),
+	if all := env.do(adminRequest{
+		method: "GET", path: "/region/events", linkCookie: env.signInAsOperator(),
 	}).body; !strings.Contains(all, `href="/console/acme/people/`+sam) {
 		t.Errorf("the region's events do not link to sam\n%s", all)
 	}

@@ -38,16 +38,16 @@ func withFormValues(form url.Values, fields ...string) url.Values {
 
 // Group mappings can be edited, reviewed, applied and reverted in a browser without JavaScript.
 func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	const name = `<b>"Süd" & %d {{.}}</b>`
-	sam := e.provisionUser("sam")
-	e.putSCIMGroup(`Sales`, sam, e.provisionUser("kim"))
-	e.putSCIMGroup("Gone soon", sam)
-	teamID := e.create("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
+	sam := f.provisionUser("sam")
+	f.putSCIMGroup(`Sales`, sam, f.provisionUser("kim"))
+	f.putSCIMGroup("Gone soon", sam)
+	teamID := f.create("/teams", `{"name":"<b>\"Süd\" & %d {{.}}</b>"}`)
 	teams := func() string {
 		t.Helper()
-		return o.do(adminRequest{method: "GET", path: e.path + "/users/" + sam + "/access"}).body
+		return env.do(adminRequest{method: "GET", path: f.path + "/users/" + sam + "/access"}).body
 	}
 	wantPage := func(got reply, status int, texts ...string) {
 		t.Helper()
@@ -64,45 +64,45 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 		"manual.roles.role": {"administrator", ""},
 		"drop":              {"manual.teams 1"},
 	}
-	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")),
+	wantPage(f.submitAsOwner("/rules", withFormValues(form, "do", "review", "manual.roles.group", "Nobody")),
 		http.StatusBadRequest, `roup "Nobody" not found`)
-	wantPage(e.submitAsOwner("/rules", withFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
+	wantPage(f.submitAsOwner("/rules", withFormValues(form, "do", "edit")), http.StatusOK, `sales`, name)
 
-	review := e.submitAsOwner("/rules", withFormValues(form, "do", "review"))
+	review := f.submitAsOwner("/rules", withFormValues(form, "do", "review"))
 	wantPage(review, http.StatusOK, "Changes", name, "sam", "Enter 2")
 	draft := hiddenFields(review.body)
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest,
+	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply")), http.StatusBadRequest,
 		"Enter 2 to confirm")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")),
+	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2", "preview", "")),
 		http.StatusConflict, "Groups or mappings have changed since the preview")
-	e.putSCIMGroup("Sales", sam)
-	outdated := e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2"))
+	f.putSCIMGroup("Sales", sam)
+	outdated := f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "2"))
 	wantPage(outdated, http.StatusConflict,
 		"Groups or mappings have changed since your last preview. Previously, 2 people gained")
 	if strings.Contains(teams(), "Süd") {
 		t.Fatal("mappings were applied without a review")
 	}
 	draft = hiddenFields(outdated.body)
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest,
+	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "edit")), http.StatusBadRequest,
 		"does not support this action")
-	wantPage(e.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK,
+	wantPage(f.submitAsOwner("/rules", withFormValues(draft, "do", "edit")), http.StatusOK, name, "Sales")
+	wantPage(f.submitAsOwner("/rules/review", withFormValues(draft, "do", "apply", "losing", "1")), http.StatusOK,
 		"Previous versions")
 	if !strings.Contains(teams(), "Süd") {
 		t.Fatalf("the reviewed mappings were not applied: %s", teams())
 	}
 
-	defaultRoleReview := e.submitAsOwner("/rules", url.Values{
+	defaultRoleReview := f.submitAsOwner("/rules", url.Values{
 		"do": {"review"}, "mode": {"manual"}, "manual.default_role": {"administrator"},
 	})
 	wantPage(defaultRoleReview, http.StatusOK, "Enter administrator to confirm")
-	wantPage(e.submitAsOwner("/rules/review",
+	wantPage(f.submitAsOwner("/rules/review",
 		withFormValues(hiddenFields(defaultRoleReview.body), "do", "apply", "losing", "1")), http.StatusBadRequest,
 		"everyone a higher role")
 
-	before := o.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: e.owner})
+	before := env.do(adminRequest{method: "GET", path: "/console/acme/rules/review?version=0", session: f.owner})
 	wantPage(before, http.StatusOK, "Enter 1 ")
-	wantPage(e.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")),
+	wantPage(f.submitAsOwner("/rules/review", withFormValues(hiddenFields(before.body), "do", "apply", "losing", "1")),
 		http.StatusOK, "Previous versions")
 	if strings.Contains(teams(), "Süd") || !strings.Contains(teams(), "Sales") {
 		t.Errorf("the previous mappings were not restored: %s", teams())
@@ -112,19 +112,19 @@ func TestConsole_editsAndRevertsGroupMappings(t *testing.T) {
 // A preview evaluates every user, which takes seconds in a large organization. A review therefore runs only one
 // preview, and saving runs only one more to check that the review is still accurate.
 func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	var previews atomic.Int32
-	o.parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
+	env.parts.Try = func(view *state.View, c command.Command) (command.Result, *state.View) {
 		previews.Add(1)
 		return fsm.DryRun(view, c)
 	}
-	o.replaceNodes(1)
-	e := o.newOrgFixture("acme")
-	e.putSCIMGroup("Sales", e.provisionUser("sam"))
+	env.replaceNodes(1)
+	f := env.newOrgFixture("acme")
+	f.putSCIMGroup("Sales", f.provisionUser("sam"))
 	submitWithOnePreview := func(path string, form url.Values, text string) string {
 		t.Helper()
 		previews.Store(0)
-		got := e.submitAsOwner(path, form)
+		got := f.submitAsOwner(path, form)
 		if previews.Load() != 1 || !strings.Contains(got.body, text) {
 			t.Fatalf("%s of %s: %d previews, want one, and %q\n%s", form.Get("do"), path, previews.Load(), text, got.body)
 		}
@@ -138,19 +138,19 @@ func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 
 // A form can hold hundreds of group mappings, and comes back with every row that was not removed.
 func TestConsole_formHoldsManyMappings(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	form := url.Values{"do": {"edit"}, "mode": {"manual"}}
 	for i := range 900 {
 		group := "no group " + strconv.Itoa(i)
 		form["manual.teams.group"] = append(form["manual.teams.group"], group)
-		form["manual.teams.team"] = append(form["manual.teams.team"], e.params["team"])
+		form["manual.teams.team"] = append(form["manual.teams.team"], f.params["team"])
 		form["manual.teams.role"] = append(form["manual.teams.role"], "member")
 		if i%3 == 0 {
 			form.Add("drop", "manual.teams "+strconv.Itoa(i))
 		}
 	}
-	got := e.submitAsOwner("/rules", form)
+	got := f.submitAsOwner("/rules", form)
 	if rows := strings.Count(got.body, `value="no group `); got.status != http.StatusOK || rows != 600 {
 		t.Errorf("%d: %d rows came back, want 600", got.status, rows)
 	}
@@ -158,12 +158,12 @@ func TestConsole_formHoldsManyMappings(t *testing.T) {
 
 // The page stays small with 1,000 groups and 100 teams that have long names, and any of them can be entered by name.
 func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	long := strings.Repeat("a long name ", 12)
 	for i := range 1000 {
 		name := fmt.Sprintf("%s%04d", long, i)
-		e.propose(&command.CreateGroup{
+		f.propose(&command.CreateGroup{
 			ID:     directory.ResourceID(fmt.Sprintf("group-%04d", i)),
 			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 				DisplayName: name, DisplayNameKey: directory.Fold(name),
@@ -172,16 +172,16 @@ func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
 	}
 	for i := range 100 {
 		name := fmt.Sprintf("%steam %04d", long, i)
-		e.propose(&command.PutTeam{
+		f.propose(&command.PutTeam{
 			ID: directory.TeamID(fmt.Sprintf("team-%04d", i)), TeamFields: directory.TeamFields{Name: name},
 			NameKey: directory.Fold(name),
 		})
 	}
-	got := o.do(adminRequest{method: "GET", path: "/console/acme/rules", session: e.owner})
+	got := env.do(adminRequest{method: "GET", path: "/console/acme/rules", session: f.owner})
 	if got.status != http.StatusOK || len(got.body) > 100_000 || !strings.Contains(got.body, "1,000 groups match") {
 		t.Errorf("%d with %d bytes", got.status, len(got.body))
 	}
-	review := e.submitAsOwner("/rules", url.Values{
+	review := f.submitAsOwner("/rules", url.Values{
 		"do": {"review"}, "mode": {"manual"}, "manual.teams.group": {long + "0999"},
 		"manual.teams.team": {long + "team 0099"}, "manual.teams.role": {"member"},
 	})

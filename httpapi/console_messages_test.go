@@ -12,9 +12,9 @@ import (
 
 // Pages show a helpful message in the user's language, even for invalid requests and empty results.
 func TestConsole_showsHelpfulMessages(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.mustSCIM("POST", "/Users",
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.mustSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"e.yilmaz","displayName":"Emre Yılmaz"}`)
 	for _, c := range []struct {
 		path, language string
@@ -34,7 +34,7 @@ func TestConsole_showsHelpfulMessages(t *testing.T) {
 		{"/console/acme/sign-ins?user=nobody", "", http.StatusOK, []string{"No matching entries."}},
 		{"/console/acme/webhooks", "", http.StatusOK, []string{"No deliveries yet"}},
 	} {
-		got := o.do(adminRequest{method: "GET", path: c.path, session: e.owner, language: c.language})
+		got := env.do(adminRequest{method: "GET", path: c.path, session: f.owner, language: c.language})
 		if got.status != c.status {
 			t.Errorf("%.60s: %d, want %d", c.path, got.status, c.status)
 		}
@@ -48,12 +48,12 @@ func TestConsole_showsHelpfulMessages(t *testing.T) {
 
 // A domain can be entered in Unicode, or pasted as part of a URL or an email address.
 func TestConsole_normalizesDomainInput(t *testing.T) {
-	e := newAdminEnv(t).newOrgFixture("acme")
+	f := newAdminEnv(t).newOrgFixture("acme")
 	for typed, domain := range map[string]string{
 		"Bücher.example": "xn--bcher-kva.example", "https://www.shop.example/about": "www.shop.example",
 		"ada@mail.example": "mail.example",
 	} {
-		if got := e.submitAsOwner("/domains",
+		if got := f.submitAsOwner("/domains",
 			url.Values{"do": {"claim"}, "name": {typed}}); got.status != http.StatusOK ||
 			!strings.Contains(got.body, `id="`+domain+`"`) {
 			t.Errorf("%s: %d\n%s", typed, got.status, got.body)
@@ -64,18 +64,18 @@ func TestConsole_normalizesDomainInput(t *testing.T) {
 // Reloading a page that shows a new secret does not create a second secret. Once that page has been reopened,
 // submitting the same form creates another one.
 func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	o.server.Client().Jar, _ = cookiejar.New(nil)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	env.server.Client().Jar, _ = cookiejar.New(nil)
 	form := url.Values{"do": {"create"}, "name": {"Payroll"}, "rights": {"people:read"}}
 	keys := func() int {
-		return strings.Count(o.do(adminRequest{method: "GET", path: e.path + "/keys"}).body, "Payroll")
+		return strings.Count(env.do(adminRequest{method: "GET", path: f.path + "/keys"}).body, "Payroll")
 	}
 	for i, want := range []struct {
 		text string
 		keys int
 	}{{"shown only once", 1}, {"was already created", 1}, {"shown only once", 2}} {
-		if got := e.submitAsOwner("/keys", form); got.status != http.StatusOK ||
+		if got := f.submitAsOwner("/keys", form); got.status != http.StatusOK ||
 			!strings.Contains(got.body, want.text) || keys() != want.keys {
 			t.Errorf("submission %d: status %d and %d API keys\n%s", i+1, got.status, keys(), got.body)
 		}
@@ -84,10 +84,10 @@ func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 
 // Without JavaScript, an irreversible action is confirmed on a separate page.
 func TestConsole_confirmsIrreversibleActions(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	o.server.Client().Jar, _ = cookiejar.New(nil)
-	id := e.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	env.server.Client().Jar, _ = cookiejar.New(nil)
+	id := f.create("/webhooks", `{"name":"Archive","url":"https://archive.example/events"}`)
 	for _, step := range []struct {
 		form     url.Values
 		wantText string
@@ -95,7 +95,7 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 		{url.Values{"do": {"delete"}}, "Delete the webhook?"},
 		{url.Values{"do": {"delete"}, "sure": {"true"}}, "The webhook was deleted."},
 	} {
-		if got := e.submitAsOwner("/webhooks/"+id, step.form); got.status != http.StatusOK ||
+		if got := f.submitAsOwner("/webhooks/"+id, step.form); got.status != http.StatusOK ||
 			!strings.Contains(got.body, step.wantText) {
 			t.Errorf("%v: %d, want %q\n%s", step.form, got.status, step.wantText, got.body)
 		}
@@ -104,8 +104,8 @@ func TestConsole_confirmsIrreversibleActions(t *testing.T) {
 
 // A selected expiry date is the last valid day, and every page shows that same date.
 func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	day := time.Now().AddDate(0, 1, 0).UTC()
 	for _, c := range []struct {
 		path string
@@ -116,8 +116,8 @@ func TestConsole_showsExpiryDateAsEntered(t *testing.T) {
 		{"/directory-sync", url.Values{"do": {"create-token"}, "name": {"Entra"}}},
 	} {
 		c.form.Set("expires_at", day.Format(time.DateOnly))
-		created := e.submitAsOwner(c.path, c.form)
-		listPage := o.do(adminRequest{method: "GET", path: "/console/acme" + c.path, session: e.owner})
+		created := f.submitAsOwner(c.path, c.form)
+		listPage := env.do(adminRequest{method: "GET", path: "/console/acme" + c.path, session: f.owner})
 		if want := day.Format("Jan 2, 2006"); !strings.Contains(created.body+listPage.body, want) {
 			t.Errorf("%s does not contain %s: %d, %d\n%s", c.path, want, created.status, listPage.status, listPage.body)
 		}

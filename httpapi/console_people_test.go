@@ -10,20 +10,20 @@ import (
 // A team administrator finds the team on the home page and can add members by email address. The rest of the console is
 // forbidden.
 func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.setUpConsoleUsers()
-	e.create("/users", `{"email":"bob@acme.example"}`)
-	team := "/console/acme/teams/" + e.params["team"]
-	get := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, session: e.member}) }
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.setUpConsoleUsers()
+	f.create("/users", `{"email":"bob@acme.example"}`)
+	team := "/console/acme/teams/" + f.params["team"]
+	get := func(path string) reply { return env.do(adminRequest{method: "GET", path: path, session: f.member}) }
 	if home := get("/").body; !strings.Contains(home, `href="`+team+`"`) || strings.Contains(home, `href="/console/acme"`) {
 		t.Errorf("the home page must link to the team but not to the whole console:\n%s", home)
 	}
 	put := func(user string) reply {
 		form := url.Values{"do": {"put"}, "user": {user}, "role": {"member"}}
-		return o.do(adminRequest{
+		return env.do(adminRequest{
 			method: "POST", path: team, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
-			session: e.member, site: "same-origin",
+			session: f.member, site: "same-origin",
 		})
 	}
 	if got := put(" BOB@acme.example "); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
@@ -41,14 +41,14 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 // An owner can convert users between manual and SCIM management, and can restore a deleted user. A user's page explains
 // why a role is missing.
 func TestConsole_managesUsers(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	sam := e.provisionUser("sam")
-	e.putSCIMGroup("Sales", sam)
-	e.putSCIMGroup("Staff", e.provisionUser("kim"))
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	sam := f.provisionUser("sam")
+	f.putSCIMGroup("Sales", sam)
+	f.putSCIMGroup("Staff", f.provisionUser("kim"))
 	get := func(path string) string {
 		t.Helper()
-		return o.do(adminRequest{method: "GET", path: "/console/acme" + path, session: e.owner}).body
+		return env.do(adminRequest{method: "GET", path: "/console/acme" + path, session: f.owner}).body
 	}
 	for path, text := range map[string]string{
 		"/people/" + sam + "?lacks=staff":          "The person is not in any of them",
@@ -59,7 +59,7 @@ func TestConsole_managesUsers(t *testing.T) {
 		"/people?team=sales":                       "sam",
 		"/people?team=nowhere":                     "There is no team with this name",
 		"/user-names":                              "Everyone’s user name is already their email address",
-		"/people/" + e.params["user"] + "?lacks=%": "Explain",
+		"/people/" + f.params["user"] + "?lacks=%": "Explain",
 	} {
 		if got := get(path); !strings.Contains(got, text) || strings.Contains(got, "<script>") {
 			t.Errorf("%s does not contain %q\n%s", path, text, got)
@@ -69,8 +69,8 @@ func TestConsole_managesUsers(t *testing.T) {
 		"Inhaber": "Keine Gruppe ist dafür zugeordnet", "mitglied": "Die Person hat sie bereits",
 		"administrator": "Keine Gruppe ist dafür zugeordnet",
 	} {
-		got := o.do(adminRequest{
-			method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: e.owner, language: "de",
+		got := env.do(adminRequest{
+			method: "GET", path: "/console/acme/people/" + sam + "?lacks=" + name, session: f.owner, language: "de",
 		}).body
 		if !strings.Contains(got, text) {
 			t.Errorf("%s is not explained by %q\n%s", name, text, got)
@@ -78,23 +78,23 @@ func TestConsole_managesUsers(t *testing.T) {
 	}
 	source := func() string {
 		t.Helper()
-		return o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/users/" + sam})["source"].(string)
+		return env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/users/" + sam})["source"].(string)
 	}
 	for _, step := range []struct{ do, source string }{{"take", "invited"}, {"hand-over", "scim"}, {"take", "invited"}} {
-		if got := e.submitAsOwner("/people",
+		if got := f.submitAsOwner("/people",
 			url.Values{"do": {step.do}, "ids": {sam}, "sure": {"yes"}}); got.status != http.StatusOK ||
 			source() != step.source {
 			t.Errorf("%s: status %d, source is now %s", step.do, got.status, source())
 		}
 	}
-	if got := e.submitAsOwner("/people", url.Values{"do": {"take"}}); got.status != http.StatusBadRequest {
+	if got := f.submitAsOwner("/people", url.Values{"do": {"take"}}); got.status != http.StatusBadRequest {
 		t.Errorf("no user selected: status %d", got.status)
 	}
-	e.submitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
+	f.submitAsOwner("/people/"+sam, url.Values{"do": {"delete"}})
 	if got := get("/restore"); !strings.Contains(got, "sam") {
 		t.Errorf("the deleted user is not listed on the restore page\n%s", got)
 	}
-	if got := e.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK ||
+	if got := f.submitAsOwner("/restore", url.Values{"do": {"restore"}, "user": {sam}}); got.status != http.StatusOK ||
 		source() != "invited" {
 		t.Errorf("restored: %d", got.status)
 	}
@@ -103,12 +103,12 @@ func TestConsole_managesUsers(t *testing.T) {
 // An owner can correct an email address on the user's page. If the new address is rejected, the page shows the reason
 // and keeps the input.
 func TestConsole_changesUserEmail(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.create("/users", `{"email":"bob@acme.example"}`)
-	lee := "/people/" + e.create("/users", `{"email":"le@acme.example"}`)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.create("/users", `{"email":"bob@acme.example"}`)
+	lee := "/people/" + f.create("/users", `{"email":"le@acme.example"}`)
 	setEmail := func(address string) reply {
-		return e.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
+		return f.submitAsOwner(lee, url.Values{"do": {"save"}, "email": {address}})
 	}
 	if got := setEmail("lee@acme.example"); got.status != http.StatusOK ||
 		!strings.Contains(got.body, `value="lee@acme.example"`) || strings.Contains(got.body, "le@acme.example<") {
@@ -126,8 +126,8 @@ func TestConsole_changesUserEmail(t *testing.T) {
 		`{"email":"` + strings.Repeat("a", 300) + `@b.example"}`: http.StatusBadRequest,
 		`{"email":"lee@acme.example"}`:                           http.StatusOK, // unchanged address
 	} {
-		if got := o.do(adminRequest{
-			method: "PATCH", path: e.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body,
+		if got := env.do(adminRequest{
+			method: "PATCH", path: f.path + "/users/" + strings.TrimPrefix(lee, "/people/"), body: body,
 		}); got.status != status {
 			t.Errorf("%.60s: %d, want %d\n%s", body, got.status, status, got.body)
 		}
@@ -136,11 +136,11 @@ func TestConsole_changesUserEmail(t *testing.T) {
 
 // The invitation form can add the new user to a team right away. If the team field is blank, the user joins no team.
 func TestConsole_invitesUserToTeam(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.create("/teams", `{"name":"Shipping"}`)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.create("/teams", `{"name":"Shipping"}`)
 	invite := func(address, team string) reply {
-		return e.submitAsOwner("/people", url.Values{
+		return f.submitAsOwner("/people", url.Values{
 			"do": {"invite"}, "email": {address}, "teams.team": {team}, "teams.role": {"administrator"},
 		})
 	}
@@ -155,7 +155,7 @@ func TestConsole_invitesUserToTeam(t *testing.T) {
 		!strings.Contains(got.body, `value="Nowhere"`) {
 		t.Errorf("inviting with an unknown team: %d\n%s", got.status, got.body)
 	}
-	list := o.do(adminRequest{method: "GET", path: "/console/acme/people?search=kim%40", session: e.owner}).body
+	list := env.do(adminRequest{method: "GET", path: "/console/acme/people?search=kim%40", session: f.owner}).body
 	if !strings.Contains(list, `<td data-label="Role">Member</td>`) {
 		t.Errorf("the list does not show the role\n%s", list)
 	}

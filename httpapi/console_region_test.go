@@ -12,29 +12,29 @@ import (
 )
 
 // signInAsOperator opens the console through the operator's link and returns the cookie that the link sets.
-func (o *adminEnv) signInAsOperator() string {
-	o.t.Helper()
-	return o.followLink(http.MethodPost,
-		linkPath(o.t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
+func (env *adminEnv) signInAsOperator() string {
+	env.t.Helper()
+	return env.followLink(http.MethodPost,
+		linkPath(env.t, env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})), "/region")
 }
 
 // The region's pages require the operator's console link, which also gives access to the pages of every organization.
 func TestConsole_regionPagesRequireOperator(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.putSCIMGroup("Sales", e.provisionUser("sam"))
-	e.putSCIMGroup("Sales") // removing the member records a loss
-	application := o.mustDo(http.StatusCreated, adminRequest{
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.putSCIMGroup("Sales", f.provisionUser("sam"))
+	f.putSCIMGroup("Sales") // removing the member records a loss
+	application := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/applications", body: `{"name":"<b>Shop","redirect_uris":["https://shop.example/"]}`,
 	})
-	o.mustDo(http.StatusCreated, adminRequest{
+	env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/roles", body: `{"id":"billing","name":"<b>Billing"}`,
 	})
-	webhook := o.mustDo(http.StatusCreated, adminRequest{
+	webhook := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/webhooks", body: `{"name":"<b>Shop","url":"https://shop.example/"}`,
 	})
-	o.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // the region's page reports this backup
-	operator := o.signInAsOperator()
+	env.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // the region's page reports this backup
+	operator := env.signInAsOperator()
 	for i := range pages.OfRegion {
 		resource := application
 		if strings.HasPrefix(pages.OfRegion[i].Path, "/webhooks") {
@@ -46,21 +46,21 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 			want int
 		}{
 			"the operator":      {adminRequest{linkCookie: operator}, http.StatusOK},
-			"an owner":          {adminRequest{session: e.owner}, http.StatusForbidden},
+			"an owner":          {adminRequest{session: f.owner}, http.StatusForbidden},
 			"an anonymous user": {adminRequest{token: "-"}, http.StatusUnauthorized},
 		} {
 			c.ask.method, c.ask.path = "GET", address
-			if got := o.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") ||
+			if got := env.do(c.ask); got.status != c.want || strings.Contains(got.body, "ZgotmplZ") ||
 				strings.Contains(got.body, "<b>") {
 				t.Errorf("%s opens %s: %d, want %d\n%s", who, address, got.status, c.want, got.body)
 			}
 		}
 	}
 	for i := range pages.OrganizationPages {
-		if got := o.do(adminRequest{
-			method: "GET", path: e.consolePagePath(&pages.OrganizationPages[i]), linkCookie: operator,
+		if got := env.do(adminRequest{
+			method: "GET", path: f.consolePagePath(&pages.OrganizationPages[i]), linkCookie: operator,
 		}); got.status != http.StatusOK {
-			t.Errorf("the operator opens %s: %d\n%s", e.consolePagePath(&pages.OrganizationPages[i]), got.status, got.body)
+			t.Errorf("the operator opens %s: %d\n%s", f.consolePagePath(&pages.OrganizationPages[i]), got.status, got.body)
 		}
 	}
 }
@@ -68,10 +68,10 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 // The operator sees the changes in a connection request with the labels of the owner's form, not with the API's field
 // names.
 func TestConsole_reviewUsesFormLabels(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	got := o.do(adminRequest{
-		method: "GET", path: "/console/acme/requests/" + e.params["request"], linkCookie: o.signInAsOperator(),
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	got := env.do(adminRequest{
+		method: "GET", path: "/console/acme/requests/" + f.params["request"], linkCookie: env.signInAsOperator(),
 	}).body
 	changes := regexp.MustCompile(`(?s)<table>.*?</table>`).FindString(got)
 	for _, want := range []string{
@@ -88,9 +88,9 @@ func TestConsole_reviewUsesFormLabels(t *testing.T) {
 
 // postFormWithLinkCookie posts the URL-encoded fields to a console page, authenticated by the cookie that a link has
 // set.
-func (o *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
-	o.t.Helper()
-	return o.do(adminRequest{
+func (env *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
+	env.t.Helper()
+	return env.do(adminRequest{
 		method: "POST", path: path, body: strings.Join(fields, "&"), contentType: formContentType,
 		linkCookie: linkCookie, site: "same-origin",
 	})
@@ -99,8 +99,8 @@ func (o *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...str
 // The operator's forms apply valid input. For invalid input, they show the error on the form so that it can be
 // corrected.
 func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
-	o := newAdminEnv(t)
-	operator := o.signInAsOperator()
+	env := newAdminEnv(t)
+	operator := env.signInAsOperator()
 	for _, c := range []struct {
 		path     string
 		fields   []string
@@ -136,7 +136,7 @@ func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
 			http.StatusOK, "/enter/",
 		},
 	} {
-		if got := o.postFormWithLinkCookie(c.path, operator, c.fields...); got.status != c.status ||
+		if got := env.postFormWithLinkCookie(c.path, operator, c.fields...); got.status != c.status ||
 			!strings.Contains(got.body, c.wantText) {
 			t.Errorf("%s %q: %d, want %d with %q\n%s", c.path, c.fields, got.status, c.status, c.wantText, got.body)
 		}
@@ -144,16 +144,16 @@ func TestConsole_regionFormsApplyOrReportErrors(t *testing.T) {
 }
 
 func TestConsole_regionMarksDivergedNodes(t *testing.T) {
-	o := newAdminEnv(t)
-	operator := o.signInAsOperator()
+	env := newAdminEnv(t)
+	operator := env.signInAsOperator()
 	for divergence, want := range map[directory.Divergence][]string{
 		directory.DivergenceNone:       nil,
 		directory.DivergenceExcluded:   {">excluded<", "move its data directory aside"},
 		directory.DivergenceDisputed:   {">data differs<", "domicile member keep", "Writes are stopped"},
 		directory.DivergenceMismatched: {">data differs<", "domicile member keep"},
 	} {
-		o.cluster.SetDivergence("us-2", divergence)
-		page := o.do(adminRequest{method: "GET", path: "/region", linkCookie: operator}).body
+		env.cluster.SetDivergence("us-2", divergence)
+		page := env.do(adminRequest{method: "GET", path: "/region", linkCookie: operator}).body
 		for _, text := range []string{
 			">excluded<", "move its data directory aside", ">data differs<", "domicile member keep", "Writes are stopped",
 		} {

@@ -16,21 +16,21 @@ import (
 // An owner requests a connection with the redirect URI from the setup guide, and tests it before it is activated. The
 // test sign-in shows who would be signed in, but only to the owner's browser. It writes nothing to the ledger.
 func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
-	w := newTestEnv(t, false)
-	x := w.addTenant("acme", "acme.example")
-	x.propose(&command.ChangeGrants{
-		Put: []command.Grant{{User: x.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	e := newTestEnv(t, false)
+	ten := e.addTenant("acme", "acme.example")
+	ten.propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: ten.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
 	})
 	owner := func() *oidctest.Browser {
-		b := w.browser()
-		w.signIn(b, "ada@acme.example")
+		b := e.browser()
+		e.signIn(b, "ada@acme.example")
 		return b
 	}
 	b := owner()
-	address := regexp.MustCompile(`https://[^"<]*/signin-oidc/[0-9a-f-]+`).FindString(w.get(b,
+	address := regexp.MustCompile(`https://[^"<]*/signin-oidc/[0-9a-f-]+`).FindString(e.get(b,
 		"/console/acme/connect/okta").body)
 	other, err := oidctest.New(oidctest.Config{
-		TLS: w.tls, Now: w.ledger.Now, Outbound: w.parts.Providers.HTTP(),
+		TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
 		Clients: []oidctest.Client{{
 			ID: "new", Secret: "new secret", RedirectURIs: []string{address},
 		}},
@@ -45,7 +45,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 		})
 	}
 	b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(u.Path, "/console/acme/requests/") }
-	page := w.do(b, http.MethodPost, "/console/acme/connect/okta", url.Values{
+	page := e.do(b, http.MethodPost, "/console/acme/connect/okta", url.Values{
 		"do": {"create"}, "issuer": {other.Issuer()}, "client_id": {"new"}, "client_secret": {"new secret"},
 		"domains": {"acme.example"},
 	}).header.Get("Location")
@@ -56,34 +56,34 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	} {
 		b := owner()
 		b.StopAt = func(u *url.URL) bool { return strings.HasPrefix(other.Issuer(), u.Scheme+"://"+u.Host) }
-		started := w.do(b, http.MethodPost, page, url.Values{"do": {"test"}})
+		started := e.do(b, http.MethodPost, page, url.Values{"do": {"test"}})
 		if started.status != http.StatusSeeOther {
 			t.Fatalf("the test sign-in did not start: %d\n%s", started.status, started.body)
 		}
-		callback := w.authenticateAtIdP(b, started.header.Get("Location"), email)
-		x.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
-		before := w.ledgerSeq()
-		if stranger := w.get(w.browser(), callback); strings.Contains(stranger.body, email) {
+		callback := e.authenticateAtIdP(b, started.header.Get("Location"), email)
+		ten.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
+		before := e.ledgerSeq()
+		if stranger := e.get(e.browser(), callback); strings.Contains(stranger.body, email) {
 			t.Errorf("another browser can see the test sign-in of %s", email)
 		}
-		if got := w.get(b, callback); !strings.Contains(got.body, wantText) ||
+		if got := e.get(b, callback); !strings.Contains(got.body, wantText) ||
 			!strings.Contains(got.body, "new-"+email[:3]) || strings.Contains(got.body, "new secret") {
 			t.Errorf("%s: %d\n%s", email, got.status, got.body)
 		}
-		if after := w.ledgerSeq(); after != before {
+		if after := e.ledgerSeq(); after != before {
 			t.Errorf("the test sign-in of %s wrote %d commands", email, after-before)
 		}
-		if status, _ := w.session(b); status != http.StatusOK {
+		if status, _ := e.session(b); status != http.StatusOK {
 			t.Errorf("the owner's session after the test sign-in: status %d, want 200", status)
 		}
 	}
 }
 
 // ledgerSeq returns the ledger's current seq, which increases with every command.
-func (w *testEnv) ledgerSeq() uint64 {
-	view, err := w.ledger.View(w.t.Context(), state.Confirmed())
+func (e *testEnv) ledgerSeq() uint64 {
+	view, err := e.ledger.View(e.t.Context(), state.Confirmed())
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	return view.Seq()
 }
@@ -93,20 +93,20 @@ var scimTokenPattern = regexp.MustCompile(`dom_us_[0-9A-Za-z]{20,}`)
 // A SCIM token is shown in full only once. Afterward, the page shows its last four characters. The page also shows
 // whether provisioning is paused.
 func TestConsole_managesDirectorySync(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	send := func(path string, form url.Values) reply {
-		return o.do(adminRequest{
+		return env.do(adminRequest{
 			method: "POST", path: "/console/acme" + path, body: form.Encode(),
-			contentType: "application/x-www-form-urlencoded", session: e.owner, site: "same-origin",
+			contentType: "application/x-www-form-urlencoded", session: f.owner, site: "same-origin",
 		})
 	}
 	created := send("/directory-sync", url.Values{"do": {"create-token"}, "name": {"Entra ID"}})
 	token := scimTokenPattern.FindString(created.body)
-	if token == "" || !strings.Contains(created.body, "/scim/v2/"+string(e.id)) {
+	if token == "" || !strings.Contains(created.body, "/scim/v2/"+string(f.id)) {
 		t.Fatalf("%d\n%s", created.status, created.body)
 	}
-	list := o.do(adminRequest{method: "GET", path: "/console/acme/directory-sync", session: e.owner}).body
+	list := env.do(adminRequest{method: "GET", path: "/console/acme/directory-sync", session: f.owner}).body
 	if strings.Contains(list, token) || !strings.Contains(list, "…"+token[len(token)-4:]) {
 		t.Errorf("the list must show only the last four characters of the token\n%s", list)
 	}
@@ -118,7 +118,7 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 	// Saving a settings form keeps the settings that are not part of that form.
 	send("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"3600"}})
 	send("/settings", url.Values{"do": {"save"}, "phone.may_change": {"false", "true"}, "phone.must_confirm": {"false"}})
-	got := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})
+	got := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path})
 	if policy, phone := got["sign_in"].(map[string]any), got["phone"].(map[string]any); policy["session_lifetime"] != 3600.0 || phone["may_change"] != true || phone["must_confirm"] != false {
 		t.Errorf("the organization has %v, %v", policy, phone)
 	}
@@ -127,26 +127,26 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 // A break-glass address is usable only once it has a passkey or recovery codes. The console shows the owner which
 // addresses are ready.
 func TestConsole_showsBreakGlassReadiness(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	getPage := func(path string) string {
-		return o.do(adminRequest{method: "GET", path: "/console/acme" + path, session: e.owner}).body
+		return env.do(adminRequest{method: "GET", path: "/console/acme" + path, session: f.owner}).body
 	}
 	const unready = "sign-in not set up yet"
-	e.propose(&command.PutRecovery{Email: "help@acme.example", Handle: "help", Hashes: []directory.Hash{{1}}})
+	f.propose(&command.PutRecovery{Email: "help@acme.example", Handle: "help", Hashes: []directory.Hash{{1}}})
 	if page := getPage("/sign-in"); !strings.Contains(page, ">ready") || strings.Contains(page, unready) {
 		t.Errorf("an address with recovery codes is not shown as ready\n%s", page)
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"sign_in":{"require_sso":true}}`})
-	got := o.do(adminRequest{
-		method: "POST", path: "/console/acme/sign-in", session: e.breakGlass, site: "same-origin",
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"sign_in":{"require_sso":true}}`})
+	got := env.do(adminRequest{
+		method: "POST", path: "/console/acme/sign-in", session: f.breakGlass, site: "same-origin",
 		contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring",
 	})
 	if got.status != http.StatusOK ||
-		o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path})["sign_in"].(map[string]any)["require_sso"] != false {
+		env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path})["sign_in"].(map[string]any)["require_sso"] != false {
 		t.Errorf("a break-glass session could not turn off the SSO requirement: %d\n%s", got.status, got.body)
 	}
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"break_glass":["new@acme.example"]}`})
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"break_glass":["new@acme.example"]}`})
 	if page := getPage("/sign-in"); strings.Contains(page, ">ready") || !strings.Contains(page, unready) {
 		t.Errorf("an address without credentials is shown as ready\n%s", page)
 	}

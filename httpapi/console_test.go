@@ -23,43 +23,43 @@ type consoleUser struct {
 
 // setUpConsoleUsers returns a signed-in user for each level of authority. It also makes the regular member an
 // administrator of a team.
-func (e *orgFixture) setUpConsoleUsers() []consoleUser {
-	e.env.t.Helper()
-	admin := e.create("/users", `{"email":"admin@`+e.slug+`.example","role":"administrator"}`)
-	session, _ := e.signInLocal("admin@"+e.slug+".example", directory.ResourceID(admin))
-	e.env.mustDo(http.StatusOK, adminRequest{ // make the member a team administrator
-		method: "PUT", path: e.path + "/teams/" + e.params["team"] + "/members/" + e.params["user"],
+func (f *orgFixture) setUpConsoleUsers() []consoleUser {
+	f.env.t.Helper()
+	admin := f.create("/users", `{"email":"admin@`+f.slug+`.example","role":"administrator"}`)
+	session, _ := f.signInLocal("admin@"+f.slug+".example", directory.ResourceID(admin))
+	f.env.mustDo(http.StatusOK, adminRequest{ // make the member a team administrator
+		method: "PUT", path: f.path + "/teams/" + f.params["team"] + "/members/" + f.params["user"],
 		body: `{"role":"administrator"}`,
 	})
 	all := []consoleUser{
-		{"owner", api.Caller{Authority: api.Owner}, e.owner},
+		{"owner", api.Caller{Authority: api.Owner}, f.owner},
 		{"administrator", api.Caller{Authority: api.Administrator}, session},
-		{"break-glass address", api.Caller{Authority: api.BreakGlass}, e.breakGlass},
-		{"member", api.Caller{Authority: api.Person}, e.member},
+		{"break-glass address", api.Caller{Authority: api.BreakGlass}, f.breakGlass},
+		{"member", api.Caller{Authority: api.Person}, f.member},
 	}
 	for i := range all {
-		all[i].caller.Organization = string(e.id)
+		all[i].caller.Organization = string(f.id)
 	}
 	return all
 }
 
 // consolePagePath returns the path of a console page for this organization, with any :id placeholder replaced by the ID
 // of an existing resource.
-func (e *orgFixture) consolePagePath(page *pages.Page) string {
-	path := pages.Root(e.slug) + page.Path
+func (f *orgFixture) consolePagePath(page *pages.Page) string {
+	path := pages.Root(f.slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
-		e.propose(&command.AppendSyncLog{
+		f.propose(&command.AppendSyncLog{
 			Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}},
 		})
-		rows := e.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/sync-log"})["sync_log"].([]any)
-		e.params["row"] = rows[0].(map[string]any)["id"].(string)
+		rows := f.env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/sync-log"})["sync_log"].([]any)
+		f.params["row"] = rows[0].(map[string]any)["id"].(string)
 	}
 	for segment, name := range map[string]string{
 		"/people/": "user", "/teams/": "team", "/requests/": "request", "/connect/": "user", "/sync-log/": "row",
 		"/restore/": "loss", "/webhooks/": "webhook",
 	} {
 		if strings.Contains(path, segment) {
-			path = strings.Replace(path, ":id", e.params[name], 1)
+			path = strings.Replace(path, ":id", f.params[name], 1)
 		}
 	}
 	return path
@@ -68,23 +68,23 @@ func (e *orgFixture) consolePagePath(page *pages.Page) string {
 // Each page and its forms are available only to callers who may run the page's operation. Forms that are posted from
 // another site are rejected.
 func TestConsole_enforcesPermissions(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.putSCIMGroup("Sales", e.provisionUser("sam"))
-	e.putSCIMGroup("Sales")
-	other := o.newOrgFixture("umbrella")
-	for _, who := range e.setUpConsoleUsers() {
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.putSCIMGroup("Sales", f.provisionUser("sam"))
+	f.putSCIMGroup("Sales")
+	other := env.newOrgFixture("umbrella")
+	for _, who := range f.setUpConsoleUsers() {
 		for i := range pages.OrganizationPages {
 			page := &pages.OrganizationPages[i]
-			address, want := e.consolePagePath(page), http.StatusForbidden
+			address, want := f.consolePagePath(page), http.StatusForbidden
 			if page.Requires.Allows(who.caller) {
 				want = http.StatusOK
 			}
-			got := o.do(adminRequest{method: "GET", path: address, session: who.session})
+			got := env.do(adminRequest{method: "GET", path: address, session: who.session})
 			if got.status != want || strings.Contains(got.body, "ZgotmplZ") {
 				t.Errorf("%s opens %s: %d, want %d\n%s", who.role, address, got.status, want, got.body)
 			}
-			if got := o.do(adminRequest{
+			if got := env.do(adminRequest{
 				method: "GET", path: other.consolePagePath(page), session: who.session,
 			}); got.status != http.StatusNotFound {
 				t.Errorf("%s opens %s: %d, want 404", who.role, other.consolePagePath(page), got.status)
@@ -95,10 +95,10 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 					contentType: "application/x-www-form-urlencoded", session: who.session,
 				}
 				form.site = "cross-site"
-				if got := o.do(form); got.status != http.StatusForbidden {
+				if got := env.do(form); got.status != http.StatusForbidden {
 					t.Errorf("%s sends %q to %s from another site: %d, want 403", who.role, do, address, got.status)
 				}
-				if form.site = "same-origin"; want == http.StatusForbidden && o.do(form).status != want {
+				if form.site = "same-origin"; want == http.StatusForbidden && env.do(form).status != want {
 					t.Errorf("%s must not be able to submit %q at %s", who.role, do, address)
 				}
 			}
@@ -108,31 +108,31 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 
 // mustSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
 // succeeds and returns the decoded response.
-func (e *orgFixture) mustSCIM(method, path, body string) map[string]any {
-	e.env.t.Helper()
-	if e.params["bearer"] == "" {
-		created := e.env.mustDo(http.StatusCreated, adminRequest{
-			method: "POST", path: e.path + "/scim-tokens", body: `{"name":"x"}`,
+func (f *orgFixture) mustSCIM(method, path, body string) map[string]any {
+	f.env.t.Helper()
+	if f.params["bearer"] == "" {
+		created := f.env.mustDo(http.StatusCreated, adminRequest{
+			method: "POST", path: f.path + "/scim-tokens", body: `{"name":"x"}`,
 		})
-		e.params["bearer"] = "Bearer " + created["token"].(string)
+		f.params["bearer"] = "Bearer " + created["token"].(string)
 	}
-	return e.env.mustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], adminRequest{
-		method: method, path: "/scim/v2/" + string(e.id) + path, body: body, token: e.params["bearer"],
+	return f.env.mustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], adminRequest{
+		method: method, path: "/scim/v2/" + string(f.id) + path, body: body, token: f.params["bearer"],
 		contentType: "application/scim+json",
 	})
 }
 
 // provisionUser creates a user through SCIM and returns the user's ID.
-func (e *orgFixture) provisionUser(name string) string {
-	e.env.t.Helper()
-	return e.mustSCIM("POST", "/Users",
+func (f *orgFixture) provisionUser(name string) string {
+	f.env.t.Helper()
+	return f.mustSCIM("POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"`+name+`","active":true}`)["id"].(string)
 }
 
 // putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If replacing the group
 // records a loss, its ID is saved in e.names["loss"].
-func (e *orgFixture) putSCIMGroup(name string, members ...string) {
-	e.env.t.Helper()
+func (f *orgFixture) putSCIMGroup(name string, members ...string) {
+	f.env.t.Helper()
 	list := []map[string]string{}
 	for _, id := range members {
 		list = append(list, map[string]string{"value": id})
@@ -140,30 +140,30 @@ func (e *orgFixture) putSCIMGroup(name string, members ...string) {
 	body, _ := json.Marshal(map[string]any{
 		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": list,
 	})
-	if e.params["group "+name] == "" {
-		e.params["group "+name] = e.mustSCIM("POST", "/Groups", string(body))["id"].(string)
+	if f.params["group "+name] == "" {
+		f.params["group "+name] = f.mustSCIM("POST", "/Groups", string(body))["id"].(string)
 		return
 	}
-	e.mustSCIM("PUT", "/Groups/"+e.params["group "+name], string(body))
-	if losses := e.env.mustDo(http.StatusOK,
-		adminRequest{method: "GET", path: e.path + "/losses"})["losses"].([]any); len(losses) > 0 {
-		e.params["loss"] = losses[0].(map[string]any)["id"].(string)
+	f.mustSCIM("PUT", "/Groups/"+f.params["group "+name], string(body))
+	if losses := f.env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: f.path + "/losses"})["losses"].([]any); len(losses) > 0 {
+		f.params["loss"] = losses[0].(map[string]any)["id"].(string)
 	}
 }
 
 // submitAsOwner posts a form to one of the organization's console pages with the owner's session.
-func (e *orgFixture) submitAsOwner(path string, form url.Values) reply {
-	e.env.t.Helper()
-	return e.env.do(adminRequest{
-		method: "POST", path: pages.Root(e.slug) + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
-		session: e.owner, site: "same-origin",
+func (f *orgFixture) submitAsOwner(path string, form url.Values) reply {
+	f.env.t.Helper()
+	return f.env.do(adminRequest{
+		method: "POST", path: pages.Root(f.slug) + path, body: form.Encode(), contentType: "application/x-www-form-urlencoded",
+		session: f.owner, site: "same-origin",
 	})
 }
 
 // A rejected form is shown again with the user's input and the reason.
 func TestConsole_rejectedFormKeepsInput(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for _, c := range []struct {
 		form     url.Values
 		status   int
@@ -173,13 +173,13 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 		{
 			url.Values{"do": {"invite"}, "email": {"ann@acme.example"}},
 			http.StatusConflict,
-			`ann@acme.example is already in this organization.</a> <a href="/console/acme/people/` + e.params["user"],
+			`ann@acme.example is already in this organization.</a> <a href="/console/acme/people/` + f.params["user"],
 		},
 		{url.Values{"do": {"invite"}}, http.StatusBadRequest, `role="alert"`},
 		{url.Values{"do": {"something else"}}, http.StatusBadRequest, "this page does not support"},
 		{url.Values{"do": {"invite"}, "email": {"bob@acme.example"}}, http.StatusOK, "bob@acme.example"},
 	} {
-		if got := e.submitAsOwner("/people", c.form); got.status != c.status ||
+		if got := f.submitAsOwner("/people", c.form); got.status != c.status ||
 			!strings.Contains(strings.ToLower(got.body), strings.ToLower(c.wantText)) ||
 			strings.Contains(got.body, "<script>") {
 			t.Errorf("%v: %d, want %d with %q\n%s", c.form, got.status, c.status, c.wantText, got.body)
@@ -189,9 +189,9 @@ func TestConsole_rejectedFormKeepsInput(t *testing.T) {
 
 // API errors are translated into the browser's language and keep their arguments.
 func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.create("/teams", `{"name":"Sales"}`)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.create("/teams", `{"name":"Sales"}`)
 	for _, c := range []struct {
 		path, wantText string
 		form           url.Values
@@ -208,10 +208,10 @@ func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 			url.Values{"do": {"create"}, "name": {"x"}, "url": {"ftp://x.example"}},
 		},
 	} {
-		got := o.do(adminRequest{
+		got := env.do(adminRequest{
 			method: "POST", path: "/console/acme" + c.path, body: c.form.Encode(),
 			contentType: "application/x-www-form-urlencoded",
-			session:     e.owner, site: "same-origin", language: "de",
+			session:     f.owner, site: "same-origin", language: "de",
 		})
 		_, alert, _ := strings.Cut(html.UnescapeString(got.body), `role="alert"`)
 		if alert, _, _ = strings.Cut(alert, "</p>"); !strings.Contains(alert, c.wantText) {
@@ -222,9 +222,9 @@ func TestConsole_translatesErrorsIntoGerman(t *testing.T) {
 
 // A user who is not signed in is redirected to the sign-in page, with the requested page as the return URL.
 func TestConsole_redirectsToSignIn(t *testing.T) {
-	o := newAdminEnv(t)
-	o.server.Client().CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	got := o.do(adminRequest{method: "GET", path: "/console/acme/people?search=x", token: "-"})
+	env := newAdminEnv(t)
+	env.server.Client().CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	got := env.do(adminRequest{method: "GET", path: "/console/acme/people?search=x", token: "-"})
 	if want := "/login?return_to=" + url.QueryEscape("/console/acme/people?search=x"); got.header.Get("Location") != want {
 		t.Errorf("%d to %s, want %s", got.status, got.header.Get("Location"), want)
 	}
@@ -233,8 +233,8 @@ func TestConsole_redirectsToSignIn(t *testing.T) {
 // A form that is submitted after the session has ended is shown again with all input except secrets, and can be
 // resubmitted. No input is echoed for a cross-site or oversized form.
 func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	const typed, escaped, secret = `Bob "><script>`, `value="Bob &#34;&gt;&lt;script&gt;"`, "dont-show-me"
 	form := url.Values{"do": {"invite"}, "email": {"bob@acme.example"}, "display_name": {typed}, "client_secret": {secret}}
 	large := url.Values{"display_name": {typed + strings.Repeat("x", 1<<20)}}
@@ -255,7 +255,7 @@ func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 		{"/console/acme/people", "cross-site", form, http.StatusForbidden, nil},
 		{"/console/acme/people", "same-origin", large, http.StatusRequestEntityTooLarge, nil},
 	} {
-		got := o.do(adminRequest{
+		got := env.do(adminRequest{
 			method: "POST", path: c.path, body: c.form.Encode(), contentType: "application/x-www-form-urlencoded",
 			token: "-", site: c.site,
 		})
@@ -269,7 +269,7 @@ func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 			}
 		}
 	}
-	if got := e.submitAsOwner("/people", form); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
+	if got := f.submitAsOwner("/people", form); got.status != http.StatusOK || !strings.Contains(got.body, "bob@acme.example") {
 		t.Errorf("resubmitted form: %d\n%s", got.status, got.body)
 	}
 }

@@ -18,33 +18,33 @@ import (
 // No role is preselected on a user's page. Making a user an owner, directly or by invitation, requires a confirmation
 // that names the user.
 func TestConsole_confirmsNewOwners(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	ann := "/people/" + e.params["user"]
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	ann := "/people/" + f.params["user"]
 	role := func(path string) string {
 		t.Helper()
-		return o.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: e.path + "/users/" + path + "/access"})["role"].(string)
+		return env.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: f.path + "/users/" + path + "/access"})["role"].(string)
 	}
-	roleForm := defaultFormValues(t, e.openPage(ann), "give")
+	roleForm := defaultFormValues(t, f.openPage(ann), "give")
 	if roleForm.Get("role") != "" {
 		t.Errorf("role %q is preselected", roleForm.Get("role"))
 	}
-	if got := e.submitAsOwner(ann, roleForm); got.status != http.StatusBadRequest ||
+	if got := f.submitAsOwner(ann, roleForm); got.status != http.StatusBadRequest ||
 		!strings.Contains(got.body, "Choose a role.") {
 		t.Errorf("no role: %d\n%s", got.status, got.body)
 	}
-	confirmPage := e.submitAsOwner(ann, withFormValues(roleForm, "role", "owner"))
-	if !strings.Contains(confirmPage.body, "Make ann@acme.example an owner?") || role(e.params["user"]) != "member" {
-		t.Fatalf("no confirmation was requested; the role is %s\n%s", role(e.params["user"]), confirmPage.body)
+	confirmPage := f.submitAsOwner(ann, withFormValues(roleForm, "role", "owner"))
+	if !strings.Contains(confirmPage.body, "Make ann@acme.example an owner?") || role(f.params["user"]) != "member" {
+		t.Fatalf("no confirmation was requested; the role is %s\n%s", role(f.params["user"]), confirmPage.body)
 	}
-	if e.submitAsOwner(ann, defaultFormValues(t, confirmPage, "give")); role(e.params["user"]) != "owner" {
-		t.Errorf("role after the confirmation = %s", role(e.params["user"]))
+	if f.submitAsOwner(ann, defaultFormValues(t, confirmPage, "give")); role(f.params["user"]) != "owner" {
+		t.Errorf("role after the confirmation = %s", role(f.params["user"]))
 	}
-	invite := withFormValues(defaultFormValues(t, e.openPage("/people"), "invite"), "email", "kim@acme.example", "role",
+	invite := withFormValues(defaultFormValues(t, f.openPage("/people"), "invite"), "email", "kim@acme.example", "role",
 		"owner")
-	if confirmPage := e.submitAsOwner("/people", invite); !strings.Contains(confirmPage.body,
-		"Make kim@acme.example an owner?") || strings.Contains(e.openPage("/people").body, "kim@") {
+	if confirmPage := f.submitAsOwner("/people", invite); !strings.Contains(confirmPage.body,
+		"Make kim@acme.example an owner?") || strings.Contains(f.openPage("/people").body, "kim@") {
 		t.Errorf("an owner was invited without confirmation\n%s", confirmPage.body)
 	}
 }
@@ -52,12 +52,12 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 // A confirmation page does not contradict itself. The last valid day of a secret is shown as it was entered, and no
 // script shifts it to the reader's time zone.
 func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	empty := o.mustDo(http.StatusCreated, adminRequest{
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	empty := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/organizations", body: `{"name":"Empty","slug":"empty"}`,
 	})["id"].(string)
-	got := o.do(adminRequest{
+	got := env.do(adminRequest{
 		method: "POST", path: "/region/organizations",
 		body:        url.Values{"do": {"suspend"}, "id": {empty}, "name": {"Empty"}}.Encode(),
 		contentType: "application/x-www-form-urlencoded", site: "same-origin",
@@ -67,11 +67,11 @@ func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 
-	e.propose(&command.PutConnection{
+	f.propose(&command.PutConnection{
 		ID: "dated", Issuer: entraIssuer(tenantA), ClientID: "dated", Enabled: true,
 		SecretExpires: directory.Time(time.Date(2031, 5, 8, 0, 0, 0, 0, time.UTC).UnixMicro()), // the 7th is the last day
 	})
-	if page := e.openPage("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
+	if page := f.openPage("/sign-in").body; !strings.Contains(page, "May 7, 2031") || strings.Contains(page, "2031-05-08") {
 		t.Errorf("the page shows the wrong expiry date\n%s", page)
 	}
 }
@@ -79,17 +79,17 @@ func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 // Users are sorted by name across all pages, and the list includes the total count. A search matches any part of a name
 // and ignores accents.
 func TestConsole_sortsAndSearchesUsers(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	names := []string{"zoe Young", "Jürgen Müller", "Ann Able", "Ágnes Nagy", "Øystein", "anna b", "李小龍"}
 	for i, name := range names {
-		e.create("/users", fmt.Sprintf(`{"email":"p%d@acme.example","display_name":%q}`, i, name))
+		f.create("/users", fmt.Sprintf(`{"email":"p%d@acme.example","display_name":%q}`, i, name))
 	}
 	list := func(query string) (found []string, total any) {
 		t.Helper()
 		for token := ""; ; {
-			page := o.mustDo(http.StatusOK, adminRequest{
-				method: "GET", path: e.path + "/users?order=name&page_size=2&page_token=" + token + query,
+			page := env.mustDo(http.StatusOK, adminRequest{
+				method: "GET", path: f.path + "/users?order=name&page_size=2&page_token=" + token + query,
 			})
 			for _, user := range page["users"].([]any) {
 				found = append(found, user.(map[string]any)["display_name"].(string))
@@ -117,14 +117,14 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 		[]string{"Ann Able", "ann@acme.example", "anna b"}) || total != 3.0 {
 		t.Errorf("with a role: %v %v", total, got)
 	}
-	page := e.openPage("/people").body
+	page := f.openPage("/people").body
 	if !strings.Contains(page, "9 people") || strings.Index(page, "Ágnes Nagy") > strings.Index(page, "zoe Young") {
 		t.Errorf("the page has the wrong order or no count\n%s", page)
 	}
 	for query, status := range map[string]int{
 		"?order=age": http.StatusBadRequest, "?order=name&page_token=eA": http.StatusBadRequest,
 	} {
-		if got := o.do(adminRequest{method: "GET", path: e.path + "/users" + query}); got.status != status {
+		if got := env.do(adminRequest{method: "GET", path: f.path + "/users" + query}); got.status != status {
 			t.Errorf("%s: %d", query, got.status)
 		}
 	}
@@ -132,31 +132,31 @@ func TestConsole_sortsAndSearchesUsers(t *testing.T) {
 
 // A search matches any part of a group or team name. Truncated suggestion lists end with the total count.
 func TestConsole_searchesGroupsAndTeams(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for i := range 500 {
 		name := fmt.Sprintf("A group with quite a long name %03d", i)
-		e.propose(&command.CreateGroup{
+		f.propose(&command.CreateGroup{
 			ID:     directory.ResourceID(fmt.Sprintf("group-%03d", i)),
 			Source: directory.SourceSCIM, GroupFields: command.GroupFields{
 				DisplayName: name, DisplayNameKey: directory.Fold(name),
 			},
 		})
 	}
-	e.putSCIMGroup("Büro Süd")
-	e.create("/teams", `{"name":"Café Nord"}`)
+	f.putSCIMGroup("Büro Süd")
+	f.create("/teams", `{"name":"Café Nord"}`)
 	for path, name := range map[string]string{
 		"/groups?search=sud": "Büro Süd", "/groups?search=name+499": "name 499", "/teams?search=cafe": "Café Nord",
 		"/teams?search=nord": "Café Nord", "/teams?search=buro": "Büro Süd",
 		"/groups?prefix=b%C3%BC": "Büro Süd", // old URLs must keep working
 	} {
-		if page := e.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") ||
+		if page := f.openPage(path).body; !strings.Contains(page, name) || strings.Contains(page, "name 001") ||
 			!regexp.MustCompile(`>1 (group|team)\.`).MatchString(page) {
 			t.Errorf("%s should find only %s\n%s", path, name, page)
 		}
 	}
 	for _, path := range []string{"/rules", "/people"} {
-		if page := e.openPage(path).body; !regexp.MustCompile(
+		if page := f.openPage(path).body; !regexp.MustCompile(
 			`>\d+ of 50\d shown; type to search</option></datalist>`).MatchString(page) {
 			t.Errorf("%s: the suggestions do not show the total count\n%s", path, page)
 		}
@@ -166,16 +166,18 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 // The holder of a setup link sees no links or buttons that they are not allowed to use. Lists explain the lock icon in
 // visible text.
 func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.putSCIMGroup("Sales", e.provisionUser("sam")) // simulate a first sync by the identity provider
-	created := o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`,
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.putSCIMGroup("Sales", f.provisionUser("sam")) // simulate a first sync by the identity provider
+	created := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/setup-links", body: `{"name":"Kim","steps":["sign-in","domains","directory-sync"]}`,
 	})
-	linkCookie := o.followLink("GET", linkPath(t, created), "/console/acme/sign-in")
-	getAsGuest := func(path string) reply { return o.do(adminRequest{method: "GET", path: path, linkCookie: linkCookie}) }
+	linkCookie := env.followLink("GET", linkPath(t, created), "/console/acme/sign-in")
+	getAsGuest := func(path string) reply {
+		return env.do(adminRequest{method: "GET", path: path, linkCookie: linkCookie})
+	}
 	for _, path := range []string{
-		"/sign-in", "/domains", "/directory-sync", "/requests/" + e.params["request"], "/connect/okta",
+		"/sign-in", "/domains", "/directory-sync", "/requests/" + f.params["request"], "/connect/okta",
 	} {
 		path = "/console/acme" + path
 		page := getAsGuest(path)
@@ -192,17 +194,17 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 			}
 		}
 	}
-	e.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {"new.example"}})
-	e.create("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
+	f.submitAsOwner("/domains", url.Values{"do": {"claim"}, "name": {"new.example"}})
+	f.create("/scim-clients", `{"name":"Okta","redirect_uris":["https://okta.example/callback"]}`)
 	for path, forbidden := range map[string][]string{
-		"/requests/" + e.params["request"]: {"delete"},
+		"/requests/" + f.params["request"]: {"delete"},
 		"/directory-sync": {
 			"create-client", "approve-client", "delete-client", "revoke-token", "pause",
 		}, "/domains": {"remove"},
 	} {
 		for _, do := range forbidden {
 			if button := `name="do" value="` + do + `"`; strings.Contains(getAsGuest("/console/acme"+path).body,
-				button) || !strings.Contains(e.openPage(path).body, button) {
+				button) || !strings.Contains(f.openPage(path).body, button) {
 				t.Errorf("%s: button %s must be shown to the owner but not to the holder of a setup link", path, do)
 			}
 		}
@@ -211,7 +213,7 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 		"/people": "You can change these only at your identity provider.",
 		"/teams":  "You can change these only at your identity provider.",
 	} {
-		if page := e.openPage(path).body; !strings.Contains(page, text) {
+		if page := f.openPage(path).body; !strings.Contains(page, text) {
 			t.Errorf("%s does not say what the lock means\n%s", path, page)
 		}
 	}
@@ -220,12 +222,12 @@ func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 // A rejected form shows every error next to its field, and focuses the first one. A secret that was entered is carried
 // over to the next submission, but never appears in the page.
 func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	settings := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Mine", "scim_principal",
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	settings := withFormValues(defaultFormValues(t, f.openPage("/settings"), "save"), "name", "Mine", "scim_principal",
 		"My own")
-	o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: e.path, body: `{"name":"Theirs","scim_principal":"Their own"}`})
-	got := e.submitAsOwner("/settings", settings)
+	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"name":"Theirs","scim_principal":"Their own"}`})
+	got := f.submitAsOwner("/settings", settings)
 	for text, times := range map[string]int{
 		`<a href="#name">`: 1, `<a href="#scim_principal">`: 1, `aria-invalid="true"`: 2, `autofocus`: 1, "“Theirs”": 2,
 		"“Their own”": 2, `role="alert"`: 1,
@@ -237,33 +239,33 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 
 	const secret = "dont-show-me" // replaces the stored secret "hush"
 	sealedLen := func() int {
-		o, _ := e.view().Organization(e.id)
-		request, _ := o.ConnectionRequest(directory.ConnectionRequestID(e.params["request"]))
+		o, _ := f.view().Organization(f.id)
+		request, _ := o.ConnectionRequest(directory.ConnectionRequestID(f.params["request"]))
 		return len(request.ClientSecret)
 	}
 	before := sealedLen()
-	page := "/requests/" + e.params["request"]
-	rejected := e.submitAsOwner(page,
-		withFormValues(defaultFormValues(t, e.openPage(page), "edit"), "issuer", "no address", "client_secret", secret))
+	page := "/requests/" + f.params["request"]
+	rejected := f.submitAsOwner(page,
+		withFormValues(defaultFormValues(t, f.openPage(page), "edit"), "issuer", "no address", "client_secret", secret))
 	retry := defaultFormValues(t, rejected, "edit")
 	if rejected.status != http.StatusBadRequest || strings.Contains(rejected.body, secret) ||
 		retry.Get("client_secret") != "" || retry.Get("issuer") != "no address" {
 		t.Fatalf("%d with %v\n%s", rejected.status, retry, rejected.body)
 	}
-	retry.Set("issuer", defaultFormValues(t, e.openPage(page), "edit").Get("issuer"))
+	retry.Set("issuer", defaultFormValues(t, f.openPage(page), "edit").Get("issuer"))
 	retry.Set("version", "0") // skip the version check
-	stolen := o.do(adminRequest{
+	stolen := env.do(adminRequest{
 		method: "POST", path: "/console/acme" + page, body: retry.Encode(), contentType: formContentType,
-		site: "same-origin", session: e.breakGlass,
+		site: "same-origin", session: f.breakGlass,
 	})
 	if stolen.status != http.StatusOK || sealedLen() != before {
 		t.Errorf("a different user submitted the carried-over secret: %d\n%s", stolen.status, stolen.body)
 	}
-	if got := e.submitAsOwner(page, retry); got.status != http.StatusOK || sealedLen() != before+len(secret)-len("hush") {
+	if got := f.submitAsOwner(page, retry); got.status != http.StatusOK || sealedLen() != before+len(secret)-len("hush") {
 		t.Errorf("resubmitted form: status %d, secret has %d bytes and had %d before\n%s", got.status, sealedLen(),
 			before, got.body)
 	}
-	if strings.Contains(o.logs.String(), secret) {
+	if strings.Contains(env.logs.String(), secret) {
 		t.Error("the secret is in the log")
 	}
 }

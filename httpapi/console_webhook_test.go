@@ -11,11 +11,11 @@ import (
 
 // A webhook's page reports that the receiving application stopped the webhook, and has a button to restart it.
 func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	id := e.create("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	id := f.create("/webhooks", `{"name":"Shop","url":"https://shop.example/events"}`)
 	webhook := func() *directory.Webhook {
-		for w := range o.ledger.FSM.View().Webhooks() {
+		for w := range env.ledger.FSM.View().Webhooks() {
 			if string(w.ID) == id {
 				return w
 			}
@@ -25,10 +25,10 @@ func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 	}
 	w := webhook()
 	delivery := directory.Delivery{Type: "user.created", Status: 410, At: w.Created}
-	o.ledger.MustApply(w.Organization, &command.AckWebhook{
-		ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Tries: []directory.Delivery{delivery},
+	env.ledger.MustApply(w.Organization, &command.AckWebhook{
+		ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Attempts: []directory.Delivery{delivery},
 	})
-	page := e.openPage("/webhooks/" + id).body
+	page := f.openPage("/webhooks/" + id).body
 	for _, want := range []string{"responded with 410 Gone", "Start again", "Stopped by the application"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q\n%s", want, page)
@@ -37,10 +37,10 @@ func TestConsole_restartsWebhookStoppedByReceiver(t *testing.T) {
 	if strings.Contains(page, "Skip this event") {
 		t.Error("the page offers to skip an event, which would not restart the webhook")
 	}
-	if overview := e.openPage("").body; !strings.Contains(overview, "A webhook is failing.") {
+	if overview := f.openPage("").body; !strings.Contains(overview, "A webhook is failing.") {
 		t.Error("the overview does not mention the failing webhook")
 	}
-	e.submitAsOwner("/webhooks/"+id, url.Values{"do": {"start"}})
+	f.submitAsOwner("/webhooks/"+id, url.Values{"do": {"start"}})
 	if w := webhook(); w.Paused || w.Gone != 0 {
 		t.Errorf("webhook after the restart = %+v", w)
 	}

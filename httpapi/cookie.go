@@ -10,41 +10,43 @@ import (
 )
 
 // cookieName adds the __Host- prefix to name. Development mode uses plain HTTP, where the prefix is not allowed.
-func (a *server) cookieName(name string) string {
-	if a.Dev {
+func (ser *server) cookieName(name string) string {
+	if ser.Dev {
 		return name
 	}
 	return "__Host-" + name
 }
 
-func (a *server) setCookie(c *gin.Context, name, value string, age time.Duration) {
+func (ser *server) setCookie(c *gin.Context, name, value string, age time.Duration) {
 	http.SetCookie(c.Writer, &http.Cookie{
 		Name: name, Value: value, Path: "/", MaxAge: int(age.Seconds()),
-		Secure: !a.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: !ser.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	})
 }
 
 // setTransactionCookie stores the state of a sign-in in progress in a cookie. If the identity provider responds by
 // posting a form from its own page, browsers send the cookie only if it has SameSite=None. That setting is not
 // available in development mode, which uses plain HTTP.
-func (a *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
+func (ser *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
 	site := http.SameSiteLaxMode
-	if redirect.CrossSite && !a.Dev {
+	if redirect.CrossSite && !ser.Dev {
 		site = http.SameSiteNoneMode
 	}
 	http.SetCookie(c.Writer, &http.Cookie{
 		Name: redirect.CookieName, Value: redirect.CookieValue, Path: "/", MaxAge: int(redirect.MaxAge.Seconds()),
-		Secure: !a.Dev, HttpOnly: true, SameSite: site,
+		Secure: !ser.Dev, HttpOnly: true, SameSite: site,
 	})
 }
 
-func (a *server) deleteCookie(c *gin.Context, name string) { a.setCookie(c, name, "", -time.Second) }
+func (ser *server) deleteCookie(c *gin.Context, name string) {
+	ser.setCookie(c, name, "", -time.Second)
+}
 
 // deleteCookiesIfSet deletes the named cookies, skipping any that the request does not include.
-func (a *server) deleteCookiesIfSet(c *gin.Context, names ...string) {
+func (ser *server) deleteCookiesIfSet(c *gin.Context, names ...string) {
 	for _, name := range names {
 		if hasCookie(c.Request, name) {
-			a.deleteCookie(c, name)
+			ser.deleteCookie(c, name)
 		}
 	}
 }

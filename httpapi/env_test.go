@@ -62,56 +62,56 @@ func newTestEnv(t testing.TB, dev bool) *testEnv {
 
 func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testEnv {
 	t.Helper()
-	w := &testEnv{
+	e := &testEnv{
 		t: t, ledger: ledger, cluster: admintest.NewFakeCluster("us-1", "us-2", "us-3"), dns: dnstest.New(t),
 		logs: &logBuffer{}, roots: x509.NewCertPool(),
 	}
-	w.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		i := w.activeNode.Load() // must be loaded before w.nodes is read, because w.nodes is written first
-		w.nodes[i].ServeHTTP(rw, r)
+	e.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+		i := e.activeNode.Load() // must be loaded before w.nodes is read, because w.nodes is written first
+		e.nodes[i].ServeHTTP(rw, r)
 	}))
 	if dev {
-		w.server.Start()
+		e.server.Start()
 	} else {
-		w.server.StartTLS()
-		w.roots.AddCert(w.server.Certificate())
-		w.tls = &tls.Config{Certificates: w.server.TLS.Certificates}
+		e.server.StartTLS()
+		e.roots.AddCert(e.server.Certificate())
+		e.tls = &tls.Config{Certificates: e.server.TLS.Certificates}
 	}
-	t.Cleanup(w.server.Close)
-	w.parts = servicestest.Parts(t, ledger, w.dns)
-	w.parts.Providers = egress.New(egress.Config{
-		AllowLoopback: true, AllowHTTP: dev, RootCAs: w.roots, Resolver: w.dns.Resolver(),
+	t.Cleanup(e.server.Close)
+	e.parts = servicestest.Parts(t, ledger, e.dns)
+	e.parts.Providers = egress.New(egress.Config{
+		AllowLoopback: true, AllowHTTP: dev, RootCAs: e.roots, Resolver: e.dns.Resolver(),
 		BeforeConnect: egresstest.LoopbackOnly(t),
 	})
-	w.parts.Operator = w.cluster
-	w.parts.Dev = dev
-	w.parts.Mail = w.deliver
-	w.parts.Phone = &w.phoneSender
-	w.parts.Logger = slog.New(slog.NewJSONHandler(w.logs, nil))
-	w.parts.Ready = func() error {
-		if w.notReady.Load() {
+	e.parts.Operator = e.cluster
+	e.parts.Dev = dev
+	e.parts.Mail = e.deliver
+	e.parts.Phone = &e.phoneSender
+	e.parts.Logger = slog.New(slog.NewJSONHandler(e.logs, nil))
+	e.parts.Ready = func() error {
+		if e.notReady.Load() {
 			return errors.New("draining")
 		}
 		return nil
 	}
-	w.setPublicURLs(w.server.URL, w.server.URL)
-	w.replaceNodes(2)
-	return w
+	e.setPublicURLs(e.server.URL, e.server.URL)
+	e.replaceNodes(2)
+	return e
 }
 
 // setPublicURLs sets the region URL and the origin of the sign-in page for nodes that are created afterward.
-func (w *testEnv) setPublicURLs(url, login string) {
-	w.parts.Region.URL, w.parts.Region.LoginURL = url, login+"/login"
-	w.parts.Regions[0] = w.parts.Region
+func (e *testEnv) setPublicURLs(url, login string) {
+	e.parts.Region.URL, e.parts.Region.LoginURL = url, login+"/login"
+	e.parts.Regions[0] = e.parts.Region
 }
 
 // replaceNodes replaces all nodes with n new ones, which are built from the current w.parts.
-func (w *testEnv) replaceNodes(n int) {
-	w.nodes = nil
+func (e *testEnv) replaceNodes(n int) {
+	e.nodes = nil
 	for range n {
-		w.nodes = append(w.nodes, w.newNode())
+		e.nodes = append(e.nodes, e.newNode())
 	}
-	w.activeNode.Store(0)
+	e.activeNode.Store(0)
 }
 
 // node is a node of a testEnv. It has its own services on top of the shared ledger, and creates them on first use.
@@ -123,8 +123,8 @@ type node struct {
 	handler     http.Handler
 }
 
-func (w *testEnv) newNode() *node {
-	n := &node{parts: w.parts, rateLimited: w.rateLimited}
+func (e *testEnv) newNode() *node {
+	n := &node{parts: e.parts, rateLimited: e.rateLimited}
 	n.parts.Registry = prometheus.NewRegistry()
 	if n.parts.Applications == nil {
 		n.parts.Applications = n.parts.Providers.HTTP()
@@ -162,14 +162,14 @@ type reply struct {
 
 // newRequest builds a request. A target that starts with a slash is relative to the test server. Headers are given as
 // name-value pairs, and the last value for a name wins.
-func (w *testEnv) newRequest(method, target, body string, header ...string) *http.Request {
-	w.t.Helper()
+func (e *testEnv) newRequest(method, target, body string, header ...string) *http.Request {
+	e.t.Helper()
 	if strings.HasPrefix(target, "/") {
-		target = w.server.URL + target
+		target = e.server.URL + target
 	}
-	r, err := http.NewRequestWithContext(w.t.Context(), method, target, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(e.t.Context(), method, target, strings.NewReader(body))
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	for i := 0; i < len(header); i += 2 {
 		if r.Header.Set(header[i], header[i+1]); header[i] == "Host" {
@@ -180,25 +180,25 @@ func (w *testEnv) newRequest(method, target, body string, header ...string) *htt
 }
 
 // roundTrip sends r with the given function and reads the response.
-func (w *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r *http.Request) reply {
-	w.t.Helper()
+func (e *testEnv) roundTrip(send func(*http.Request) (*http.Response, error), r *http.Request) reply {
+	e.t.Helper()
 	resp, err := send(r)
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	return reply{resp.StatusCode, resp.Header, string(body)}
 }
 
 // send sends a request without cookies to the active node, as an API client would.
-func (w *testEnv) send(method, target, contentType, body string, header ...string) reply {
-	w.t.Helper()
-	return w.roundTrip(w.server.Client().Do,
-		w.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
+func (e *testEnv) send(method, target, contentType, body string, header ...string) reply {
+	e.t.Helper()
+	return e.roundTrip(e.server.Client().Do,
+		e.newRequest(method, target, body, append([]string{"Content-Type", contentType}, header...)...))
 }
 
 // logBuffer collects log output. It is safe for concurrent use.

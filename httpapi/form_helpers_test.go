@@ -12,11 +12,11 @@ import (
 )
 
 // openPage fetches a page of the organization's console as an owner.
-func (e *orgFixture) openPage(path string) reply {
-	e.env.t.Helper()
-	got := e.env.do(adminRequest{method: "GET", path: "/console/" + e.slug + path, session: e.owner})
+func (f *orgFixture) openPage(path string) reply {
+	f.env.t.Helper()
+	got := f.env.do(adminRequest{method: "GET", path: "/console/" + f.slug + path, session: f.owner})
 	if got.status != http.StatusOK {
-		e.env.t.Fatalf("%s: %d\n%s", path, got.status, got.body)
+		f.env.t.Fatalf("%s: %d\n%s", path, got.status, got.body)
 	}
 	return got
 }

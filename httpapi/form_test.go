@@ -21,29 +21,29 @@ type editCase struct {
 	unrelatedPatch   string // another user's change to a different field
 }
 
-func newEditCases(e *orgFixture) []editCase {
-	userID := e.create("/users", `{"email":"bob@acme.example","display_name":"Bob"}`)
-	hook := e.create("/webhooks", `{"name":"Hook","url":"https://app.example/events","types":["user."]}`)
+func newEditCases(f *orgFixture) []editCase {
+	userID := f.create("/users", `{"email":"bob@acme.example","display_name":"Bob"}`)
+	hook := f.create("/webhooks", `{"name":"Hook","url":"https://app.example/events","types":["user."]}`)
 	return []editCase{
-		{"/settings", "save", nil, "name", "Mine", e.path, `{"name":"Theirs"}`, `{"phone":{"may_change":true}}`},
+		{"/settings", "save", nil, "name", "Mine", f.path, `{"name":"Theirs"}`, `{"phone":{"may_change":true}}`},
 		{
-			"/settings", "save", nil, "sign_in.session_idle", "28800", e.path, `{"sign_in":{"session_idle":3600}}`,
+			"/settings", "save", nil, "sign_in.session_idle", "28800", f.path, `{"sign_in":{"session_idle":3600}}`,
 			`{"sign_in":{"session_lifetime":3600}}`,
 		},
 		{
-			"/settings", "save", nil, "break_glass", "mine@acme.example", e.path,
+			"/settings", "save", nil, "break_glass", "mine@acme.example", f.path,
 			`{"break_glass":["theirs@acme.example"]}`, `{"scim_token_mode":"single"}`,
 		},
 		{
-			"/teams/" + e.params["team"], "rename", nil, "name", "Mine", e.path + "/teams/" + e.params["team"],
+			"/teams/" + f.params["team"], "rename", nil, "name", "Mine", f.path + "/teams/" + f.params["team"],
 			`{"name":"Theirs"}`, `{}`,
 		},
 		{
-			"/people/" + userID, "save", nil, "display_name", "Mine", e.path + "/users/" + userID,
+			"/people/" + userID, "save", nil, "display_name", "Mine", f.path + "/users/" + userID,
 			`{"display_name":"Theirs"}`, `{"email":"rob@acme.example"}`,
 		},
 		{
-			"/webhooks/" + hook, "save", nil, "name", "Mine", e.path + "/webhooks/" + hook, `{"name":"Theirs"}`,
+			"/webhooks/" + hook, "save", nil, "name", "Mine", f.path + "/webhooks/" + hook, `{"name":"Theirs"}`,
 			`{"url":"https://other.example/"}`,
 		},
 	}
@@ -52,27 +52,27 @@ func newEditCases(e *orgFixture) []editCase {
 // Saving an outdated form changes only the fields that the user edited. If another user has changed one of those fields
 // in the meantime, the page reports a conflict.
 func TestForms_saveOnlyEditedFields(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	fetch := func(x editCase) map[string]any {
-		resource := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: x.path})
+		resource := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: x.path})
 		delete(resource, "updated_at")
 		return resource
 	}
-	for _, x := range newEditCases(e) {
-		page := e.openPage(x.page)
+	for _, x := range newEditCases(f) {
+		page := f.openPage(x.page)
 		form := defaultFormValues(t, page, x.action, x.hiddenFields...)
 		before := fetch(x)
-		if got := e.submitAsOwner(x.page, form); got.status != http.StatusOK {
+		if got := f.submitAsOwner(x.page, form); got.status != http.StatusOK {
 			t.Errorf("%s, %s: unedited: %d\n%s", x.page, x.field, got.status, got.body)
 		}
 		if after := fetch(x); !reflect.DeepEqual(after, before) {
 			t.Errorf("%s: submitting an unedited form changed\n%v to\n%v", x.page, before, after)
 		}
 
-		o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: x.path, body: x.unrelatedPatch})
+		env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: x.path, body: x.unrelatedPatch})
 		changed := fetch(x)
-		if got := e.submitAsOwner(x.page, withFormValues(form, x.field, x.input)); got.status != http.StatusOK {
+		if got := f.submitAsOwner(x.page, withFormValues(form, x.field, x.input)); got.status != http.StatusOK {
 			t.Errorf("%s, %s: after a concurrent change to another field: %d\n%s", x.page, x.field, got.status, got.body)
 		}
 		var others map[string]any
@@ -86,13 +86,13 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 			t.Errorf("%s: %s not found in %s", x.page, x.input, text)
 		}
 
-		form = withFormValues(defaultFormValues(t, e.openPage(x.page), x.action, x.hiddenFields...), x.field, "")
-		o.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: x.path, body: x.conflictingPatch})
+		form = withFormValues(defaultFormValues(t, f.openPage(x.page), x.action, x.hiddenFields...), x.field, "")
+		env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: x.path, body: x.conflictingPatch})
 		form[x.field] = []string{strings.Replace(x.input, "ine", "y own", 1)}
 		if x.field == "sign_in.session_idle" {
 			form[x.field] = []string{"86400"}
 		}
-		got := e.submitAsOwner(x.page, form)
+		got := f.submitAsOwner(x.page, form)
 		if got.status != http.StatusConflict || !strings.Contains(got.body, "changed this value to “") {
 			t.Errorf("%s, %s: after a concurrent change to the same field: %d\n%s", x.page, x.field, got.status, got.body)
 			continue
@@ -101,7 +101,7 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 			x.hiddenFields...); redisplayed.Get(x.field) != form.Get(x.field) {
 			t.Errorf("%s, %s: the redisplayed form has %q, want %q", x.page, x.field, redisplayed.Get(x.field),
 				form.Get(x.field))
-		} else if retry := e.submitAsOwner(x.page, redisplayed); retry.status != http.StatusOK && x.field != "break_glass" {
+		} else if retry := f.submitAsOwner(x.page, redisplayed); retry.status != http.StatusOK && x.field != "break_glass" {
 			t.Errorf("%s, %s: resubmitting the form: %d\n%s", x.page, x.field, retry.status, retry.body)
 		}
 	}
@@ -110,12 +110,12 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 // A rejected form is shown again with all of the user's input, for every type of field. The error appears next to the
 // invalid field.
 func TestForms_keepInputAfterError(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	form := withFormValues(defaultFormValues(t, e.openPage("/keys"), "link"), "name", "Kim & \"Co\"", "expires_at",
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	form := withFormValues(defaultFormValues(t, f.openPage("/keys"), "link"), "name", "Kim & \"Co\"", "expires_at",
 		"2001-01-01")
 	form["steps"] = []string{"domains"}
-	got := e.submitAsOwner("/keys", form)
+	got := f.submitAsOwner("/keys", form)
 	redisplayed := defaultFormValues(t, got, "link")
 	if got.status != http.StatusBadRequest || !reflect.DeepEqual(redisplayed["steps"], []string{"domains"}) ||
 		redisplayed.Get("name") != form.Get("name") || redisplayed.Get("expires_at") != "2001-01-01" {
@@ -137,16 +137,16 @@ func TestForms_keepInputAfterError(t *testing.T) {
 // If group mappings are edited in two tabs, the second tab must not overwrite what the first one added, even if the
 // mappings do not affect any user yet. The same applies to an outdated review page.
 func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	e.putSCIMGroup("Sales")
-	e.putSCIMGroup("Support")
-	teamID := e.create("/teams", `{"name":"Crew"}`)
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	f.putSCIMGroup("Sales")
+	f.putSCIMGroup("Support")
+	teamID := f.create("/teams", `{"name":"Crew"}`)
 	activeMappings := func() string {
 		t.Helper()
-		return o.do(adminRequest{method: "GET", path: e.path + "/access"}).body
+		return env.do(adminRequest{method: "GET", path: f.path + "/access"}).body
 	}
-	page := e.openPage("/rules")
+	page := f.openPage("/rules")
 	tab := func(group string) url.Values {
 		form := defaultFormValues(t, page, "review")
 		form["manual.teams.group"][0], form["manual.teams.team"][0] = group, teamID
@@ -154,17 +154,17 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 		return form
 	}
 	apply := func(review reply) reply {
-		return e.submitAsOwner("/rules/review", defaultFormValues(t, review, "apply"))
+		return f.submitAsOwner("/rules/review", defaultFormValues(t, review, "apply"))
 	}
 
 	first := tab("Sales")
 	second := tab("Support")
-	old := e.submitAsOwner("/rules", tab("Support"))
-	if got := apply(e.submitAsOwner("/rules", first)); got.status != http.StatusOK ||
+	old := f.submitAsOwner("/rules", tab("Support"))
+	if got := apply(f.submitAsOwner("/rules", first)); got.status != http.StatusOK ||
 		!strings.Contains(activeMappings(), "Sales") {
 		t.Fatalf("the first tab: %d\n%s", got.status, got.body)
 	}
-	got := e.submitAsOwner("/rules", second)
+	got := f.submitAsOwner("/rules", second)
 	if got.status != http.StatusConflict || !strings.Contains(got.body, "changed the mappings while you were editing") {
 		t.Fatalf("the second tab: %d\n%s", got.status, got.body)
 	}
@@ -173,7 +173,7 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	}
 	merged := defaultFormValues(t, got, "review")
 	merged.Set("guard.people", "50")
-	if got := apply(e.submitAsOwner("/rules", merged)); got.status != http.StatusOK ||
+	if got := apply(f.submitAsOwner("/rules", merged)); got.status != http.StatusOK ||
 		!strings.Contains(activeMappings(), "Sales") || !strings.Contains(activeMappings(), "Support") {
 		t.Errorf("applying the merged mappings: %d, active mappings are %s", got.status, activeMappings())
 	}
@@ -184,8 +184,8 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	}
 	mappings["version"] = 1
 	body, _ := json.Marshal(mappings)
-	if got := o.do(adminRequest{
-		method: "PUT", path: e.path + "/access", body: string(body),
+	if got := env.do(adminRequest{
+		method: "PUT", path: f.path + "/access", body: string(body),
 	}); got.status != http.StatusPreconditionFailed {
 		t.Errorf("API request with an outdated version: %d\n%s", got.status, got.body)
 	}
@@ -194,23 +194,23 @@ func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 // A single Save button stores every field on the settings page. Requiring single sign-on shows a confirmation page
 // first, and going back from that page keeps the input.
 func TestSettingsForm_savesAllFieldsAfterConfirmation(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	form := withFormValues(defaultFormValues(t, e.openPage("/settings"), "save"), "name", "Acme & Co", "break_glass",
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	form := withFormValues(defaultFormValues(t, f.openPage("/settings"), "save"), "name", "Acme & Co", "break_glass",
 		"new@acme.example", "scim_principal", "Entra")
 	form["sign_in.require_sso"] = append(form["sign_in.require_sso"], "true")
-	confirmation := e.submitAsOwner("/settings", form)
+	confirmation := f.submitAsOwner("/settings", form)
 	back := defaultFormValues(t, confirmation, "save")
 	back.Del("do")
 	back.Set("back", "save")
-	if got := defaultFormValues(t, e.submitAsOwner("/settings", back), "save"); got.Get("name") != "Acme & Co" ||
+	if got := defaultFormValues(t, f.submitAsOwner("/settings", back), "save"); got.Get("name") != "Acme & Co" ||
 		got.Get("scim_principal") != "Entra" || len(got["sign_in.require_sso"]) != 2 {
 		t.Errorf("after going back from the confirmation page, the form has %v", got)
 	}
-	if got := e.submitAsOwner("/settings", defaultFormValues(t, confirmation, "save")); got.status != http.StatusOK {
+	if got := f.submitAsOwner("/settings", defaultFormValues(t, confirmation, "save")); got.status != http.StatusOK {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
-	saved := o.do(adminRequest{method: "GET", path: e.path}).body
+	saved := env.do(adminRequest{method: "GET", path: f.path}).body
 	for _, text := range []string{`"require_sso":true`, "new@acme.example", "Entra", `Acme \u0026 Co`} {
 		if !strings.Contains(saved, text) {
 			t.Errorf("%s not found in %s", text, saved)

@@ -9,48 +9,48 @@ import (
 
 // createKeyWithChild creates an API key for the organization and uses it to create a second key. It returns the ID of
 // the first key and the Authorization header for the second.
-func (e *orgFixture) createKeyWithChild() (id, child string) {
-	e.env.t.Helper()
-	first := e.env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/keys", body: `{"name":"First","rights":["keys:write"]}`,
+func (f *orgFixture) createKeyWithChild() (id, child string) {
+	f.env.t.Helper()
+	first := f.env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/keys", body: `{"name":"First","rights":["keys:write"]}`,
 	})
-	second := e.env.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/keys", body: `{"name":"Offspring","rights":["keys:read"]}`,
+	second := f.env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/keys", body: `{"name":"Offspring","rights":["keys:read"]}`,
 		token: "Bearer " + first["key"].(string),
 	})
 	return first["id"].(string), "Bearer " + second["key"].(string)
 }
 
 func TestRevokeKey_cascadesOnlyOnRequest(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	id, child := e.createKeyWithChild()
-	path := e.path + "/keys/" + id
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
-	o.mustDo(http.StatusOK, adminRequest{method: "GET", path: e.path + "/keys", token: child})
-	if list := o.mustDo(http.StatusOK,
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	id, child := f.createKeyWithChild()
+	path := f.path + "/keys/" + id
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path})
+	env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path + "/keys", token: child})
+	if list := env.mustDo(http.StatusOK,
 		adminRequest{method: "GET", path: path + "/descendants"})["descendants"].([]any); len(list) != 1 {
 		t.Errorf("descendants %v", list)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "?cascade=true"})
-	o.wantProblem(adminRequest{method: "GET", path: e.path + "/keys", token: child}, http.StatusUnauthorized, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: path + "?cascade=true"})
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/keys", token: child}, http.StatusUnauthorized, "")
 }
 
 func TestConsole_revokingKeyAsksAboutChildKeys(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
-		id, child := e.createKeyWithChild()
+		id, child := f.createKeyWithChild()
 		// The page's script adds sure=true after its own confirmation dialog. That must not skip the list of child
 		// keys.
-		page := e.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
+		page := f.submitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
 		if !strings.Contains(page.body, "First") || !strings.Contains(page.body, "Offspring") ||
 			!strings.Contains(page.body, `value="`+button+`"`) {
 			t.Fatalf("unexpected confirmation page:\n%s", page.body)
 		}
-		e.submitAsOwner("/keys", url.Values{"do": {button}, "id": {id}, "sure": {"true"}})
-		o.wantProblem(adminRequest{method: "DELETE", path: e.path + "/keys/" + id}, http.StatusNotFound, "")
-		if got := o.do(adminRequest{method: "GET", path: e.path + "/keys", token: child}); got.status != want {
+		f.submitAsOwner("/keys", url.Values{"do": {button}, "id": {id}, "sure": {"true"}})
+		env.wantProblem(adminRequest{method: "DELETE", path: f.path + "/keys/" + id}, http.StatusNotFound, "")
+		if got := env.do(adminRequest{method: "GET", path: f.path + "/keys", token: child}); got.status != want {
 			t.Errorf("after %s the second key gets %d, want %d", button, got.status, want)
 		}
 	}

@@ -29,53 +29,53 @@ func linkPath(t testing.TB, link map[string]any) string {
 
 // followLink opens a link as a browser would, checks that it redirects to wantLocation, and returns the value of the
 // cookie that it sets.
-func (o *adminEnv) followLink(method, path, wantLocation string) string {
-	o.t.Helper()
+func (env *adminEnv) followLink(method, path, wantLocation string) string {
+	env.t.Helper()
 	a := adminRequest{
 		method: method, path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true,
 	}
 	if method == http.MethodGet {
 		a.site, a.contentType = "cross-site", ""
 	}
-	got := o.do(a)
+	got := env.do(a)
 	cookie, err := http.ParseSetCookie(got.header.Get("Set-Cookie"))
 	if err != nil || got.status != http.StatusSeeOther || got.header.Get("Location") != wantLocation {
-		o.t.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.status, got.header.Get("Location"), err, got.body)
+		env.t.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.status, got.header.Get("Location"), err, got.body)
 	}
 	if cookie.Name != "__Host-domicile_visit" || !cookie.HttpOnly || !cookie.Secure || cookie.MaxAge < 12*3600-5 ||
 		cookie.MaxAge > 12*3600 {
-		o.t.Errorf("cookie %+v", cookie)
+		env.t.Errorf("cookie %+v", cookie)
 	}
 	return cookie.Value
 }
 
 // A console link works only once and in one browser, and only after the user clicks the button on its page.
 func TestConsoleLink_worksOnce(t *testing.T) {
-	o := newAdminEnv(t)
-	created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})
+	env := newAdminEnv(t)
+	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"})
 	path := linkPath(t, created)
 	for _, method := range []string{"GET", "GET", "HEAD"} { // email scanners prefetch links
-		if got := o.do(adminRequest{
+		if got := env.do(adminRequest{
 			method: method, path: path, token: "-", site: "cross-site",
 		}); got.status != http.StatusOK || got.header.Get("Set-Cookie") != "" ||
 			method == "GET" && !strings.Contains(got.body, `<form method="post" action="`+path+`">`) {
 			t.Fatalf("%s: status %d, cookie %q: %s", method, got.status, got.header.Get("Set-Cookie"), got.body)
 		}
 	}
-	if got := o.do(adminRequest{
+	if got := env.do(adminRequest{
 		method: "POST", path: path, token: "-", site: "cross-site", contentType: formContentType,
 	}); got.status != http.StatusForbidden {
 		t.Fatalf("cross-site POST: status %d, want 403", got.status)
 	}
-	cookie := o.followLink("POST", path, "/region")
+	cookie := env.followLink("POST", path, "/region")
 	for _, method := range []string{"GET", "POST"} {
-		if got := o.do(adminRequest{
+		if got := env.do(adminRequest{
 			method: method, path: path, token: "-", site: "same-origin",
 		}); got.status != http.StatusNotFound || got.header.Get("Set-Cookie") != "" {
 			t.Errorf("%s of a used link: status %d, want 404", method, got.status)
 		}
 	}
-	organization := o.mustDo(http.StatusCreated, adminRequest{
+	organization := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"Acme"}`, linkCookie: cookie, site: "same-origin",
 	})
 	for name, c := range map[string]struct {
@@ -86,14 +86,14 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 		"a form":       {adminRequest{site: "same-origin", contentType: formContentType}, http.StatusUnsupportedMediaType},
 	} {
 		c.method, c.path, c.body, c.linkCookie = "DELETE", organizationsPath+"/"+organization["id"].(string), "{}", cookie
-		if got := o.do(c.adminRequest); got.status != c.want {
+		if got := env.do(c.adminRequest); got.status != c.want {
 			t.Errorf("%s: status %d, want %d", name, got.status, c.want)
 		}
 	}
 	for _, wrong := range []string{"x", cookie[1:], cookie + "A", strings.Repeat("A", 5000)} {
-		o.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: wrong}, http.StatusUnauthorized, "")
+		env.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: wrong}, http.StatusUnauthorized, "")
 	}
-	keys := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: keysPath, linkCookie: cookie})["keys"].([]any)
+	keys := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: keysPath, linkCookie: cookie})["keys"].([]any)
 	if len(keys) != 1 {
 		t.Fatalf("keys %v", keys)
 	}
@@ -102,19 +102,19 @@ func TestConsoleLink_worksOnce(t *testing.T) {
 		key["creator_left"] != false {
 		t.Errorf("key %v", key)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + key["id"].(string)})
-	o.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: cookie}, http.StatusUnauthorized, "")
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + key["id"].(string)})
+	env.wantProblem(adminRequest{method: "GET", path: keysPath, linkCookie: cookie}, http.StatusUnauthorized, "")
 }
 
 // If several browsers use a console link at the same time, exactly one is signed in.
 func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
-	o := newAdminEnv(t)
-	path := linkPath(t, o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"}))
+	env := newAdminEnv(t)
+	path := linkPath(t, env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: "/api/v1/console-links"}))
 	var entered sync.Map
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
-			if got := o.do(adminRequest{
+			if got := env.do(adminRequest{
 				method: "POST", path: path, token: "-", site: "same-origin", contentType: formContentType, noRedirect: true,
 			}); got.header.Get("Set-Cookie") != "" {
 				entered.Store(i, true)
@@ -134,11 +134,11 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 
 // An API key grants only its permissions, only within its scope, and only until it is revoked.
 func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
-	o := newAdminEnv(t)
-	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
+	env := newAdminEnv(t)
+	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
 	createKey := func(path, body string) (id, token string) {
 		t.Helper()
-		created := o.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body})
+		created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body})
 		if text := created["key"].(string); !strings.HasPrefix(text, "dom_us_key_") ||
 			!strings.HasSuffix(text, created["hint"].(string)) {
 			t.Errorf("created key = %v", created)
@@ -147,7 +147,7 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	}
 	wantStatus := func(token, method, path, body string, want int) {
 		t.Helper()
-		if got := o.do(adminRequest{method: method, path: path, body: body, token: token}); got.status != want {
+		if got := env.do(adminRequest{method: method, path: path, body: body, token: token}); got.status != want {
 			t.Errorf("%s %s: status %d, want %d: %s", method, path, got.status, want, got.body)
 		}
 	}
@@ -166,7 +166,7 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	wantStatus(limited, "GET", mine.path+"/users", "", http.StatusOK)
 	wantStatus(limited, "GET", theirs.path+"/users", "", http.StatusNotFound)
 	wantStatus(limited, "GET", "/api/v1/roles", "", http.StatusForbidden)
-	if list := o.mustDo(http.StatusOK,
+	if list := env.mustDo(http.StatusOK,
 		adminRequest{method: "GET", path: organizationsPath, token: limited})["organizations"].([]any); len(list) != 1 ||
 		list[0].(map[string]any)["id"] != string(mine.id) {
 		t.Errorf("a limited key sees the organizations %v", list)
@@ -184,29 +184,29 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	wantStatus(orgKey, "POST", mine.path+"/keys", `{"name":"x","rights":["organizations:read"]}`, http.StatusCreated)
 
 	wantStatus(region, "DELETE", keysPath+"/"+id, "", http.StatusForbidden)
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + id})
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: keysPath + "/" + id})
 	wantStatus(region, "GET", mine.path+"/users", "", http.StatusUnauthorized)
-	o.wantProblem(adminRequest{method: "DELETE", path: keysPath + "/" + id}, http.StatusNotFound, "")
-	o.wantProblem(adminRequest{method: "DELETE", path: theirs.path + "/keys/" + orgKeyID}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "DELETE", path: keysPath + "/" + id}, http.StatusNotFound, "")
+	env.wantProblem(adminRequest{method: "DELETE", path: theirs.path + "/keys/" + orgKeyID}, http.StatusNotFound, "")
 
-	list := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
+	list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
 	if last := list[len(list)-1].(map[string]any); len(list) != 3 || last["created_by"] != "key:"+orgKeyID ||
 		last["creator_left"] != false {
 		t.Errorf("keys %v", list)
 	}
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: mine.path + "/keys/" + orgKeyID})
-	list = o.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: mine.path + "/keys/" + orgKeyID})
+	list = env.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
 	if len(list) != 2 || list[1].(map[string]any)["creator_left"] != true {
 		t.Errorf("keys %v", list)
 	}
-	if strings.Contains(o.logs.String(), "dom_us_key_") {
+	if strings.Contains(env.logs.String(), "dom_us_key_") {
 		t.Error("an API key appears in the logs")
 	}
 }
 
 func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for body, field := range map[string]string{
 		`{"rights":["people:read"]}`:                                 "name",
 		`{"name":" ","rights":["people:read"]}`:                      "name",
@@ -221,25 +221,25 @@ func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
 		`{"name":"x","rights":["people:read"],"expires_at":"` + yearsFromNow(7) + `"}`:  "expires_at",
 		`{"name":"x","rights":["people:read"],"scope":"all"}`:                           "scope",
 	} {
-		o.wantProblem(adminRequest{method: "POST", path: keysPath, body: body}, http.StatusBadRequest, field)
-		o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: body, session: e.owner},
+		env.wantProblem(adminRequest{method: "POST", path: keysPath, body: body}, http.StatusBadRequest, field)
+		env.wantProblem(adminRequest{method: "POST", path: f.path + "/keys", body: body, session: f.owner},
 			http.StatusBadRequest, field)
 	}
-	o.wantProblem(adminRequest{
+	env.wantProblem(adminRequest{
 		method: "POST", path: keysPath, body: `{"name":"x","rights":["people:read"],"organizations":["none"]}`,
 	}, http.StatusBadRequest, "organizations")
-	o.wantProblem(adminRequest{method: "POST", path: e.path + "/keys", body: `{"name":"x","rights":["region:read"]}`},
+	env.wantProblem(adminRequest{method: "POST", path: f.path + "/keys", body: `{"name":"x","rights":["region:read"]}`},
 		http.StatusBadRequest, "rights")
-	o.wantProblem(adminRequest{
-		method: "POST", path: e.path + "/keys", body: `{"name":"x","rights":["people:read"]}`, session: e.breakGlass,
+	env.wantProblem(adminRequest{
+		method: "POST", path: f.path + "/keys", body: `{"name":"x","rights":["people:read"]}`, session: f.breakGlass,
 	}, http.StatusForbidden, "")
-	o.wantProblem(adminRequest{method: "POST", path: keysPath, body: strings.Repeat(" ", 70_000)},
+	env.wantProblem(adminRequest{method: "POST", path: keysPath, body: strings.Repeat(" ", 70_000)},
 		http.StatusRequestEntityTooLarge, "")
-	o.wantProblem(adminRequest{method: "POST", path: keysPath, body: `{"name":"x",`}, http.StatusBadRequest, "")
+	env.wantProblem(adminRequest{method: "POST", path: keysPath, body: `{"name":"x",`}, http.StatusBadRequest, "")
 	for _, token := range []string{
 		"dom_us_key_", "dom_us_key_x", "dom_us_link_" + strings.Repeat("x", 49), "dom_us_key_" + strings.Repeat("x", 5000),
 	} {
-		o.wantProblem(adminRequest{method: "GET", path: keysPath, token: "Bearer " + token}, http.StatusUnauthorized, "")
+		env.wantProblem(adminRequest{method: "GET", path: keysPath, token: "Bearer " + token}, http.StatusUnauthorized, "")
 	}
 }
 
@@ -249,7 +249,7 @@ func yearsFromNow(years int) string { return time.Now().AddDate(years, 0, 0).For
 // Every API route is called with a key for each permission. The key must be accepted if and only if its permission is,
 // or includes, the one that the route requires.
 func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	var doc struct {
 		Components struct {
 			Schemas map[string]struct {
@@ -257,7 +257,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal([]byte(o.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
+	if err := json.Unmarshal([]byte(env.do(adminRequest{method: "GET", path: "/api/v1/openapi.json"}).body), &doc); err != nil {
 		t.Fatal(err)
 	}
 	permissions := doc.Components.Schemas["NewRegionKey"].Properties["rights"].Items.Enum
@@ -266,7 +266,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	}
 	paramPattern := regexp.MustCompile(`:[a-z]+`) // path parameters are replaced with an ID that does not exist
 	for _, permission := range permissions {
-		token := "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+		token := "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
 			method: "POST", path: keysPath, body: `{"name":"x","rights":["` + permission + `"]}`,
 		})["key"].(string)
 		subject, granted, _ := strings.Cut(permission, ":")
@@ -275,7 +275,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 				continue // these operations would disturb the region for the rest of the test
 			}
 			routeSubject, required, _ := strings.Cut(r.Scope, ":")
-			got := o.do(adminRequest{
+			got := env.do(adminRequest{
 				method: r.Method, path: paramPattern.ReplaceAllString(r.Path, "none"), body: bodyFor(r), token: token,
 			})
 			covers := routeSubject == subject || subject == "region" && (routeSubject == "backups" || routeSubject == "nodes")
@@ -291,17 +291,17 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 
 // A setup link lets its holder configure the steps that it lists, and nothing else.
 func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
-	o := newAdminEnv(t)
-	e, other := o.newOrgFixture("acme"), o.newOrgFixture("other")
-	created := o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/setup-links", session: e.owner, site: "same-origin",
+	env := newAdminEnv(t)
+	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
+	created := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/setup-links", session: f.owner, site: "same-origin",
 		body: `{"steps":["sign-in","domains","directory-sync"],"name":"it@acme.example","return_url":"https://product.example/settings"}`,
 	})
 	path := linkPath(t, created)
 	findLinkInList := func() map[string]any {
 		t.Helper()
-		for _, link := range o.mustDo(http.StatusOK,
-			adminRequest{method: "GET", path: e.path + "/setup-links"})["setup_links"].([]any) {
+		for _, link := range env.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: f.path + "/setup-links"})["setup_links"].([]any) {
 			if link := link.(map[string]any); link["id"] == created["id"] {
 				return link
 			}
@@ -309,66 +309,66 @@ func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 		t.Fatal("the link is not in the list")
 		return nil
 	}
-	o.do(adminRequest{method: "HEAD", path: path, token: "-"})
+	env.do(adminRequest{method: "HEAD", path: path, token: "-"})
 	if link := findLinkInList(); link["opened_at"] != nil || link["return_url"] != "https://product.example/settings" ||
 		link["url"] != nil {
 		t.Errorf("link %v", link)
 	}
-	cookie := o.followLink("GET", path, "/console/acme/sign-in")
-	o.followLink("GET", path, "/console/acme/sign-in") // a setup link can be used repeatedly
+	cookie := env.followLink("GET", path, "/console/acme/sign-in")
+	env.followLink("GET", path, "/console/acme/sign-in") // a setup link can be used repeatedly
 	if findLinkInList()["opened_at"] == nil {
 		t.Error("opened_at is not set after the link was opened")
 	}
 	doAsGuest := func(method, path, body string, want int) map[string]any {
 		t.Helper()
-		return o.mustDo(want, adminRequest{
+		return env.mustDo(want, adminRequest{
 			method: method, path: path, body: body, linkCookie: cookie, site: "same-origin", contentType: "application/json",
 		})
 	}
 	registration := `"issuer":"` + admintest.NewIssuer(t).URL +
 		`","client_id":"guest","client_secret":"hush","domains":["acme.example"]`
-	request := doAsGuest("POST", e.path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
+	request := doAsGuest("POST", f.path+"/connection-requests", `{`+registration+`}`, http.StatusCreated)
 	if addresses := request["break_glass"].([]any); len(addresses) != 1 || addresses[0] != "help@acme.example" {
 		t.Errorf("the request did not inherit the organization's break-glass addresses: %v", addresses)
 	}
-	doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`,
+	doAsGuest("PUT", f.path+"/connection-requests/"+request["id"].(string), `{`+registration+`,"directory_sync":true}`,
 		http.StatusOK)
-	problem := doAsGuest("PUT", e.path+"/connection-requests/"+request["id"].(string),
+	problem := doAsGuest("PUT", f.path+"/connection-requests/"+request["id"].(string),
 		`{`+registration+`,"break_glass":["me@acme.example"]}`, http.StatusForbidden)
 	if problem["field"] != "break_glass" || !strings.Contains(problem["detail"].(string), "owner") {
 		t.Errorf("problem = %v", problem)
 	}
-	doAsGuest("POST", e.path+"/connection-requests/"+request["id"].(string)+"/submit", `{}`, http.StatusOK)
-	doAsGuest("POST", e.path+"/connection-requests/"+request["id"].(string)+"/withdraw", `{}`, http.StatusForbidden)
-	doAsGuest("POST", e.path+"/domains", `{"name":"more.example"}`, http.StatusCreated)
-	doAsGuest("DELETE", e.path+"/domains/more.example", ``, http.StatusForbidden)
-	doAsGuest("POST", e.path+"/scim-tokens", `{"name":"Entra"}`, http.StatusCreated)
-	doAsGuest("GET", e.path, "", http.StatusOK)
-	if got := o.do(adminRequest{
+	doAsGuest("POST", f.path+"/connection-requests/"+request["id"].(string)+"/submit", `{}`, http.StatusOK)
+	doAsGuest("POST", f.path+"/connection-requests/"+request["id"].(string)+"/withdraw", `{}`, http.StatusForbidden)
+	doAsGuest("POST", f.path+"/domains", `{"name":"more.example"}`, http.StatusCreated)
+	doAsGuest("DELETE", f.path+"/domains/more.example", ``, http.StatusForbidden)
+	doAsGuest("POST", f.path+"/scim-tokens", `{"name":"Entra"}`, http.StatusCreated)
+	doAsGuest("GET", f.path, "", http.StatusOK)
+	if got := env.do(adminRequest{
 		method: "GET", path: "/console/acme/sign-in", linkCookie: cookie,
 	}); got.status != http.StatusOK || !strings.Contains(got.body, "it@acme.example") {
 		t.Errorf("the guest's first page: status %d: %s", got.status, got.body)
 	}
-	doAsGuest("PUT", e.path+"/access", `{}`, http.StatusForbidden)
-	doAsGuest("PATCH", e.path, `{"break_glass":[]}`, http.StatusForbidden)
-	doAsGuest("GET", e.path+"/users", "", http.StatusForbidden)
-	doAsGuest("POST", e.path+"/setup-links", `{"steps":["domains"]}`, http.StatusForbidden)
+	doAsGuest("PUT", f.path+"/access", `{}`, http.StatusForbidden)
+	doAsGuest("PATCH", f.path, `{"break_glass":[]}`, http.StatusForbidden)
+	doAsGuest("GET", f.path+"/users", "", http.StatusForbidden)
+	doAsGuest("POST", f.path+"/setup-links", `{"steps":["domains"]}`, http.StatusForbidden)
 	doAsGuest("GET", other.path, "", http.StatusNotFound)
 	doAsGuest("GET", keysPath, "", http.StatusForbidden)
-	o.wantProblem(adminRequest{method: "GET", path: e.path, token: "Bearer " + strings.TrimPrefix(path, "/enter/")},
+	env.wantProblem(adminRequest{method: "GET", path: f.path, token: "Bearer " + strings.TrimPrefix(path, "/enter/")},
 		http.StatusUnauthorized, "")
 
-	o.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: e.path + "/setup-links/" + created["id"].(string)})
-	doAsGuest("GET", e.path, "", http.StatusUnauthorized)
-	if got := o.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusNotFound ||
+	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: f.path + "/setup-links/" + created["id"].(string)})
+	doAsGuest("GET", f.path, "", http.StatusUnauthorized)
+	if got := env.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusNotFound ||
 		got.header.Get("Set-Cookie") != "" {
 		t.Errorf("a revoked link: %d", got.status)
 	}
 }
 
 func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
 	for body, field := range map[string]string{
 		`{}`:                                     "steps",
 		`{"steps":[]}`:                           "steps",
@@ -379,27 +379,27 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 		`{"steps":["domains"],"return_url":"https://a@product.example"}`: "return_url",
 		`{"steps":["domains"],"expires_at":"` + yearsFromNow(-1) + `"}`:  "expires_at",
 	} {
-		o.wantProblem(adminRequest{method: "POST", path: e.path + "/setup-links", body: body}, http.StatusBadRequest, field)
+		env.wantProblem(adminRequest{method: "POST", path: f.path + "/setup-links", body: body}, http.StatusBadRequest, field)
 	}
 	createKey := func(permission string) string {
-		return "Bearer " + o.mustDo(http.StatusCreated, adminRequest{
+		return "Bearer " + env.mustDo(http.StatusCreated, adminRequest{
 			method: "POST", path: keysPath, body: `{"name":"x","rights":["keys:write","` + permission + `"]}`,
 		})["key"].(string)
 	}
-	o.wantProblem(adminRequest{
-		method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:read"),
+	env.wantProblem(adminRequest{
+		method: "POST", path: f.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:read"),
 	}, http.StatusForbidden, "")
-	o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:write"),
+	env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/setup-links", body: `{"steps":["domains"]}`, token: createKey("domains:write"),
 	})
 }
 
 // A setup link applies only to its own organization. Everywhere else, the browser keeps its existing session, because
 // anyone can send a link to an owner.
 func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
-	o := newAdminEnv(t)
-	mine, theirs := o.newOrgFixture("mine"), o.newOrgFixture("theirs")
-	cookie := o.followLink("GET", linkPath(t, o.mustDo(http.StatusCreated, adminRequest{
+	env := newAdminEnv(t)
+	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
+	cookie := env.followLink("GET", linkPath(t, env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: theirs.path + "/setup-links", body: `{"steps":["domains"]}`,
 	})), "/console/theirs/domains")
 	for path, want := range map[string]int{
@@ -407,11 +407,11 @@ func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
 		theirs.path + "/users": http.StatusForbidden, keysPath: http.StatusUnauthorized,
 		"/console/mine/people": http.StatusOK, "/console/theirs/people": http.StatusForbidden,
 	} {
-		if got := o.do(adminRequest{method: "GET", path: path, linkCookie: cookie, session: mine.owner}); got.status != want {
+		if got := env.do(adminRequest{method: "GET", path: path, linkCookie: cookie, session: mine.owner}); got.status != want {
 			t.Errorf("%s: status %d, want %d: %s", path, got.status, want, got.body)
 		}
 	}
-	if got := o.do(adminRequest{
+	if got := env.do(adminRequest{
 		method: "GET", path: "/console", linkCookie: cookie, session: mine.owner, noRedirect: true,
 	}); got.header.Get("Location") != "/console/mine" {
 		t.Errorf("/console redirects to %q", got.header.Get("Location"))

@@ -21,9 +21,9 @@ func rateLimitError(wait time.Duration, detail string) error {
 }
 
 // withThrottle wraps a handler with a rate limit for each client network.
-func (a *server) withThrottle(t *limit.Throttle, next handler) handler {
+func (ser *server) withThrottle(t *limit.Throttle, next handler) handler {
 	return func(c *gin.Context) error {
-		if wait := a.Limiter.Charge(c.ClientIP(), t); wait > 0 {
+		if wait := ser.Limiter.Charge(c.ClientIP(), t); wait > 0 {
 			return rateLimitError(wait, "too many attempts from your network; wait a moment and try again")
 		}
 		return next(c)
@@ -32,10 +32,10 @@ func (a *server) withThrottle(t *limit.Throttle, next handler) handler {
 
 // withOutboundLimit wraps a handler that makes outbound requests with a rate limit for each organization. The operator
 // is exempt.
-func (a *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
+func (ser *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 	return func(c *gin.Context) error {
 		if openapi.MustCaller(c).Authority != api.Operator {
-			if err := a.checkOutboundLimit(c.Param("id")); err != nil {
+			if err := ser.checkOutboundLimit(c.Param("id")); err != nil {
 				return err
 			}
 		}
@@ -45,8 +45,8 @@ func (a *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 
 // checkOutboundLimit counts an outbound request for the organization, and returns an error if the organization has
 // exceeded its limit.
-func (a *server) checkOutboundLimit(organization string) error {
-	if wait := a.Limiter.ChargeOutgoing(organization); wait > 0 {
+func (ser *server) checkOutboundLimit(organization string) error {
+	if wait := ser.Limiter.ChargeOutgoing(organization); wait > 0 {
 		return rateLimitError(wait, "too many requests to identity providers or DNS; wait a moment and try again")
 	}
 	return nil

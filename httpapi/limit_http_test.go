@@ -12,31 +12,31 @@ import (
 
 // newRateLimitedEnv returns an admin test environment with rate limits enabled and the clock stopped.
 func newRateLimitedEnv(t *testing.T) *adminEnv {
-	o := newAdminEnv(t)
-	o.ledger.Stop(time.Now())
-	o.rateLimited = true
-	o.replaceNodes(1)
-	return o
+	env := newAdminEnv(t)
+	env.ledger.Stop(time.Now())
+	env.rateLimited = true
+	env.replaceNodes(1)
+	return env
 }
 
 // An organization that exceeds its rate limit gets a SCIM error with a Retry-After header in whole seconds. Other
 // organizations are not affected.
 func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
-	o := newRateLimitedEnv(t)
-	version := o.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/settings"})["version"].(float64)
-	o.mustDo(http.StatusOK, adminRequest{method: "PUT", path: "/api/v1/settings",
+	env := newRateLimitedEnv(t)
+	version := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: "/api/v1/settings"})["version"].(float64)
+	env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: "/api/v1/settings",
 		body: `{"request_rate":3,"version":` + strconv.Itoa(int(version)) + `}`})
 	base := map[string]string{}
 	token := map[string]string{}
 	for _, slug := range []string{"noisy", "quiet"} {
-		path := o.createOrganization(slug)
-		created := o.mustDo(http.StatusCreated, adminRequest{
+		path := env.createOrganization(slug)
+		created := env.mustDo(http.StatusCreated, adminRequest{
 			method: "POST", path: path + "/scim-tokens", body: `{"name":"idp"}`,
 		})
 		base[slug], token[slug] = "/scim/v2/"+path[strings.LastIndex(path, "/")+1:], "Bearer "+created["token"].(string)
 	}
 	get := func(slug, path string) reply {
-		return o.do(adminRequest{method: "GET", path: base[slug] + path, token: token[slug]})
+		return env.do(adminRequest{method: "GET", path: base[slug] + path, token: token[slug]})
 	}
 	for range 6 {
 		if got := get("noisy", "/Users"); got.status != http.StatusOK {
@@ -55,20 +55,20 @@ func TestSCIM_limitsRequestRatePerOrganization(t *testing.T) {
 	if got := get("quiet", "/Users"); got.status != http.StatusOK {
 		t.Errorf("other organization: %d %s", got.status, got.body)
 	}
-	if got := o.do(adminRequest{
+	if got := env.do(adminRequest{
 		method: "GET", path: base["noisy"] + "/Users", token: "Bearer wrong",
 	}); got.status != http.StatusUnauthorized {
 		t.Errorf("invalid token: %d, want 401; only authenticated callers may see rate limits", got.status)
 	}
 	for range 10 { // unauthenticated requests do not count toward the limit
-		o.do(adminRequest{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
+		env.do(adminRequest{method: "GET", path: base["quiet"] + "/Users", token: "Bearer wrong"})
 	}
 	for range 5 {
 		if got := get("quiet", "/Users"); got.status != http.StatusOK {
 			t.Errorf("other organization after unauthenticated requests: %d", got.status)
 		}
 	}
-	families, err := o.nodes[0].parts.Registry.Gather()
+	families, err := env.nodes[0].parts.Registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,16 +95,16 @@ func checkLimited(t *testing.T, path string, got reply) {
 // All of an owner's operations that contact other hosts share one rate limit. The operator and other organizations are
 // not affected by it.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
-	o := newRateLimitedEnv(t)
-	mine, other := o.newOrgFixture("mine"), o.newOrgFixture("other")
-	check := func(e *orgFixture) adminRequest {
+	env := newRateLimitedEnv(t)
+	mine, other := env.newOrgFixture("mine"), env.newOrgFixture("other")
+	check := func(f *orgFixture) adminRequest {
 		return adminRequest{
-			method: "GET", path: e.path + "/connection-requests/" + e.params["request"] + "/discovery",
-			session: e.owner, site: "same-origin",
+			method: "GET", path: f.path + "/connection-requests/" + f.params["request"] + "/discovery",
+			session: f.owner, site: "same-origin",
 		}
 	}
 	for range 30 {
-		o.mustDo(http.StatusOK, check(mine))
+		env.mustDo(http.StatusOK, check(mine))
 	}
 	body := `{"issuer":"https://idp.example","client_id":"x","client_secret":"y"}`
 	for _, a := range []adminRequest{
@@ -115,12 +115,12 @@ func TestAPI_limitsOutboundRequests(t *testing.T) {
 			site: "same-origin", body: `{}`,
 		},
 	} {
-		if got := o.do(a); got.status != http.StatusTooManyRequests || got.header.Get("Retry-After") != "2" {
+		if got := env.do(a); got.status != http.StatusTooManyRequests || got.header.Get("Retry-After") != "2" {
 			t.Errorf("%s %s: %d, Retry-After %q\n%s", a.method, a.path, got.status, got.header.Get("Retry-After"), got.body)
 		}
 	}
 	asOperator := check(mine)
 	asOperator.session = ""
-	o.mustDo(http.StatusOK, asOperator)
-	o.mustDo(http.StatusOK, check(other))
+	env.mustDo(http.StatusOK, asOperator)
+	env.mustDo(http.StatusOK, check(other))
 }

@@ -11,20 +11,20 @@ import (
 )
 
 // linkCookieName returns the name of the cookie that authenticates a browser after it has opened a link.
-func (a *server) linkCookieName() string { return a.cookieName("domicile_visit") }
+func (ser *server) linkCookieName() string { return ser.cookieName("domicile_visit") }
 
 // getLink handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so it
 // requires a button click. Otherwise an email scanner or a link preview could use it up.
-func (a *server) getLink(c *gin.Context) error {
-	link, err := a.Console.FindLink(c.Request.Context(), c.Param("secret"))
+func (ser *server) getLink(c *gin.Context) error {
+	link, err := ser.Console.FindLink(c.Request.Context(), c.Param("secret"))
 	switch {
 	case err != nil:
-		return a.renderLinkError(c, err)
+		return ser.renderLinkError(c, err)
 	case !link.Once && c.Request.Method == http.MethodGet:
-		return a.redeemLink(c)
+		return ser.redeemLink(c)
 	}
-	return a.render(c, http.StatusOK, ui.Message{
-		Frame:   a.frame("Open the console"),
+	return ser.render(c, http.StatusOK, ui.Message{
+		Frame:   ser.frame("Open the console"),
 		Tone:    ui.ToneCalm,
 		Heading: "Open the console in this browser",
 		Text:    "This browser will have operator permissions for 12 hours.",
@@ -35,19 +35,19 @@ func (a *server) getLink(c *gin.Context) error {
 }
 
 // postLink handles POST /enter/:secret.
-func (a *server) postLink(c *gin.Context) error {
-	if _, handled, err := a.parseForm(c); handled {
+func (ser *server) postLink(c *gin.Context) error {
+	if _, handled, err := ser.parseForm(c); handled {
 		return err
 	}
-	return a.redeemLink(c)
+	return ser.redeemLink(c)
 }
 
-func (a *server) redeemLink(c *gin.Context) error {
-	link, cookie, lifetime, err := a.Console.RedeemLink(c.Request.Context(), c.Param("secret"))
+func (ser *server) redeemLink(c *gin.Context) error {
+	link, cookie, lifetime, err := ser.Console.RedeemLink(c.Request.Context(), c.Param("secret"))
 	if err != nil {
-		return a.renderLinkError(c, err)
+		return ser.renderLinkError(c, err)
 	}
-	a.setCookie(c, a.linkCookieName(), cookie, lifetime)
+	ser.setCookie(c, ser.linkCookieName(), cookie, lifetime)
 	if link.Organization == "" {
 		return redirect(c, pages.Root(""))
 	}
@@ -55,13 +55,13 @@ func (a *server) redeemLink(c *gin.Context) error {
 }
 
 // renderLinkError renders a page that explains why a link cannot be used.
-func (a *server) renderLinkError(c *gin.Context, err error) error {
+func (ser *server) renderLinkError(c *gin.Context, err error) error {
 	if kind := directory.KindOf(err); kind != directory.KindUnauthenticated && kind != directory.KindReplayed &&
 		kind != directory.KindNotFound {
-		return a.renderUnavailable(c, c.Request.Method == http.MethodGet)
+		return ser.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
-	return a.render(c, http.StatusNotFound, ui.Message{
-		Frame: a.frame("Link expired"), Tone: ui.ToneTrouble, Heading: "This link is no longer valid",
+	return ser.render(c, http.StatusNotFound, ui.Message{
+		Frame: ser.frame("Link expired"), Tone: ui.ToneTrouble, Heading: "This link is no longer valid",
 		Text: "It was already used, has expired, or was revoked.", Advice: "Ask the sender for a new one.",
 	})
 }

@@ -30,12 +30,12 @@ var (
 	breakGlassSignIn = &localSignInPage{path: local.EmergencyPath, title: "Break-glass sign-in", emergency: true}
 )
 
-func (e *localSignInPage) codePath() string { return e.path + "/code" }
+func (p *localSignInPage) codePath() string { return p.path + "/code" }
 
 // localSignInURL returns the URL of the page for signing in without an identity provider, or "" if local sign-in is
 // disabled.
-func (a *server) localSignInURL(slug, returnTo string) string {
-	if a.Local == nil {
+func (ser *server) localSignInURL(slug, returnTo string) string {
+	if ser.Local == nil {
 		return ""
 	}
 	query := url.Values{}
@@ -51,18 +51,18 @@ func (a *server) localSignInURL(slug, returnTo string) string {
 }
 
 // localSignInHandler returns the handler for GET /login/local or GET /login/emergency.
-func (a *server) localSignInHandler(e *localSignInPage) handler {
+func (ser *server) localSignInHandler(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		return a.renderLocalSignIn(c, e, http.StatusOK, c.Request.URL.Query().Get, "")
+		return ser.renderLocalSignIn(c, p, http.StatusOK, c.Request.URL.Query().Get, "")
 	}
 }
 
 // renderLocalSignIn renders a page that offers a passkey and the other available sign-in methods. It preserves values
 // from the submitted form or the link.
-func (a *server) renderLocalSignIn(
-	c *gin.Context, e *localSignInPage, status int, formValue func(string) string, notice string,
+func (ser *server) renderLocalSignIn(
+	c *gin.Context, p *localSignInPage, status int, formValue func(string) string, notice string,
 ) error {
-	page := ui.LocalSignIn{Frame: a.frame(e.title), Action: e.path, Emergency: e.emergency, Notice: notice}
+	page := ui.LocalSignIn{Frame: ser.frame(p.title), Action: p.path, Emergency: p.emergency, Notice: notice}
 	if hint := formValue(fieldHint); directory.EmailDomain(hint) != "" {
 		page.Email = directory.Truncate(hint, maxInputLength)
 	}
@@ -75,33 +75,33 @@ func (a *server) renderLocalSignIn(
 	if target := oidc.SanitizeReturnTo(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), a.brandedLink(c, withReturnTo(e.path, page.ReturnTo))
-	if link := a.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") {
+	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), ser.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
+	if link := ser.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") {
 		// the organization has an identity provider
 		page.Back = link
 	}
-	prompt, err := a.Local.BeginPasskeySignIn(c.Request.Context())
+	prompt, err := ser.Local.BeginPasskeySignIn(c.Request.Context())
 	if err != nil {
-		return a.renderLocalRefusal(c, err, e.path, page.ReturnTo)
+		return ser.renderLocalRefusal(c, err, p.path, page.ReturnTo)
 	}
-	page.Options = a.startPasskeyPrompt(c, prompt)
-	return a.render(c, status, page)
+	page.Options = ser.startPasskeyPrompt(c, prompt)
+	return ser.render(c, status, page)
 }
 
 // startPasskeyPrompt stores the challenge of a passkey prompt in a cookie, and returns the WebAuthn options for the
 // page.
-func (a *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
+func (ser *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
 	if len(prompt.Options) > 0 {
-		a.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
+		ser.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
 	}
 	return string(prompt.Options)
 }
 
 // parseForm checks that a form was submitted from our own origin, and parses it. If handled is true, the form was
 // rejected and the caller must return err.
-func (a *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
-	if !a.isSameOrigin(c.Request) {
-		return nil, true, a.rejectCrossOriginForm(c)
+func (ser *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
+	if !ser.isSameOrigin(c.Request) {
+		return nil, true, ser.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return nil, true, bodyReadError(err)
@@ -109,78 +109,78 @@ func (a *server) parseForm(c *gin.Context) (formValue func(string) string, handl
 	return c.Request.PostForm.Get, false, nil
 }
 
-func (a *server) clientInfo(c *gin.Context) local.Browser {
+func (ser *server) clientInfo(c *gin.Context) local.Browser {
 	return local.Browser{
 		Cookies:  c.Request.Cookies(),
 		Agent:    oidc.BrowserFamily(c.Request.UserAgent()),
 		Address:  c.ClientIP(),
-		Language: a.language(c),
+		Language: ser.language(c),
 	}
 }
 
 // signInWithPasskey returns the handler for POST /login/local/passkey or POST /login/emergency/passkey.
-func (a *server) signInWithPasskey(e *localSignInPage) handler {
+func (ser *server) signInWithPasskey(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		formValue, handled, err := a.parseForm(c)
+		formValue, handled, err := ser.parseForm(c)
 		if handled {
 			return err
 		}
-		step, err := a.Local.CheckPasskey(c.Request.Context(), a.clientInfo(c), []byte(formValue("response")))
+		step, err := ser.Local.CheckPasskey(c.Request.Context(), ser.clientInfo(c), []byte(formValue("response")))
 		if err != nil {
-			return a.renderLocalRefusal(c, err, e.path, formValue("return_to"))
+			return ser.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 		}
-		a.deleteCookie(c, step.ClearCookie)
+		ser.deleteCookie(c, step.ClearCookie)
 		if step.SignedIn != nil {
-			return a.finishLocalSignIn(c, *step.SignedIn, formValue("return_to"))
+			return ser.finishLocalSignIn(c, *step.SignedIn, formValue("return_to"))
 		}
-		return a.redirectToCodePage(c, e, step.Code, formValue("return_to"))
+		return ser.redirectToCodePage(c, p, step.Code, formValue("return_to"))
 	}
 }
 
 // signInWithRecoveryCode handles POST /login/emergency/recovery.
-func (a *server) signInWithRecoveryCode(c *gin.Context) error {
-	return a.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
-		return a.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
-			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: a.clientInfo(c),
+func (ser *server) signInWithRecoveryCode(c *gin.Context) error {
+	return ser.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
+		return ser.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
+			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: ser.clientInfo(c),
 		})
 	})
 }
 
 // signInWithEmail handles POST /login/local/mail.
-func (a *server) signInWithEmail(c *gin.Context) error {
+func (ser *server) signInWithEmail(c *gin.Context) error {
 	network, site := limit.Networks(c.ClientIP())
-	return a.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
-		return a.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
-			Email: normalizeEmail(formValue("email")), Organization: a.resolveSlug(c, formValue("organization"), true),
-			Network: cmp.Or(site, network), Browser: a.clientInfo(c),
+	return ser.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
+		return ser.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
+			Email: normalizeEmail(formValue("email")), Organization: ser.resolveSlug(c, formValue("organization"), true),
+			Network: cmp.Or(site, network), Browser: ser.clientInfo(c),
 		})
 	})
 }
 
 // handleFirstStep passes a sign-in form to submit, and redirects to the page for entering the emailed code. The
 // response is the same whether or not the form matches a user. A malformed form is shown again with notice.
-func (a *server) handleFirstStep(
-	c *gin.Context, e *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
+func (ser *server) handleFirstStep(
+	c *gin.Context, p *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
 ) error {
-	formValue, handled, err := a.parseForm(c)
+	formValue, handled, err := ser.parseForm(c)
 	if handled {
 		return err
 	}
 	cookie, err := submit(formValue)
 	switch {
 	case localRefusalClass(err) == local.ClassForm:
-		return a.renderLocalSignIn(c, e, http.StatusBadRequest, formValue, notice)
+		return ser.renderLocalSignIn(c, p, http.StatusBadRequest, formValue, notice)
 	case err != nil:
-		return a.renderLocalRefusal(c, err, e.path, formValue("return_to"))
+		return ser.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 	}
-	return a.redirectToCodePage(c, e, cookie, formValue("return_to"))
+	return ser.redirectToCodePage(c, p, cookie, formValue("return_to"))
 }
 
 // redirectToCodePage redirects to the page for entering the emailed code.
-func (a *server) redirectToCodePage(c *gin.Context, e *localSignInPage, cookie local.Cookie, returnTo string) error {
-	a.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
-	a.saveBrand(c)
-	return redirect(c, withReturnTo(e.codePath(), returnTo))
+func (ser *server) redirectToCodePage(c *gin.Context, p *localSignInPage, cookie local.Cookie, returnTo string) error {
+	ser.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
+	ser.saveBrand(c)
+	return redirect(c, withReturnTo(p.codePath(), returnTo))
 }
 
 // withReturnTo adds returnTo to the path of one of our pages, as the return_to parameter.
@@ -189,57 +189,57 @@ func withReturnTo(page, returnTo string) string {
 }
 
 // codePageHandler returns the handler for GET /login/local/code or GET /login/emergency/code.
-func (a *server) codePageHandler(e *localSignInPage) handler {
-	return func(c *gin.Context) error { return a.renderCodePage(c, e, http.StatusOK, c.Query("return_to"), "") }
+func (ser *server) codePageHandler(p *localSignInPage) handler {
+	return func(c *gin.Context) error { return ser.renderCodePage(c, p, http.StatusOK, c.Query("return_to"), "") }
 }
 
-func (a *server) renderCodePage(c *gin.Context, e *localSignInPage, status int, returnTo, notice string) error {
-	a.restoreBrand(c)
+func (ser *server) renderCodePage(c *gin.Context, p *localSignInPage, status int, returnTo, notice string) error {
+	ser.restoreBrand(c)
 	page := ui.MailedCode{
-		Frame:    a.frame(e.title),
-		Action:   e.codePath(),
+		Frame:    ser.frame(p.title),
+		Action:   p.codePath(),
 		ReturnTo: oidc.SanitizeReturnTo(returnTo),
-		Back:     a.brandedLink(c, withReturnTo(e.path, returnTo)),
+		Back:     ser.brandedLink(c, withReturnTo(p.path, returnTo)),
 		Notice:   notice,
 	}
-	page.Self = withReturnTo(e.codePath(), returnTo)
-	return a.render(c, status, page)
+	page.Self = withReturnTo(p.codePath(), returnTo)
+	return ser.render(c, status, page)
 }
 
 // signInWithCode returns the handler for POST /login/local/code or POST /login/emergency/code.
-func (a *server) signInWithCode(e *localSignInPage) handler {
+func (ser *server) signInWithCode(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		formValue, handled, err := a.parseForm(c)
+		formValue, handled, err := ser.parseForm(c)
 		if handled {
 			return err
 		}
-		a.restoreBrand(c)
-		done, err := a.Local.CheckCode(c.Request.Context(), a.clientInfo(c), formValue("code"))
+		ser.restoreBrand(c)
+		done, err := ser.Local.CheckCode(c.Request.Context(), ser.clientInfo(c), formValue("code"))
 		switch class := localRefusalClass(err); {
 		case class == local.ClassForm, class == local.ClassWrongCode:
-			return a.renderCodePage(c, e, http.StatusBadRequest, formValue("return_to"), noticeCode)
+			return ser.renderCodePage(c, p, http.StatusBadRequest, formValue("return_to"), noticeCode)
 		case err != nil:
-			return a.renderLocalRefusal(c, err, e.path, formValue("return_to"))
+			return ser.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 		}
-		return a.finishLocalSignIn(c, done, formValue("return_to"))
+		return ser.finishLocalSignIn(c, done, formValue("return_to"))
 	}
 }
 
 // finishLocalSignIn replaces the browser's previous session with the new one, and redirects to returnTo. A break-glass
 // session is for repairing sign-in and grants no access to applications, so it is redirected to our home page instead.
-func (a *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
-	if oldToken := a.sessionToken(c.Request); oldToken != "" {
+func (ser *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
+	if oldToken := ser.sessionToken(c.Request); oldToken != "" {
 		// if this fails, the old session eventually expires, and its cookie is replaced anyway
-		_ = a.SignIn.Close(c.Request.Context(), oldToken)
+		_ = ser.SignIn.Close(c.Request.Context(), oldToken)
 	}
-	a.deleteCookiesIfSet(c, done.ClearCookie, a.SignIn.HintCookie(), a.linkCookieName())
+	ser.deleteCookiesIfSet(c, done.ClearCookie, ser.SignIn.HintCookie(), ser.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))
-	a.setCookie(c, a.SignIn.SessionCookie(), done.Token.Reveal(), done.MaxAge)
-	a.setCookie(c, a.cookieName(regionCookie), a.Region.ID, regionMaxAge)
+	ser.setCookie(c, ser.SignIn.SessionCookie(), done.Token.Reveal(), done.MaxAge)
+	ser.setCookie(c, ser.cookieName(regionCookie), ser.Region.ID, regionMaxAge)
 	if done.BreakGlass {
 		return redirect(c, "/")
 	}
-	return a.redirectAfterSignIn(c, returnTo)
+	return ser.redirectAfterSignIn(c, returnTo)
 }
 
 // localRefusalClass returns the class of a local sign-in refusal. For nil and for any other error, it returns the zero

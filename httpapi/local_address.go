@@ -23,48 +23,48 @@ var noticesAddress = map[local.Reason]string{
 }
 
 // requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.
-func (a *server) requestEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	cookie, err := a.Local.RequestAddressChange(c.Request.Context(), p, normalizeEmail(formValue("email")))
+func (ser *server) requestEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
+	cookie, err := ser.Local.RequestAddressChange(c.Request.Context(), p, normalizeEmail(formValue("email")))
 	if err != nil {
-		return a.handleEmailChangeError(c, p, err)
+		return ser.handleEmailChangeError(c, p, err)
 	}
-	a.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
+	ser.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
 	return redirect(c, pathAddress)
 }
 
 // handleEmailChangeError renders the passkeys page with the notice for err. If there is no such notice, it returns err.
-func (a *server) handleEmailChangeError(c *gin.Context, p local.Caller, err error) error {
+func (ser *server) handleEmailChangeError(c *gin.Context, p local.Caller, err error) error {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok && noticesAddress[refusal.Reason] != "" {
-		return a.renderPasskeysPage(c, p, http.StatusBadRequest, noticesAddress[refusal.Reason])
+		return ser.renderPasskeysPage(c, p, http.StatusBadRequest, noticesAddress[refusal.Reason])
 	}
 	return err
 }
 
 // getEmailChangeForm handles GET /account/address, which shows the form for the confirmation code.
-func (a *server) getEmailChangeForm(c *gin.Context) error {
-	return a.renderEmailChangeForm(c, http.StatusOK, "")
+func (ser *server) getEmailChangeForm(c *gin.Context) error {
+	return ser.renderEmailChangeForm(c, http.StatusOK, "")
 }
 
-func (a *server) renderEmailChangeForm(c *gin.Context, status int, notice string) error {
-	return a.render(c, status, ui.MailedCode{
-		Frame: a.frame("Change address"), Action: pathAddress, Back: pathKeys, Notice: notice, Address: true,
+func (ser *server) renderEmailChangeForm(c *gin.Context, status int, notice string) error {
+	return ser.render(c, status, ui.MailedCode{
+		Frame: ser.frame("Change address"), Action: pathAddress, Back: pathKeys, Notice: notice, Address: true,
 	})
 }
 
 // confirmEmailChange handles POST /account/address. A successful change ends all of the user's sessions, including the
 // current one.
-func (a *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	changed, err := a.Local.ConfirmAddressChange(c.Request.Context(), p, a.clientInfo(c), formValue("code"))
+func (ser *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue func(string) string) error {
+	changed, err := ser.Local.ConfirmAddressChange(c.Request.Context(), p, ser.clientInfo(c), formValue("code"))
 	switch class := localRefusalClass(err); {
 	case class == local.ClassForm, class == local.ClassWrongCode:
-		return a.renderEmailChangeForm(c, http.StatusBadRequest, noticeCode)
+		return ser.renderEmailChangeForm(c, http.StatusBadRequest, noticeCode)
 	case err != nil:
-		return a.handleEmailChangeError(c, p, err)
+		return ser.handleEmailChangeError(c, p, err)
 	}
-	a.deleteCookie(c, changed.ClearCookie)
-	a.deleteCookie(c, a.SignIn.SessionCookie())
-	return a.render(c, http.StatusOK, ui.Message{
-		Frame:   a.frame("Change address"),
+	ser.deleteCookie(c, changed.ClearCookie)
+	ser.deleteCookie(c, ser.SignIn.SessionCookie())
+	return ser.render(c, http.StatusOK, ui.Message{
+		Frame:   ser.frame("Change address"),
 		Tone:    ui.ToneCalm,
 		Heading: "The address was changed",
 		Text:    "The root account now has the address %s. All of its sessions have ended.",
@@ -77,13 +77,13 @@ func (a *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue fu
 
 // confirmUndoEmailChange handles GET /account/address/:token, the link that is emailed to the previous address. It only
 // asks for confirmation, because email scanners also follow links.
-func (a *server) confirmUndoEmailChange(c *gin.Context) error {
-	found, err := a.Local.PreviewAddressUndo(c.Request.Context(), c.Param("token"))
+func (ser *server) confirmUndoEmailChange(c *gin.Context) error {
+	found, err := ser.Local.PreviewAddressUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {
-		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
+		return ser.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
-	return a.render(c, http.StatusOK, ui.RevertEmailChange{
-		Frame:        a.frame("Didn’t make this change?"),
+	return ser.render(c, http.StatusOK, ui.RevertEmailChange{
+		Frame:        ser.frame("Didn’t make this change?"),
 		Organization: found.Organization,
 		Before:       found.Previous,
 		Present:      found.Current,
@@ -92,16 +92,16 @@ func (a *server) confirmUndoEmailChange(c *gin.Context) error {
 }
 
 // undoEmailChange handles POST /account/address/:token.
-func (a *server) undoEmailChange(c *gin.Context) error {
-	if _, handled, err := a.parseForm(c); handled {
+func (ser *server) undoEmailChange(c *gin.Context) error {
+	if _, handled, err := ser.parseForm(c); handled {
 		return err
 	}
-	found, err := a.Local.UndoAddressChange(c.Request.Context(), c.Param("token"))
+	found, err := ser.Local.UndoAddressChange(c.Request.Context(), c.Param("token"))
 	if err != nil {
-		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
+		return ser.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
-	return a.render(c, http.StatusOK, ui.Message{
-		Frame:   a.frame("Change undone"),
+	return ser.render(c, http.StatusOK, ui.Message{
+		Frame:   ser.frame("Change undone"),
 		Tone:    ui.ToneCalm,
 		Heading: "The change was undone",
 		Text:    "The root account of %s has the address %s again. No one can sign in to it for now.",

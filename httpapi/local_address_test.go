@@ -15,41 +15,41 @@ var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`
 // A founder moves the root account to a shared email address, so that the identity provider can provision the founder
 // under the old address. The link that is sent to the old address undoes the change.
 func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	p.enroll(rootEmail, key)
-	b := p.browser()
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
-	p.wantPage(p.getPage(b, "/account/keys"), http.StatusOK, "New email address")
-	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest,
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	env.enroll(rootEmail, key)
+	b := env.browser()
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	env.wantPage(env.getPage(b, "/account/keys"), http.StatusOK, "New email address")
+	env.wantPage(env.post(b, "/account/keys/address", url.Values{"email": {breakGlassEmail}}), http.StatusBadRequest,
 		"needs its own address")
-	p.wantPage(p.post(b, "/account/keys/address", url.Values{"email": {"nobody"}}), http.StatusBadRequest,
+	env.wantPage(env.post(b, "/account/keys/address", url.Values{"email": {"nobody"}}), http.StatusBadRequest,
 		"address is not supported")
-	p.wantRedirect(p.post(b, "/account/keys/address", url.Values{"email": {"mailto:IT@acme.example"}}), "/account/address")
-	p.wantPage(p.getPage(b, "/account/address"), http.StatusOK, "Change address")
-	code := p.extractFromEmail("it@acme.example", emailCodePattern)
-	p.wantPage(p.post(b, "/account/address", url.Values{"code": {"1"}}), http.StatusBadRequest, "code is incorrect")
-	p.wantPage(p.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK, "now has the address it@acme.example")
-	p.wantSignedOut(b)
-	p.wantRedirect(p.post(b, "/account/address", url.Values{"code": {code}}), "/login/local?return_to=%2Faccount%2Fkeys")
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
-	p.addUser(directory.SourceSCIM, "founder", rootEmail)
+	env.wantRedirect(env.post(b, "/account/keys/address", url.Values{"email": {"mailto:IT@acme.example"}}), "/account/address")
+	env.wantPage(env.getPage(b, "/account/address"), http.StatusOK, "Change address")
+	code := env.extractFromEmail("it@acme.example", emailCodePattern)
+	env.wantPage(env.post(b, "/account/address", url.Values{"code": {"1"}}), http.StatusBadRequest, "code is incorrect")
+	env.wantPage(env.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK, "now has the address it@acme.example")
+	env.wantSignedOut(b)
+	env.wantRedirect(env.post(b, "/account/address", url.Values{"code": {code}}), "/login/local?return_to=%2Faccount%2Fkeys")
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	env.addUser(directory.SourceSCIM, "founder", rootEmail)
 
-	o, _ := p.ledger.FSM.View().Organization(p.id)
-	if err := p.nodes[0].services().Local.SendAddressChangeNotice(t.Context(), p.id, o.Record().RootMoves[0].Seq); err != nil {
+	o, _ := env.ledger.FSM.View().Organization(env.id)
+	if err := env.nodes[0].services().Local.SendAddressChangeNotice(t.Context(), env.id, o.Record().RootMoves[0].Seq); err != nil {
 		t.Fatal(err)
 	}
-	link := p.extractFromEmail(rootEmail, undoLinkPattern)
-	stranger := p.browser()
-	p.wantPage(p.getPage(stranger, link), http.StatusOK, "Didn’t make this change?")
-	if p.sessionOf(b) == nil {
+	link := env.extractFromEmail(rootEmail, undoLinkPattern)
+	stranger := env.browser()
+	env.wantPage(env.getPage(stranger, link), http.StatusOK, "Didn’t make this change?")
+	if env.sessionOf(b) == nil {
 		t.Error("a GET of the undo link ended the session")
 	}
-	p.wantPage(p.post(stranger, link, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden, "not accepted")
-	p.wantPage(p.post(stranger, link, nil), http.StatusOK, "was undone")
-	p.wantSignedOut(b)
+	env.wantPage(env.post(stranger, link, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden, "not accepted")
+	env.wantPage(env.post(stranger, link, nil), http.StatusOK, "was undone")
+	env.wantSignedOut(b)
 	for _, invalid := range []string{link, "/account/address/x", "/account/address/" + strings.Repeat("x", 5000)} {
-		p.wantPage(p.getPage(stranger, invalid), http.StatusNotFound, "contact the operator")
-		p.wantPage(p.post(stranger, invalid, nil), http.StatusNotFound, "contact the operator")
+		env.wantPage(env.getPage(stranger, invalid), http.StatusNotFound, "contact the operator")
+		env.wantPage(env.post(stranger, invalid, nil), http.StatusNotFound, "contact the operator")
 	}
 }

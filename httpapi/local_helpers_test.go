@@ -24,27 +24,27 @@ type fakeMailbox struct {
 	emails []mail.Message
 }
 
-func (l *fakeMailbox) deliver(_ context.Context, email mail.Message) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.emails = append(l.emails, email)
+func (m *fakeMailbox) deliver(_ context.Context, email mail.Message) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.emails = append(m.emails, email)
 	return nil
 }
 
 // takeEmails returns the emails that were sent since the last call.
-func (w *testEnv) takeEmails() []mail.Message {
-	w.waitForEmails()
-	w.fakeMailbox.mu.Lock()
-	defer w.fakeMailbox.mu.Unlock()
-	emails := w.emails
-	w.emails = nil
+func (e *testEnv) takeEmails() []mail.Message {
+	e.waitForEmails()
+	e.fakeMailbox.mu.Lock()
+	defer e.fakeMailbox.mu.Unlock()
+	emails := e.emails
+	e.emails = nil
 	return emails
 }
 
 // waitForEmails waits until the nodes have sent all queued emails.
-func (w *testEnv) waitForEmails() {
-	for _, n := range w.nodes {
-		n.services().Local.Wait(w.t.Context())
+func (e *testEnv) waitForEmails() {
+	for _, n := range e.nodes {
+		n.services().Local.Wait(e.t.Context())
 	}
 }
 
@@ -63,39 +63,39 @@ type localEnv struct {
 
 func newLocalEnv(t *testing.T) *localEnv {
 	t.Helper()
-	w := newTestEnv(t, true)
-	server, err := url.Parse(w.server.URL)
+	e := newTestEnv(t, true)
+	server, err := url.Parse(e.server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.setPublicURLs(w.server.URL, "http://localhost:"+server.Port())
-	w.replaceNodes(2)
-	p := &localEnv{w, &tenant{env: w, id: "acme", slug: "acme"}}
-	p.createOrg("Acme <Works>", "acme.example")
-	p.setBreakGlass(breakGlassEmail)
-	p.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
-	return p
+	e.setPublicURLs(e.server.URL, "http://localhost:"+server.Port())
+	e.replaceNodes(2)
+	env := &localEnv{e, &tenant{env: e, id: "acme", slug: "acme"}}
+	env.createOrg("Acme <Works>", "acme.example")
+	env.setBreakGlass(breakGlassEmail)
+	env.addUser(directory.SourceInvited, invitedEmail, invitedEmail)
+	return env
 }
 
 // signInURL returns the URL of path on the origin of the sign-in page.
-func (p *localEnv) signInURL(path string) string { return p.origin() + path }
+func (env *localEnv) signInURL(path string) string { return env.origin() + path }
 
-func (p *localEnv) getPage(b *oidctest.Browser, path string) reply {
-	p.testEnv.t.Helper()
-	p.activeNode.Add(1) // alternate between the two nodes
-	p.activeNode.Store(p.activeNode.Load() % 2)
-	return p.get(b, p.signInURL(path))
+func (env *localEnv) getPage(b *oidctest.Browser, path string) reply {
+	env.testEnv.t.Helper()
+	env.activeNode.Add(1) // alternate between the two nodes
+	env.activeNode.Store(env.activeNode.Load() % 2)
+	return env.get(b, env.signInURL(path))
 }
 
-func (p *localEnv) post(b *oidctest.Browser, path string, form url.Values, header ...string) reply {
-	p.testEnv.t.Helper()
-	p.activeNode.Add(1)
-	p.activeNode.Store(p.activeNode.Load() % 2)
-	return p.do(b, http.MethodPost, p.signInURL(path), form, header...)
+func (env *localEnv) post(b *oidctest.Browser, path string, form url.Values, header ...string) reply {
+	env.testEnv.t.Helper()
+	env.activeNode.Add(1)
+	env.activeNode.Store(env.activeNode.Load() % 2)
+	return env.do(b, http.MethodPost, env.signInURL(path), form, header...)
 }
 
-func (p *localEnv) newAuthenticator() *localtest.Authenticator {
-	return &localtest.Authenticator{Origin: p.origin(), Domain: "localhost"}
+func (env *localEnv) newAuthenticator() *localtest.Authenticator {
+	return &localtest.Authenticator{Origin: env.origin(), Domain: "localhost"}
 }
 
 var (
@@ -106,52 +106,52 @@ var (
 )
 
 // passkeyOptions returns the WebAuthn options that are embedded in the page.
-func (p *localEnv) passkeyOptions(page reply) []byte {
-	p.testEnv.t.Helper()
+func (env *localEnv) passkeyOptions(page reply) []byte {
+	env.testEnv.t.Helper()
 	match := passkeyOptionsPattern.FindStringSubmatch(page.body)
 	if page.status != http.StatusOK || match == nil {
-		p.testEnv.t.Fatalf("the page has no passkey options: %d\n%s", page.status, page.body)
+		env.testEnv.t.Fatalf("the page has no passkey options: %d\n%s", page.status, page.body)
 	}
 	return []byte(html.UnescapeString(match[1]))
 }
 
 // extractFromEmail checks that exactly one email was sent and that it went to the given address. It returns the first
 // submatch of pattern in that email.
-func (p *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
-	p.testEnv.t.Helper()
-	emails := p.takeEmails()
+func (env *localEnv) extractFromEmail(to string, pattern *regexp.Regexp) string {
+	env.testEnv.t.Helper()
+	emails := env.takeEmails()
 	if len(emails) != 1 || emails[0].To != to {
-		p.testEnv.t.Fatalf("got emails %v, want one to %s", emails, to)
+		env.testEnv.t.Fatalf("got emails %v, want one to %s", emails, to)
 	}
 	match := pattern.FindStringSubmatch(emails[0].String())
 	if match == nil {
-		p.testEnv.t.Fatalf("the pattern does not match the email:\n%s", emails[0].String())
+		env.testEnv.t.Fatalf("the pattern does not match the email:\n%s", emails[0].String())
 	}
 	return match[1]
 }
 
 // sendEnrollmentLink emails an enrollment link and returns its path.
-func (p *localEnv) sendEnrollmentLink(to string) string {
-	p.testEnv.t.Helper()
-	if _, err := p.nodes[0].services().Local.MailSetup(p.testEnv.t.Context(), api.Call{Organization: string(p.id)},
+func (env *localEnv) sendEnrollmentLink(to string) string {
+	env.testEnv.t.Helper()
+	if _, err := env.nodes[0].services().Local.MailSetup(env.testEnv.t.Context(), api.Call{Organization: string(env.id)},
 		api.SetupMail{Email: to}); err != nil {
-		p.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
-	return p.extractFromEmail(to, enrollmentLinkPattern)
+	return env.extractFromEmail(to, enrollmentLinkPattern)
 }
 
 // enroll follows an enrollment link, adds a passkey and returns the recovery codes.
-func (p *localEnv) enroll(to string, key *localtest.Authenticator) []string {
-	p.testEnv.t.Helper()
-	b, link := p.browser(), p.sendEnrollmentLink(to)
-	response, err := key.Create(p.passkeyOptions(p.getPage(b, link)))
+func (env *localEnv) enroll(to string, key *localtest.Authenticator) []string {
+	env.testEnv.t.Helper()
+	b, link := env.browser(), env.sendEnrollmentLink(to)
+	response, err := key.Create(env.passkeyOptions(env.getPage(b, link)))
 	if err != nil {
-		p.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
-	page := p.post(b, link+"/passkey", url.Values{"response": {string(response)}, "name": {"Blue <key>"}})
+	page := env.post(b, link+"/passkey", url.Values{"response": {string(response)}, "name": {"Blue <key>"}})
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Your passkey is ready") ||
 		!strings.Contains(page.body, "Blue &lt;key&gt;") {
-		p.testEnv.t.Fatalf("the passkey was not added: %d\n%s", page.status, page.body)
+		env.testEnv.t.Fatalf("the passkey was not added: %d\n%s", page.status, page.body)
 	}
 	var codes []string
 	for _, match := range recoveryCodePattern.FindAllStringSubmatch(page.body, -1) {
@@ -161,54 +161,54 @@ func (p *localEnv) enroll(to string, key *localtest.Authenticator) []string {
 }
 
 // signInWithPasskey opens the sign-in page at path, signs its challenge with the passkey and submits the response.
-func (p *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *localtest.Authenticator) reply {
-	p.testEnv.t.Helper()
-	response, err := key.Get(p.passkeyOptions(p.getPage(b, path)))
+func (env *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *localtest.Authenticator) reply {
+	env.testEnv.t.Helper()
+	response, err := key.Get(env.passkeyOptions(env.getPage(b, path)))
 	if err != nil {
-		p.testEnv.t.Fatal(err)
+		env.testEnv.t.Fatal(err)
 	}
-	address := mustURL(p.testEnv.t, path)
-	return p.post(b, address.Path+"/passkey", url.Values{
+	address := mustURL(env.testEnv.t, path)
+	return env.post(b, address.Path+"/passkey", url.Values{
 		"response": {string(response)}, "return_to": {address.Query().Get("return_to")},
 	})
 }
 
 // wantRedirect checks that the response is a 303 redirect to the given location.
-func (p *localEnv) wantRedirect(a reply, to string) {
-	p.testEnv.t.Helper()
+func (env *localEnv) wantRedirect(a reply, to string) {
+	env.testEnv.t.Helper()
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != to {
-		p.testEnv.t.Fatalf("status %d to %q, want %q\n%s", a.status, a.header.Get("Location"), to, a.body)
+		env.testEnv.t.Fatalf("status %d to %q, want %q\n%s", a.status, a.header.Get("Location"), to, a.body)
 	}
 }
 
 // wantPage checks that the response has the given status and contains text.
-func (p *localEnv) wantPage(a reply, status int, text string) {
-	p.testEnv.t.Helper()
+func (env *localEnv) wantPage(a reply, status int, text string) {
+	env.testEnv.t.Helper()
 	if a.status != status || !strings.Contains(a.body, text) {
-		p.testEnv.t.Errorf("status %d, want %d with %q:\n%s", a.status, status, text, a.body)
+		env.testEnv.t.Errorf("status %d, want %d with %q:\n%s", a.status, status, text, a.body)
 	}
 }
 
 // sessionOf returns the ledger's record of the browser's session.
-func (p *localEnv) sessionOf(b *oidctest.Browser) *directory.Session {
-	p.testEnv.t.Helper()
-	u, _ := url.Parse(p.origin())
+func (env *localEnv) sessionOf(b *oidctest.Browser) *directory.Session {
+	env.testEnv.t.Helper()
+	u, _ := url.Parse(env.origin())
 	for _, cookie := range b.Cookies(u) {
 		if cookie.Name == "domicile_session" {
-			session, _ := p.ledger.FSM.View().Session(tokenHash(cookie.Value))
+			session, _ := env.ledger.FSM.View().Session(tokenHash(cookie.Value))
 			return session
 		}
 	}
 	return nil
 }
 
-func (p *localEnv) wantSignedOut(b *oidctest.Browser) {
-	p.testEnv.t.Helper()
-	if session := p.sessionOf(b); session != nil {
-		p.testEnv.t.Errorf("a session is open: %s", session.ID)
+func (env *localEnv) wantSignedOut(b *oidctest.Browser) {
+	env.testEnv.t.Helper()
+	if session := env.sessionOf(b); session != nil {
+		env.testEnv.t.Errorf("a session is open: %s", session.ID)
 	}
-	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
-		p.testEnv.t.Errorf("session endpoint: status %d, want 401", page.status)
+	if page := env.getPage(b, "/api/v1/session"); page.status != http.StatusUnauthorized {
+		env.testEnv.t.Errorf("session endpoint: status %d, want 401", page.status)
 	}
 }
 

@@ -23,39 +23,39 @@ const (
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
 // requireUser returns the signed-in user. If there is none, it writes a response and sets handled to true.
-func (a *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err error) {
-	principal, err := a.currentUser(c)
+func (ser *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err error) {
+	principal, err := ser.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
 		return local.Caller{
-			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: a.language(c),
+			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: ser.language(c),
 		}, false, nil
 	case directory.KindUnauthenticated:
 		return local.Caller{}, true, redirect(c, reauthenticateURL)
 	default:
-		return local.Caller{}, true, a.renderUnavailable(c, false)
+		return local.Caller{}, true, ser.renderUnavailable(c, false)
 	}
 }
 
 // getPasskeysPage handles GET /account/keys, which lists the user's local sign-in methods.
-func (a *server) getPasskeysPage(c *gin.Context) error {
-	p, handled, err := a.requireUser(c)
+func (ser *server) getPasskeysPage(c *gin.Context) error {
+	p, handled, err := ser.requireUser(c)
 	if handled {
 		return err
 	}
-	return a.renderPasskeysPage(c, p, http.StatusOK, "")
+	return ser.renderPasskeysPage(c, p, http.StatusOK, "")
 }
 
-func (a *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, notice string) error {
-	keys, err := a.Local.ListCredentials(c.Request.Context(), p)
+func (ser *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, notice string) error {
+	keys, err := ser.Local.ListCredentials(c.Request.Context(), p)
 	if err != nil {
-		return a.renderLocalRefusal(c, err, pathKeys, "")
+		return ser.renderLocalRefusal(c, err, pathKeys, "")
 	}
 	page := ui.Keys{
-		Frame:   a.frame("Passkeys"),
+		Frame:   ser.frame("Passkeys"),
 		Email:   keys.Email,
 		Action:  pathKeys,
-		Options: a.startPasskeyPrompt(c, keys.Prompt),
+		Options: ser.startPasskeyPrompt(c, keys.Prompt),
 		Root:    keys.Root,
 		Codes:   keys.CanHaveCodes,
 		Left:    keys.RemainingCodes,
@@ -75,19 +75,19 @@ func (a *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, 
 		}
 		page.Passkeys = append(page.Passkeys, row)
 	}
-	return a.render(c, status, page)
+	return ser.render(c, status, page)
 }
 
 // credentialFormHandler returns a handler that parses a form, requires a signed-in user, and calls change.
-func (a *server) credentialFormHandler(
+func (ser *server) credentialFormHandler(
 	change func(c *gin.Context, p local.Caller, formValue func(string) string) error,
 ) handler {
 	return func(c *gin.Context) error {
-		formValue, handled, err := a.parseForm(c)
+		formValue, handled, err := ser.parseForm(c)
 		if handled {
 			return err
 		}
-		p, handled, err := a.requireUser(c)
+		p, handled, err := ser.requireUser(c)
 		if handled {
 			return err
 		}
@@ -96,45 +96,45 @@ func (a *server) credentialFormHandler(
 			return redirect(c, pathKeys) // that page asks the user to sign in again
 		}
 		if _, ok := err.(*local.Refusal); ok {
-			return a.renderLocalRefusal(c, err, pathKeys, "")
+			return ser.renderLocalRefusal(c, err, pathKeys, "")
 		}
 		return err
 	}
 }
 
 // addPasskey handles POST /account/keys/passkey.
-func (a *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	added, err := a.Local.AddPasskey(c.Request.Context(), p, a.clientInfo(c), passkeyFromForm(formValue))
+func (ser *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
+	added, err := ser.Local.AddPasskey(c.Request.Context(), p, ser.clientInfo(c), passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
-		return a.renderPasskeysPage(c, p, http.StatusBadRequest, passkeyErrorNotice(err))
+		return ser.renderPasskeysPage(c, p, http.StatusBadRequest, passkeyErrorNotice(err))
 	case err != nil:
 		return err
 	}
-	a.deleteCookie(c, added.ClearCookie)
+	ser.deleteCookie(c, added.ClearCookie)
 	return redirect(c, pathKeys)
 }
 
 // removePasskey handles POST /account/keys/remove.
-func (a *server) removePasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
+func (ser *server) removePasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	id, err := base64.RawURLEncoding.DecodeString(formValue("id"))
 	if err != nil {
 		return directory.Errorf(directory.KindInvalid, "id", "invalid passkey ID")
 	}
-	if err := a.Local.RemovePasskey(c.Request.Context(), p, string(id)); err != nil {
+	if err := ser.Local.RemovePasskey(c.Request.Context(), p, string(id)); err != nil {
 		return err
 	}
 	return redirect(c, pathKeys)
 }
 
 // renewRecoveryCodes handles POST /account/keys/codes.
-func (a *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
-	renewed, err := a.Local.RegenerateRecoveryCodes(c.Request.Context(), p)
+func (ser *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
+	renewed, err := ser.Local.RegenerateRecoveryCodes(c.Request.Context(), p)
 	if err != nil {
 		return err
 	}
-	return a.render(c, http.StatusOK, ui.RecoveryCodes{
-		Frame:  a.frame("Recovery codes"),
+	return ser.render(c, http.StatusOK, ui.RecoveryCodes{
+		Frame:  ser.frame("Recovery codes"),
 		Email:  renewed.Email,
 		Codes:  collections.Map(renewed.Recovery, seal.Secret.Reveal),
 		Where:  renewed.RecoveryURL,

@@ -29,13 +29,13 @@ const (
 // renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a fixed text for
 // the class of the refusal, and a reference. It links to back, where the user can start over and then continue to
 // returnTo.
-func (a *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
+func (ser *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
-	if refusal.Reason == local.ReasonReplayed && a.isSignedIn(c) { // a double click or the Back button
+	if refusal.Reason == local.ReasonReplayed && ser.isSignedIn(c) { // a double click or the Back button
 		return redirect(c, oidc.SanitizeReturnTo(returnTo))
 	}
 	response := refusals.LocalPage(refusal)
@@ -43,12 +43,12 @@ func (a *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo st
 		response = refusals.NoCookiesPage()
 	}
 	page := response.Message
-	page.Frame, page.Reference = a.frame(page.Heading), refusal.Reference
+	page.Frame, page.Reference = ser.frame(page.Heading), refusal.Reference
 	if page.Action != "" && page.Link == "" {
-		page.Link = a.brandedLink(c, withReturnTo(back, returnTo))
+		page.Link = ser.brandedLink(c, withReturnTo(back, returnTo))
 	}
 	if response.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", pageRetrySeconds)
 	}
-	return a.render(c, response.Status, page)
+	return ser.render(c, response.Status, page)
 }

@@ -14,22 +14,22 @@ import (
 )
 
 // getEnrollmentPage handles GET /login/setup/:token, the page that an enrollment link opens.
-func (a *server) getEnrollmentPage(c *gin.Context) error {
-	return a.renderEnrollmentPage(c, http.StatusOK, "")
+func (ser *server) getEnrollmentPage(c *gin.Context) error {
+	return ser.renderEnrollmentPage(c, http.StatusOK, "")
 }
 
-func (a *server) renderEnrollmentPage(c *gin.Context, status int, notice string) error {
+func (ser *server) renderEnrollmentPage(c *gin.Context, status int, notice string) error {
 	token := c.Param("token")
-	setup, err := a.Local.BeginEnrollment(c.Request.Context(), token)
+	setup, err := ser.Local.BeginEnrollment(c.Request.Context(), token)
 	if err != nil {
-		return a.renderLocalRefusal(c, err, c.Request.URL.Path, "")
+		return ser.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
-	return a.render(c, status, ui.SetUp{
-		Frame:        a.frame("Set up your sign-in"),
+	return ser.render(c, status, ui.SetUp{
+		Frame:        ser.frame("Set up your sign-in"),
 		Action:       local.EnrollmentPath + token,
 		Organization: setup.Organization,
 		Email:        setup.Email,
-		Options:      a.startPasskeyPrompt(c, setup.Prompt),
+		Options:      ser.startPasskeyPrompt(c, setup.Prompt),
 		Passkeys:     setup.Passkeys,
 		Codes:        setup.CanHaveCodes,
 		Mail:         setup.AllowsEmailCode,
@@ -38,44 +38,44 @@ func (a *server) renderEnrollmentPage(c *gin.Context, status int, notice string)
 }
 
 // enrollPasskey handles POST /login/setup/:token/passkey.
-func (a *server) enrollPasskey(c *gin.Context) error {
-	formValue, handled, err := a.parseForm(c)
+func (ser *server) enrollPasskey(c *gin.Context) error {
+	formValue, handled, err := ser.parseForm(c)
 	if handled {
 		return err
 	}
-	enrolled, err := a.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), a.clientInfo(c), passkeyFromForm(formValue))
+	enrolled, err := ser.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), ser.clientInfo(c), passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
-		return a.renderEnrollmentPage(c, http.StatusBadRequest, passkeyErrorNotice(err))
+		return ser.renderEnrollmentPage(c, http.StatusBadRequest, passkeyErrorNotice(err))
 	case err != nil:
-		return a.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
+		return ser.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return a.renderEnrollmentResult(c, enrolled, pathLocal)
+	return ser.renderEnrollmentResult(c, enrolled, pathLocal)
 }
 
 // enrollRecoveryCodes handles POST /login/setup/:token/codes.
-func (a *server) enrollRecoveryCodes(c *gin.Context) error {
-	if _, handled, err := a.parseForm(c); handled {
+func (ser *server) enrollRecoveryCodes(c *gin.Context) error {
+	if _, handled, err := ser.parseForm(c); handled {
 		return err
 	}
-	enrolled, err := a.Local.EnrollRecoveryCodes(c.Request.Context(), c.Param("token"))
+	enrolled, err := ser.Local.EnrollRecoveryCodes(c.Request.Context(), c.Param("token"))
 	if err != nil {
-		return a.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
+		return ser.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return a.renderEnrollmentResult(c, enrolled, breakGlassSignIn.path)
+	return ser.renderEnrollmentResult(c, enrolled, breakGlassSignIn.path)
 }
 
 // enrollWithEmailCode handles POST /login/setup/:token/mail, which lets an invited user continue with an emailed code.
-func (a *server) enrollWithEmailCode(c *gin.Context) error {
-	if _, handled, err := a.parseForm(c); handled {
+func (ser *server) enrollWithEmailCode(c *gin.Context) error {
+	if _, handled, err := ser.parseForm(c); handled {
 		return err
 	}
 	network, site := limit.Networks(c.ClientIP())
-	cookie, err := a.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), a.clientInfo(c))
+	cookie, err := ser.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), ser.clientInfo(c))
 	if err != nil {
-		return a.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
+		return ser.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return a.redirectToCodePage(c, invitedSignIn, cookie, "")
+	return ser.redirectToCodePage(c, invitedSignIn, cookie, "")
 }
 
 func passkeyFromForm(formValue func(string) string) local.Registration {
@@ -98,14 +98,14 @@ func canRetryPasskey(err error) bool {
 
 // renderEnrollmentResult shows the passkey or recovery codes that were created. Recovery codes are shown only this
 // once.
-func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
+func (ser *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
 	if enrolled.ClearCookie != "" {
-		a.deleteCookie(c, enrolled.ClearCookie)
+		ser.deleteCookie(c, enrolled.ClearCookie)
 	}
-	next = a.brandedLink(c, next)
+	next = ser.brandedLink(c, next)
 	if len(enrolled.Recovery) == 0 {
-		return a.render(c, http.StatusOK, ui.Message{
-			Frame:   a.frame("Passkey added"),
+		return ser.render(c, http.StatusOK, ui.Message{
+			Frame:   ser.frame("Passkey added"),
 			Tone:    ui.ToneCalm,
 			Heading: "Your passkey is ready",
 			Text:    "“%s” was added. You can sign in with it now.",
@@ -115,7 +115,7 @@ func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollRes
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame:   a.frame("Recovery codes"),
+		Frame:   ser.frame("Recovery codes"),
 		Passkey: enrolled.Passkey,
 		Email:   enrolled.Email,
 		Codes:   collections.Map(enrolled.Recovery, seal.Secret.Reveal),
@@ -123,8 +123,8 @@ func (a *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollRes
 		Link:    next,
 		Action:  "I have saved them, continue to sign-in",
 	}
-	if a.Local.SupportsPasskeys() {
+	if ser.Local.SupportsPasskeys() {
 		page.Next = local.EnrollmentPath + enrolled.NextToken
 	}
-	return a.render(c, http.StatusOK, page)
+	return ser.render(c, http.StatusOK, page)
 }

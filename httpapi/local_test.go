@@ -20,28 +20,28 @@ func tokenHash(token string) directory.Hash { return seal.HashToken(token) }
 // The root user enrolls through an emailed link and then signs in with only the passkey. Each request goes to a
 // different node than the previous one.
 func TestLocal_rootSignsInWithPasskey(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	if codes := p.enroll(rootEmail, key); len(codes) != 10 {
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	if codes := env.enroll(rootEmail, key); len(codes) != 10 {
 		t.Fatalf("codes %v", codes)
 	}
-	b := p.browser()
-	signedIn := p.signInWithPasskey(b, "/login/local?return_to=%2Faccount%2Fkeys", key)
-	p.wantRedirect(signedIn, "/account/keys")
+	b := env.browser()
+	signedIn := env.signInWithPasskey(b, "/login/local?return_to=%2Faccount%2Fkeys", key)
+	env.wantRedirect(signedIn, "/account/keys")
 	session := findSetCookie(signedIn, "domicile_session")
 	if session == nil || !session.HttpOnly || session.Path != "/" || session.Domain != "" ||
 		session.SameSite != http.SameSiteLaxMode ||
 		session.MaxAge != 12*3600 || !strings.HasPrefix(session.Value, "dom_us_session_") {
 		t.Errorf("session cookie %v", session)
 	}
-	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
+	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
 		t.Errorf("session %+v", record)
 	}
 	if used := findSetCookie(signedIn, "domicile_passkey"); used == nil || used.MaxAge >= 0 {
 		t.Errorf("the challenge cookie was not deleted: %v", used)
 	}
-	p.wantPage(p.getPage(b, "/account"), http.StatusOK, `href="/account/keys"`)
-	if page := p.getPage(b, "/api/v1/session"); page.status != http.StatusOK || !strings.Contains(page.body, rootEmail) {
+	env.wantPage(env.getPage(b, "/account"), http.StatusOK, `href="/account/keys"`)
+	if page := env.getPage(b, "/api/v1/session"); page.status != http.StatusOK || !strings.Contains(page.body, rootEmail) {
 		t.Errorf("session %d %s", page.status, page.body)
 	}
 }
@@ -49,32 +49,32 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 // For a break-glass address, a passkey or recovery code is only the first step of the sign-in. Each code works once,
 // the session is short, and the owners are notified.
 func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	codes := p.enroll(breakGlassEmail, key)
-	b := p.browser()
-	p.wantRedirect(p.signInWithPasskey(b, "/login/emergency", key), "/login/emergency/code")
-	p.wantSignedOut(b)
-	p.wantPage(p.getPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
-	signedIn := p.post(b, "/login/emergency/code", url.Values{"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)}})
-	p.wantRedirect(signedIn, "/")
-	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionBreakGlass ||
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	codes := env.enroll(breakGlassEmail, key)
+	b := env.browser()
+	env.wantRedirect(env.signInWithPasskey(b, "/login/emergency", key), "/login/emergency/code")
+	env.wantSignedOut(b)
+	env.wantPage(env.getPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
+	signedIn := env.post(b, "/login/emergency/code", url.Values{"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)}})
+	env.wantRedirect(signedIn, "/")
+	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionBreakGlass ||
 		record.Email != breakGlassEmail ||
 		record.Expires-record.Created != directory.BreakGlassLifetime ||
 		findSetCookie(signedIn, "domicile_session").MaxAge != 3600 {
 		t.Errorf("session %+v", record)
 	}
-	p.wantPage(p.getPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
+	env.wantPage(env.getPage(b, "/account/keys"), http.StatusForbidden, "No passkeys to manage")
 
 	// Sign in with a recovery code, which works without JavaScript.
-	b = p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+	b = env.browser()
+	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {strings.ToLower(codes[3])},
 	}), "/login/emergency/code")
-	code := p.extractFromEmail(breakGlassEmail, emailCodePattern)
-	p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
+	code := env.extractFromEmail(breakGlassEmail, emailCodePattern)
+	env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
 	notifications := 0
-	for message := range p.ledger.FSM.View().Messages() {
+	for message := range env.ledger.FSM.View().Messages() {
 		if message.Kind == directory.MessageBreakGlass && message.Subject == breakGlassEmail {
 			notifications++
 		}
@@ -83,76 +83,76 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 		t.Errorf("owners were notified %d times, want 2", notifications)
 	}
 	// Neither the recovery code nor the emailed code can be reused.
-	b = p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{
+	b = env.browser()
+	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{
 		"email": {breakGlassEmail}, "recovery": {codes[3]},
 	}), "/login/emergency/code")
-	if emails := p.takeEmails(); len(emails) != 0 {
+	if emails := env.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	p.wantPage(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
-	p.wantSignedOut(b)
+	env.wantPage(env.post(b, "/login/emergency/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
+	env.wantSignedOut(b)
 }
 
 func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
-	p := newLocalEnv(t)
-	b := p.browser()
-	page := p.getPage(b, "/login/local?organization=acme&return_to=%2Fx")
-	p.wantPage(page, http.StatusOK, `value="acme"`)
-	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{
+	env := newLocalEnv(t)
+	b := env.browser()
+	page := env.getPage(b, "/login/local?organization=acme&return_to=%2Fx")
+	env.wantPage(page, http.StatusOK, `value="acme"`)
+	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{
 		"email": {" Guest@Contractor.org"}, "organization": {"ACME "}, "return_to": {"/x"},
 	}), "/login/local/code?return_to=%2Fx")
-	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
-		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)}, "return_to": {"/x"},
+	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
+		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)}, "return_to": {"/x"},
 	}), "/x")
-	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
+	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
-	p.wantPage(p.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
+	env.wantPage(env.post(b, "/login/local/mail", url.Values{"email": {"x"}, "organization": {"acme"}}),
 		http.StatusBadRequest, "Enter a valid email address")
-	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{
+	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{
 		"email": {invitedEmail}, "organization": {"acme"}, "return_to": {"https://evil.example"},
 	}), "/login/local/code")
-	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
-		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)},
+	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
+		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)},
 	}), "/")
 }
 
 // Without JavaScript, an invited user can accept the invitation with an emailed code. For the root user, such a code is
 // not enough.
 func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
-	p := newLocalEnv(t)
-	b, link := p.browser(), p.sendEnrollmentLink(invitedEmail)
-	p.wantPage(p.getPage(b, link), http.StatusOK, "Sign in with email codes")
-	p.wantRedirect(p.post(b, link+"/mail", nil), "/login/local/code")
-	p.wantRedirect(p.post(b, "/login/local/code", url.Values{
-		"code": {p.extractFromEmail(invitedEmail, emailCodePattern)},
+	env := newLocalEnv(t)
+	b, link := env.browser(), env.sendEnrollmentLink(invitedEmail)
+	env.wantPage(env.getPage(b, link), http.StatusOK, "Sign in with email codes")
+	env.wantRedirect(env.post(b, link+"/mail", nil), "/login/local/code")
+	env.wantRedirect(env.post(b, "/login/local/code", url.Values{
+		"code": {env.extractFromEmail(invitedEmail, emailCodePattern)},
 	}), "/")
-	if record := p.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
+	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionLocal {
 		t.Errorf("session %+v", record)
 	}
-	root := p.sendEnrollmentLink(rootEmail)
-	if page := p.getPage(p.browser(), root); strings.Contains(page.body, "Sign in with email codes") {
+	root := env.sendEnrollmentLink(rootEmail)
+	if page := env.getPage(env.browser(), root); strings.Contains(page.body, "Sign in with email codes") {
 		t.Errorf("the root user is offered sign-in with only an emailed code:\n%s", page.body)
 	}
-	p.wantPage(p.post(p.browser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantPage(env.post(env.browser(), root+"/mail", nil), http.StatusForbidden, "not valid, or no longer valid")
 }
 
 // Responses must not reveal which users exist. They are identical for known and unknown addresses, and for correct and
 // wrong recovery codes.
 func TestAttack54_localResponsesAreIdentical(t *testing.T) {
-	p := newLocalEnv(t)
-	codes := p.enroll(rootEmail, p.newAuthenticator())
+	env := newLocalEnv(t)
+	codes := env.enroll(rootEmail, env.newAuthenticator())
 	guess := "AAAAA-AAAAA-AAAAA-AAAAA"
 	observe := func(path string, form url.Values) string {
-		b := p.browser()
-		a := p.post(b, path, form)
+		b := env.browser()
+		a := env.post(b, path, form)
 		cookie := findSetCookie(a, "domicile_code")
 		if cookie == nil {
 			t.Fatalf("%v: no challenge", form)
 		}
-		code := p.getPage(b, a.header.Get("Location"))
-		wrong := p.post(b, a.header.Get("Location"), url.Values{"code": {"00000000"}})
+		code := env.getPage(b, a.header.Get("Location"))
+		wrong := env.post(b, a.header.Get("Location"), url.Values{"code": {"00000000"}})
 		return fmt.Sprint(a.status, a.header.Get("Location"), a.body, len(cookie.Value), cookie.MaxAge, code.status,
 			code.body, wrong.status, wrong.body)
 	}
@@ -180,7 +180,7 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 			}
 		}
 	}
-	if n := len(p.takeEmails()); n != 2 {
+	if n := len(env.takeEmails()); n != 2 {
 		t.Errorf("got %d emails, want one for the first form of each path", n)
 	}
 }
@@ -188,84 +188,84 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 // A code becomes invalid after five wrong guesses, counted across both nodes. The number of emails that can be
 // requested is limited too.
 func TestAttack55_bruteForce(t *testing.T) {
-	p := newLocalEnv(t)
-	b := p.browser()
-	p.wantRedirect(p.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}),
+	env := newLocalEnv(t)
+	b := env.browser()
+	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}),
 		"/login/local/code")
-	code := p.extractFromEmail(invitedEmail, emailCodePattern)
+	code := env.extractFromEmail(invitedEmail, emailCodePattern)
 	for i := range 5 {
-		p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest,
+		env.wantPage(env.post(b, "/login/local/code", url.Values{"code": {fmt.Sprintf("%08d", i)}}), http.StatusBadRequest,
 			"code is incorrect")
 	}
-	p.wantPage(p.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
-	p.wantSignedOut(b)
+	env.wantPage(env.post(b, "/login/local/code", url.Values{"code": {code}}), http.StatusBadRequest, "code is incorrect")
+	env.wantSignedOut(b)
 	for range 4 {
-		p.wantRedirect(p.post(p.browser(), "/login/local/mail",
+		env.wantRedirect(env.post(env.browser(), "/login/local/mail",
 			url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 	}
-	if n := len(p.takeEmails()); n != 4 {
+	if n := len(env.takeEmails()); n != 4 {
 		t.Errorf("got %d emails, want 4", n)
 	}
-	p.wantRedirect(p.post(p.browser(), "/login/local/mail",
+	env.wantRedirect(env.post(env.browser(), "/login/local/mail",
 		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
-	if n := len(p.takeEmails()); n != 0 {
+	if n := len(env.takeEmails()); n != 0 {
 		t.Errorf("%d emails were sent beyond the limit", n)
 	}
-	p.ledger.Advance(16 * time.Minute)
-	p.wantRedirect(p.post(p.browser(), "/login/local/mail",
+	env.ledger.Advance(16 * time.Minute)
+	env.wantRedirect(env.post(env.browser(), "/login/local/mail",
 		url.Values{"email": {invitedEmail}, "organization": {"acme"}}), "/login/local/code")
 }
 
 // A challenge is bound to one browser, one purpose and one region, and works only once.
 func TestAttack55_challenges(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	p.enroll(rootEmail, key)
-	b := p.browser()
-	response, err := key.Get(p.passkeyOptions(p.getPage(b, "/login/local")))
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	env.enroll(rootEmail, key)
+	b := env.browser()
+	response, err := key.Get(env.passkeyOptions(env.getPage(b, "/login/local")))
 	if err != nil {
 		t.Fatal(err)
 	}
 	form := url.Values{"response": {string(response)}}
-	p.wantPage(p.post(p.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required") // no challenge
-	other := p.browser()
-	p.getPage(other, "/login/local")
+	env.wantPage(env.post(env.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required") // no challenge
+	other := env.browser()
+	env.getPage(other, "/login/local")
 	// this browser has a different challenge
-	p.wantPage(p.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid")
-	p.wantSignedOut(other)
+	env.wantPage(env.post(other, "/login/local/passkey", form), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantSignedOut(other)
 
 	// Present the challenge in the cookie for a different purpose.
-	u, _ := url.Parse(p.origin())
-	planted := p.browser()
+	u, _ := url.Parse(env.origin())
+	planted := env.browser()
 	for _, cookie := range b.Cookies(u) {
 		planted.SetCookies(u, []*http.Cookie{{Name: "domicile_code", Value: cookie.Value, Path: "/"}})
 	}
-	p.wantPage(p.post(planted, "/login/local/code", url.Values{"code": {"00000000"}}), http.StatusBadRequest, "expired")
+	env.wantPage(env.post(planted, "/login/local/code", url.Values{"code": {"00000000"}}), http.StatusBadRequest, "expired")
 
 	// Replay the response. The ledger records the challenge as used, so a copy of the cookie does not help.
 	savedCookies := b.Cookies(u)
-	p.wantRedirect(p.post(b, "/login/local/passkey", form), "/")
-	thief := p.browser()
+	env.wantRedirect(env.post(b, "/login/local/passkey", form), "/")
+	thief := env.browser()
 	thief.SetCookies(u, savedCookies)
-	p.wantPage(p.post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
-	p.wantSignedOut(thief)
+	env.wantPage(env.post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
+	env.wantSignedOut(thief)
 
 	// Respond after the challenge has expired.
-	late := p.browser()
-	if response, err = key.Get(p.passkeyOptions(p.getPage(late, "/login/local"))); err != nil {
+	late := env.browser()
+	if response, err = key.Get(env.passkeyOptions(env.getPage(late, "/login/local"))); err != nil {
 		t.Fatal(err)
 	}
-	p.ledger.Advance(10*time.Minute + time.Second)
-	p.wantPage(p.post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
+	env.ledger.Advance(10*time.Minute + time.Second)
+	env.wantPage(env.post(late, "/login/local/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
 		"expired")
 }
 
 // Other sites cannot submit the sign-in forms. Signing in ends and replaces the browser's existing session, which
 // prevents session fixation.
 func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	p.enroll(rootEmail, key)
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	env.enroll(rootEmail, key)
 	for _, path := range []string{
 		"/login/local/mail", "/login/local/passkey", "/login/local/code", "/login/emergency/recovery",
 		"/login/emergency/passkey",
@@ -273,102 +273,102 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 		"/account/keys/remove", "/account/keys/codes",
 		"/account/keys/address", "/account/address",
 	} {
-		p.wantPage(p.post(p.browser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
+		env.wantPage(env.post(env.browser(), path, nil, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden,
 			"not sent from one of our pages")
-		p.wantPage(p.post(p.browser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
+		env.wantPage(env.post(env.browser(), path, nil, "Sec-Fetch-Site", "", "Origin", "https://evil.example"),
 			http.StatusForbidden, "not sent from one of our pages")
 	}
-	b := p.browser()
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
-	before := p.sessionOf(b)
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
-	after := p.sessionOf(b)
-	if _, open := p.ledger.FSM.View().Session(before.Hash); open || after == nil || after.ID == before.ID {
+	b := env.browser()
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	before := env.sessionOf(b)
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	after := env.sessionOf(b)
+	if _, open := env.ledger.FSM.View().Session(before.Hash); open || after == nil || after.ID == before.ID {
 		t.Errorf("sessions %v and %v", before, after)
 	}
 }
 
 func TestLocal_enrollmentLinkWorksOnceAndExpires(t *testing.T) {
-	p := newLocalEnv(t)
-	link := p.sendEnrollmentLink(breakGlassEmail)
-	b := p.browser()
-	page := p.getPage(b, link)
-	p.wantPage(page, http.StatusOK, "Acme &lt;Works&gt;")
+	env := newLocalEnv(t)
+	link := env.sendEnrollmentLink(breakGlassEmail)
+	b := env.browser()
+	page := env.getPage(b, link)
+	env.wantPage(page, http.StatusOK, "Acme &lt;Works&gt;")
 	if policy := page.header.Get("Content-Security-Policy"); !strings.Contains(policy, "; script-src 'self'") ||
 		strings.Contains(policy, "unsafe") {
 		t.Errorf("policy %q", policy)
 	}
-	if policy := p.getPage(b, "/login").header.Get("Content-Security-Policy"); strings.Contains(policy, "script-src") {
+	if policy := env.getPage(b, "/login").header.Get("Content-Security-Policy"); strings.Contains(policy, "script-src") {
 		t.Errorf("the sign-in page may run scripts: %q", policy)
 	}
-	if p.do(b, http.MethodHead, p.signInURL(link), nil); p.getPage(b, link).status != http.StatusOK {
+	if env.do(b, http.MethodHead, env.signInURL(link), nil); env.getPage(b, link).status != http.StatusOK {
 		t.Error("a HEAD request invalidated the link")
 	}
-	codesPage := p.post(b, link+"/codes", nil)
-	p.wantPage(codesPage, http.StatusOK, "Your recovery codes")
+	codesPage := env.post(b, link+"/codes", nil)
+	env.wantPage(codesPage, http.StatusOK, "Your recovery codes")
 	if len(recoveryCodePattern.FindAllString(codesPage.body, -1)) != 10 || codesPage.header.Get("Cache-Control") != "no-store" {
 		t.Error("want 10 recovery codes and Cache-Control: no-store")
 	}
-	p.wantPage(p.post(b, link+"/codes", nil), http.StatusNotFound, "no longer valid")
-	p.wantPage(p.getPage(b, link), http.StatusNotFound, "no longer valid")
-	p.wantPage(p.getPage(b, "/login/setup/x"), http.StatusNotFound, "no longer valid")
-	p.wantPage(p.post(b, p.sendEnrollmentLink(invitedEmail)+"/passkey", url.Values{"response": {"{}"}}),
+	env.wantPage(env.post(b, link+"/codes", nil), http.StatusNotFound, "no longer valid")
+	env.wantPage(env.getPage(b, link), http.StatusNotFound, "no longer valid")
+	env.wantPage(env.getPage(b, "/login/setup/x"), http.StatusNotFound, "no longer valid")
+	env.wantPage(env.post(b, env.sendEnrollmentLink(invitedEmail)+"/passkey", url.Values{"response": {"{}"}}),
 		http.StatusBadRequest, "was not added")
-	old := p.sendEnrollmentLink(rootEmail)
-	p.ledger.Advance(24 * time.Hour)
-	p.wantPage(p.getPage(b, old), http.StatusNotFound, "older than 24 hours")
+	old := env.sendEnrollmentLink(rootEmail)
+	env.ledger.Advance(24 * time.Hour)
+	env.wantPage(env.getPage(b, old), http.StatusNotFound, "older than 24 hours")
 }
 
 func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	p.enroll(rootEmail, key)
-	b := p.browser()
-	p.wantRedirect(p.getPage(b, "/account/keys"), "/login/local?return_to=%2Faccount%2Fkeys")
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	env.enroll(rootEmail, key)
+	b := env.browser()
+	env.wantRedirect(env.getPage(b, "/account/keys"), "/login/local?return_to=%2Faccount%2Fkeys")
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 
-	second := p.newAuthenticator()
-	page := p.getPage(b, "/account/keys")
-	p.wantPage(page, http.StatusOK, "10 left")
-	response, err := second.Create(p.passkeyOptions(page))
+	second := env.newAuthenticator()
+	page := env.getPage(b, "/account/keys")
+	env.wantPage(page, http.StatusOK, "10 left")
+	response, err := second.Create(env.passkeyOptions(page))
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.wantRedirect(p.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}, "name": {"Second"}}),
+	env.wantRedirect(env.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}, "name": {"Second"}}),
 		"/account/keys")
-	p.wantPage(p.getPage(b, "/account/keys"), http.StatusOK, "Second")
-	p.wantPage(p.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
+	env.wantPage(env.getPage(b, "/account/keys"), http.StatusOK, "Second")
+	env.wantPage(env.post(b, "/account/keys/passkey", url.Values{"response": {string(response)}}), http.StatusBadRequest,
 		"was not added")
-	p.wantPage(p.post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
-	org, _ := p.ledger.FSM.View().Organization(p.id)
+	env.wantPage(env.post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
+	org, _ := env.ledger.FSM.View().Organization(env.id)
 	credentials, _ := org.Credentials(rootEmail)
-	p.wantRedirect(p.post(b, "/account/keys/remove", url.Values{"id": {encodeID(credentials.Passkeys[0].ID)}}), "/account/keys")
-	p.wantPage(p.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
+	env.wantRedirect(env.post(b, "/account/keys/remove", url.Values{"id": {encodeID(credentials.Passkeys[0].ID)}}), "/account/keys")
+	env.wantPage(env.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
 		"Invalid passkey ID")
-	p.wantPage(p.signInWithPasskey(p.browser(), "/login/local", key), http.StatusForbidden, "not valid, or no longer valid")
-	p.wantRedirect(p.signInWithPasskey(p.browser(), "/login/local", second), "/")
+	env.wantPage(env.signInWithPasskey(env.browser(), "/login/local", key), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantRedirect(env.signInWithPasskey(env.browser(), "/login/local", second), "/")
 
-	p.ledger.Advance(16 * time.Minute)
-	page = p.getPage(b, "/account/keys")
-	p.wantPage(page, http.StatusOK, "15 minutes ago")
+	env.ledger.Advance(16 * time.Minute)
+	page = env.getPage(b, "/account/keys")
+	env.wantPage(page, http.StatusOK, "15 minutes ago")
 	if strings.Contains(page.body, "data-passkey") || strings.Contains(page.body, "/account/keys/codes") {
 		t.Error("the page offers changes although the sign-in is more than 15 minutes old")
 	}
-	p.wantRedirect(p.post(b, "/account/keys/codes", nil), "/account/keys")
+	env.wantRedirect(env.post(b, "/account/keys/codes", nil), "/account/keys")
 }
 
 // Adding or replacing passkeys and recovery codes requires a local sign-in. A session from an identity provider is not
 // accepted.
 func TestAttack56_keysAreNotForProviderSessions(t *testing.T) {
-	w := newTestEnv(t, false)
-	x := w.addTenant("acme", "acme.example")
-	x.addProvisionedUser("ada", "ada@acme.example")
-	b := w.browser()
-	if a := w.signIn(b, "ada@acme.example"); a.status != http.StatusSeeOther {
+	e := newTestEnv(t, false)
+	ten := e.addTenant("acme", "acme.example")
+	ten.addProvisionedUser("ada", "ada@acme.example")
+	b := e.browser()
+	if a := e.signIn(b, "ada@acme.example"); a.status != http.StatusSeeOther {
 		t.Fatalf("status %d", a.status)
 	}
 	for method, path := range map[string]string{http.MethodGet: "/account/keys", http.MethodPost: "/account/keys/codes"} {
-		if a := w.do(b, method, path, nil); a.status != http.StatusForbidden ||
+		if a := e.do(b, method, path, nil); a.status != http.StatusForbidden ||
 			!strings.Contains(a.body, "No passkeys to manage") {
 			t.Errorf("%s %s: %d", method, path, a.status)
 		}
@@ -377,45 +377,45 @@ func TestAttack56_keysAreNotForProviderSessions(t *testing.T) {
 
 // An address that was removed from the break-glass list cannot sign in, even with a passkey that it enrolled earlier.
 func TestAttack55_removedBreakGlassAddressIsRefused(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	p.enroll(breakGlassEmail, key)
-	p.setBreakGlass()
-	b := p.browser()
-	p.wantPage(p.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "not valid, or no longer valid")
-	if emails := p.takeEmails(); len(emails) != 0 {
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	env.enroll(breakGlassEmail, key)
+	env.setBreakGlass()
+	b := env.browser()
+	env.wantPage(env.signInWithPasskey(b, "/login/emergency", key), http.StatusForbidden, "not valid, or no longer valid")
+	if emails := env.takeEmails(); len(emails) != 0 {
 		t.Errorf("unexpected emails: %v", emails)
 	}
-	p.wantSignedOut(b)
+	env.wantSignedOut(b)
 }
 
 // A node that is cut off responds with 503. The logs contain no email addresses, codes or tokens.
 func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
-	p := newLocalEnv(t)
-	key := p.newAuthenticator()
-	codes := p.enroll(rootEmail, key)
-	b := p.browser()
-	p.wantRedirect(p.post(b, "/login/emergency/recovery", url.Values{"email": {rootEmail}, "recovery": {codes[0]}}),
+	env := newLocalEnv(t)
+	key := env.newAuthenticator()
+	codes := env.enroll(rootEmail, key)
+	b := env.browser()
+	env.wantRedirect(env.post(b, "/login/emergency/recovery", url.Values{"email": {rootEmail}, "recovery": {codes[0]}}),
 		"/login/emergency/code")
-	code := p.extractFromEmail(rootEmail, emailCodePattern)
-	p.ledger.SetUnavailable(true)
+	code := env.extractFromEmail(rootEmail, emailCodePattern)
+	env.ledger.SetUnavailable(true)
 	for path, form := range map[string]url.Values{
 		"/login/emergency/recovery": {"email": {rootEmail}, "recovery": {codes[1]}}, "/login/emergency/code": {"code": {code}},
 		"/login/local/mail": {"email": {invitedEmail}, "organization": {"acme"}},
 	} {
-		page := p.post(b, path, form)
-		p.wantPage(page, http.StatusServiceUnavailable, "temporarily unavailable")
+		page := env.post(b, path, form)
+		env.wantPage(page, http.StatusServiceUnavailable, "temporarily unavailable")
 		if page.header.Get("Retry-After") == "" {
 			t.Errorf("%s: no Retry-After", path)
 		}
 	}
-	p.ledger.SetUnavailable(false)
-	p.wantRedirect(p.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
+	env.ledger.SetUnavailable(false)
+	env.wantRedirect(env.post(b, "/login/emergency/code", url.Values{"code": {code}}), "/")
 	for _, secret := range []string{
 		rootEmail, invitedEmail, codes[0], strings.ReplaceAll(codes[0], "-", ""), code,
 		strings.ReplaceAll(code, " ", ""), "/login/setup/ey", "session_",
 	} {
-		if logs := p.logs.String(); strings.Contains(logs, secret) {
+		if logs := env.logs.String(); strings.Contains(logs, secret) {
 			t.Errorf("%q is in the logs", secret)
 		}
 	}
@@ -424,15 +424,15 @@ func TestLocal_reportsOutageAndLogsNoSecrets(t *testing.T) {
 // If the sign-in page is served from an IP address instead of a domain, it offers no passkeys and runs no scripts.
 // Sign-in with a code is still offered.
 func TestLocal_disablesPasskeysWithoutDomain(t *testing.T) {
-	w := newTestEnv(t, false)
+	e := newTestEnv(t, false)
 	for _, path := range []string{"/login/local", "/login/emergency"} {
-		a := w.get(w.browser(), path)
+		a := e.get(e.browser(), path)
 		if a.status != http.StatusOK || strings.Contains(a.body, "passkey") ||
 			strings.Contains(a.header.Get("Content-Security-Policy"), "script-src") {
 			t.Errorf("%s: %d\n%s", path, a.status, a.body)
 		}
 	}
-	if a := w.get(w.browser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
+	if a := e.get(e.browser(), "/login"); !strings.Contains(a.body, `href="/login/local"`) ||
 		strings.Contains(a.body, "emergency") || strings.Contains(strings.ToLower(a.body), "break-glass") {
 		t.Errorf("sign-in page:\n%s", a.body)
 	}
@@ -442,15 +442,15 @@ func encodeID(raw string) string { return base64.RawURLEncoding.EncodeToString([
 
 // An owner can email enrollment links, but only to users of the owner's organization.
 func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
-	p := newLocalEnv(t)
-	key, spare := p.newAuthenticator(), p.newAuthenticator()
-	p.enroll(rootEmail, key)
-	p.enroll(breakGlassEmail, spare)
-	b := p.browser()
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
+	env := newLocalEnv(t)
+	key, spare := env.newAuthenticator(), env.newAuthenticator()
+	env.enroll(rootEmail, key)
+	env.enroll(breakGlassEmail, spare)
+	b := env.browser()
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 	send := func(b *oidctest.Browser, organization, address string) (int, string) {
 		t.Helper()
-		a := p.doJSON(b, http.MethodPost, p.signInURL("/api/v1/organizations/"+organization+"/setup-mails"),
+		a := env.doJSON(b, http.MethodPost, env.signInURL("/api/v1/organizations/"+organization+"/setup-mails"),
 			fmt.Sprintf(`{"email":%q}`, address))
 		return a.status, a.body
 	}
@@ -463,7 +463,7 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 			t.Errorf("%q: %d %s", address, status, body)
 		}
 	}
-	if n := len(p.takeEmails()); n != 2 {
+	if n := len(env.takeEmails()); n != 2 {
 		t.Errorf("got %d emails, want 2", n)
 	}
 	for range 3 {
@@ -476,14 +476,14 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	if status, _ := send(b, "globex", invitedEmail); status != http.StatusNotFound {
 		t.Errorf("another organization: %d", status)
 	}
-	if status, _ := send(p.browser(), "acme", invitedEmail); status != http.StatusUnauthorized {
+	if status, _ := send(env.browser(), "acme", invitedEmail); status != http.StatusUnauthorized {
 		t.Errorf("without a session: %d", status)
 	}
-	p.takeEmails()
-	breakGlass := p.browser()
-	p.wantRedirect(p.signInWithPasskey(breakGlass, "/login/emergency", spare), "/login/emergency/code")
-	p.wantRedirect(p.post(breakGlass, "/login/emergency/code", url.Values{
-		"code": {p.extractFromEmail(breakGlassEmail, emailCodePattern)},
+	env.takeEmails()
+	breakGlass := env.browser()
+	env.wantRedirect(env.signInWithPasskey(breakGlass, "/login/emergency", spare), "/login/emergency/code")
+	env.wantRedirect(env.post(breakGlass, "/login/emergency/code", url.Values{
+		"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
 	}), "/")
 	if status, _ := send(breakGlass, "acme", rootEmail); status != http.StatusForbidden {
 		t.Errorf("break glass: %d", status)
@@ -493,20 +493,20 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 // An owner can list the local credentials of the organization's users through the API and delete them. A deletion takes
 // effect immediately and affects only that address.
 func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
-	p := newLocalEnv(t)
-	root := p.newAuthenticator()
-	spare := p.newAuthenticator()
-	guest := p.newAuthenticator()
-	p.enroll(rootEmail, root)
-	p.enroll(breakGlassEmail, spare)
-	p.enroll(invitedEmail, guest)
-	owner, invited := p.browser(), p.browser()
-	p.wantRedirect(p.signInWithPasskey(owner, "/login/local", root), "/")
-	p.wantRedirect(p.signInWithPasskey(invited, "/login/local", guest), "/")
-	p.takeEmails()
+	env := newLocalEnv(t)
+	root := env.newAuthenticator()
+	spare := env.newAuthenticator()
+	guest := env.newAuthenticator()
+	env.enroll(rootEmail, root)
+	env.enroll(breakGlassEmail, spare)
+	env.enroll(invitedEmail, guest)
+	owner, invited := env.browser(), env.browser()
+	env.wantRedirect(env.signInWithPasskey(owner, "/login/local", root), "/")
+	env.wantRedirect(env.signInWithPasskey(invited, "/login/local", guest), "/")
+	env.takeEmails()
 	send := func(b *oidctest.Browser, method, subpath string) (int, string) {
 		t.Helper()
-		a := p.doJSON(b, method, p.signInURL("/api/v1/organizations/acme/credentials"+subpath), "")
+		a := env.doJSON(b, method, env.signInURL("/api/v1/organizations/acme/credentials"+subpath), "")
 		return a.status, a.body
 	}
 	list := func() map[string]string {
@@ -544,7 +544,7 @@ func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	if status, body := send(invited, http.MethodGet, ""); status != http.StatusForbidden {
 		t.Errorf("user who is not an owner: %d %s", status, body)
 	}
-	if status, _ := send(p.browser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
+	if status, _ := send(env.browser(), http.MethodDelete, "/"+guestID); status != http.StatusUnauthorized {
 		t.Errorf("without a session: %d", status)
 	}
 	if status, body := send(owner, http.MethodDelete, "/"+guestID); status != http.StatusNoContent {

@@ -30,65 +30,65 @@ var (
 )
 
 // logoutRoutes returns the routes with which a user or an identity provider ends sessions.
-func (a *server) logoutRoutes() []route {
+func (ser *server) logoutRoutes() []route {
 	return []route{
-		{http.MethodGet, pathLogout, classSignIn, a.confirmLogout, nil},
-		{http.MethodPost, pathLogout, classSignIn, a.logout, nil},
-		{http.MethodGet, directory.PathSignedOut, classSignIn, a.finishLogout, nil},
+		{http.MethodGet, pathLogout, classSignIn, ser.confirmLogout, nil},
+		{http.MethodPost, pathLogout, classSignIn, ser.logout, nil},
+		{http.MethodGet, directory.PathSignedOut, classSignIn, ser.finishLogout, nil},
 		{
 			http.MethodPost, "/backchannel-logout/:connection", classLogout,
-			a.withThrottle(limit.Logout, a.backchannelLogout), nil,
+			ser.withThrottle(limit.Logout, ser.backchannelLogout), nil,
 		},
 		{
 			http.MethodGet, "/frontchannel-logout/:connection", classLogout,
-			a.withThrottle(limit.Logout, a.frontchannelLogout), nil,
+			ser.withThrottle(limit.Logout, ser.frontchannelLogout), nil,
 		},
-		{http.MethodPost, "/revoke/:connection", classLogout, a.withThrottle(limit.Logout, a.revokeUser), nil},
+		{http.MethodPost, "/revoke/:connection", classLogout, ser.withThrottle(limit.Logout, ser.revokeUser), nil},
 	}
 }
 
 // confirmLogout handles GET /logout. It asks for confirmation, because following a link must not sign a user out.
-func (a *server) confirmLogout(c *gin.Context) error {
-	principal, err := a.currentUser(c)
+func (ser *server) confirmLogout(c *gin.Context) error {
+	principal, err := ser.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
 		name, _ := displayIdentity(principal)
-		return a.render(c, http.StatusOK, ui.SignOut{Frame: a.frame("Sign out"), Name: name})
+		return ser.render(c, http.StatusOK, ui.SignOut{Frame: ser.frame("Sign out"), Name: name})
 	case directory.KindUnauthenticated:
 		text := "Your session has ended. You may still be signed in at your identity provider."
 		if c.Request.URL.Query().Has(fieldLocalSession) {
 			text = "Your session has ended."
 		}
-		return a.showSignedOut(c, text)
+		return ser.showSignedOut(c, text)
 	default:
-		return a.renderUnavailable(c, true)
+		return ser.renderUnavailable(c, true)
 	}
 }
 
 // logout handles POST /logout. It ends the session on all nodes of the region. If the identity provider supports
 // logout, it then redirects there to end that session too.
-func (a *server) logout(c *gin.Context) error {
-	if !a.isSameOrigin(c.Request) {
-		return a.rejectCrossOriginForm(c)
+func (ser *server) logout(c *gin.Context) error {
+	if !ser.isSameOrigin(c.Request) {
+		return ser.rejectCrossOriginForm(c)
 	}
-	return a.signOut(c, apps.LogoutResult{})
+	return ser.signOut(c, apps.LogoutResult{})
 }
 
 // signOut ends the browser's session. It then redirects to the identity provider's logout endpoint, if there is one,
 // and finally to the URL that the application requested, if any.
-func (a *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
+func (ser *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	var idpLogout oidc.LogoutRedirect
-	if session := a.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
-		_, _ = a.currentUser(c) // selects the brand of the signed-out page
-		a.saveBrand(c)
+	if session := ser.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
+		_, _ = ser.currentUser(c) // selects the brand of the signed-out page
+		ser.saveBrand(c)
 		var err error
-		idpLogout, err = a.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, a.SignIn.HintCookie()))
+		idpLogout, err = ser.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, ser.SignIn.HintCookie()))
 		if err != nil {
-			return a.renderUnavailable(c, false)
+			return ser.renderUnavailable(c, false)
 		}
 	}
-	a.deleteCookie(c, a.SignIn.SessionCookie())
-	a.deleteCookiesIfSet(c, a.SignIn.HintCookie(), a.linkCookieName(), a.cookieName(postLogoutCookie))
+	ser.deleteCookie(c, ser.SignIn.SessionCookie())
+	ser.deleteCookiesIfSet(c, ser.SignIn.HintCookie(), ser.linkCookieName(), ser.cookieName(postLogoutCookie))
 	switch {
 	case appLogout.Location != "" && (idpLogout.URL == "" || appLogout.SealedLocation == ""):
 		return redirectExternal(c, appLogout.Location)
@@ -98,42 +98,42 @@ func (a *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 		return redirect(c, pathLogout)
 	}
 	if appLogout.SealedLocation != "" {
-		a.setCookie(c, a.cookieName(postLogoutCookie), appLogout.SealedLocation, oidc.LogoutStateLifetime)
+		ser.setCookie(c, ser.cookieName(postLogoutCookie), appLogout.SealedLocation, oidc.LogoutStateLifetime)
 	}
-	a.setCookie(c, a.SignIn.LogoutStateCookie(), idpLogout.State, oidc.LogoutStateLifetime)
+	ser.setCookie(c, ser.SignIn.LogoutStateCookie(), idpLogout.State, oidc.LogoutStateLifetime)
 	c.Redirect(http.StatusSeeOther, idpLogout.URL)
 	return nil
 }
 
 // setLogoutHint stores the hint that the identity provider expects at logout in a cookie. If there is no hint, it
 // deletes the hint of any earlier sign-in.
-func (a *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
-	name := a.SignIn.HintCookie()
+func (ser *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
+	name := ser.SignIn.HintCookie()
 	switch {
 	case done.LogoutHint != "":
-		a.setCookie(c, name, done.LogoutHint, done.Lifetime)
+		ser.setCookie(c, name, done.LogoutHint, done.Lifetime)
 	case hasCookie(c.Request, name):
-		a.deleteCookie(c, name)
+		ser.deleteCookie(c, name)
 	}
 }
 
 // finishLogout handles GET /logout/done, to which the identity provider redirects after its logout. It redirects only
 // to the application that started the logout, and otherwise shows the signed-out page.
-func (a *server) finishLogout(c *gin.Context) error {
-	name := a.SignIn.LogoutStateCookie()
-	mismatch := a.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
-	a.deleteCookiesIfSet(c, name, a.cookieName(postLogoutCookie))
-	if location := a.postLogoutURL(c); location != "" && !mismatch {
+func (ser *server) finishLogout(c *gin.Context) error {
+	name := ser.SignIn.LogoutStateCookie()
+	mismatch := ser.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
+	ser.deleteCookiesIfSet(c, name, ser.cookieName(postLogoutCookie))
+	if location := ser.postLogoutURL(c); location != "" && !mismatch {
 		return redirectExternal(c, location)
 	}
-	return a.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
+	return ser.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
 }
 
-func (a *server) showSignedOut(c *gin.Context, text string) error {
-	a.restoreBrand(c)
-	return a.render(c, http.StatusOK, ui.Message{
-		Frame: a.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
-		Action: "Sign in", Link: a.brandedLink(c, pathLogin),
+func (ser *server) showSignedOut(c *gin.Context, text string) error {
+	ser.restoreBrand(c)
+	return ser.render(c, http.StatusOK, ui.Message{
+		Frame: ser.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
+		Action: "Sign in", Link: ser.brandedLink(c, pathLogin),
 	})
 }
 
@@ -146,7 +146,7 @@ func cookieValue(r *http.Request, name string) string {
 }
 
 // backchannelLogout handles POST /backchannel-logout/:connection (OpenID Connect Back-Channel Logout 1.0 §2.5, §2.8).
-func (a *server) backchannelLogout(c *gin.Context) error {
+func (ser *server) backchannelLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return bodyReadError(err)
 	}
@@ -154,7 +154,7 @@ func (a *server) backchannelLogout(c *gin.Context) error {
 	if len(tokens) != 1 {
 		return directory.Errorf(directory.KindInvalid, "", "the form must contain exactly one logout_token")
 	}
-	err := a.SignIn.BackchannelLogout(c.Request.Context(), connectionParam(c), tokens[0])
+	err := ser.SignIn.BackchannelLogout(c.Request.Context(), connectionParam(c), tokens[0])
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
 			return logoutError{http.StatusBadRequest, codeInvalidRequest, "the logout token is invalid"}
@@ -166,7 +166,7 @@ func (a *server) backchannelLogout(c *gin.Context) error {
 }
 
 // revokeUser handles POST /revoke/:connection (draft-parecki-oauth-global-token-revocation §3).
-func (a *server) revokeUser(c *gin.Context) error {
+func (ser *server) revokeUser(c *gin.Context) error {
 	body, err := io.ReadAll(c.Request.Body)
 	if err != nil {
 		return bodyReadError(err)
@@ -176,7 +176,7 @@ func (a *server) revokeUser(c *gin.Context) error {
 		return directory.Errorf(directory.KindUnauthenticated, "",
 			"a token from the identity provider is required; send it as Authorization: Bearer <token>")
 	}
-	if err := a.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
+	if err := ser.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
 		return mapLogoutRefusal(c, err, revocationError)
 	}
 	c.Writer.WriteHeader(http.StatusNoContent)
@@ -186,11 +186,11 @@ func (a *server) revokeUser(c *gin.Context) error {
 
 // frontchannelLogout handles GET /frontchannel-logout/:connection (OpenID Connect Front-Channel Logout 1.0 §2). Only
 // the identity provider's pages may embed the response in a frame.
-func (a *server) frontchannelLogout(c *gin.Context) error {
+func (ser *server) frontchannelLogout(c *gin.Context) error {
 	if c.Request.Method == http.MethodHead {
 		return routingError(http.StatusMethodNotAllowed) // a HEAD request must not end a session
 	}
-	origin, err := a.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
+	origin, err := ser.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
 			return logoutError{
@@ -228,7 +228,7 @@ type logoutError struct {
 }
 
 // Error implements error.
-func (f logoutError) Error() string { return f.code + ": " + f.detail }
+func (e logoutError) Error() string { return e.code + ": " + e.detail }
 
 // revocationError returns the response to a failed revocation request. The specific reason that a token is invalid
 // appears only in the log.
@@ -270,12 +270,12 @@ func mapLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logou
 // toLogoutHTTPError converts err to an httpError. A logoutError keeps its status and code, and any other error becomes
 // an OAuth 2.0 error.
 func toLogoutHTTPError(err error) *httpError {
-	if f, ok := errors.AsType[logoutError](err); ok {
-		return &httpError{status: f.status, title: f.code, detail: f.detail}
+	if e, ok := errors.AsType[logoutError](err); ok {
+		return &httpError{status: e.status, title: e.code, detail: e.detail}
 	}
-	r := toOAuthHTTPError(err)
-	if r.status == http.StatusUnauthorized {
-		r.title = "invalid_token"
+	he := toOAuthHTTPError(err)
+	if he.status == http.StatusUnauthorized {
+		he.title = "invalid_token"
 	}
-	return r
+	return he
 }

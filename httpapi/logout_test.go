@@ -19,58 +19,58 @@ import (
 // for back-channel logout.
 func newLogoutEnv(t *testing.T) (*testEnv, *tenant) {
 	t.Helper()
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.registerLogoutURIs()
-	return w, acme
+	return e, acme
 }
 
 // registerLogoutURIs registers our back-channel and post-logout URIs with the identity provider.
-func (x *tenant) registerLogoutURIs() {
-	x.provider.SetClient(oidctest.Client{
-		ID: "client-" + x.slug, Secret: "client secret of " + x.slug,
-		RedirectURIs:           []string{x.env.server.URL + "/signin-oidc/" + string(x.connection)},
-		PostLogoutRedirectURIs: []string{x.env.server.URL + directory.PathSignedOut},
-		BackchannelLogoutURI:   x.connectionURL("/backchannel-logout/"),
+func (ten *tenant) registerLogoutURIs() {
+	ten.provider.SetClient(oidctest.Client{
+		ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug,
+		RedirectURIs:           []string{ten.env.server.URL + "/signin-oidc/" + string(ten.connection)},
+		PostLogoutRedirectURIs: []string{ten.env.server.URL + directory.PathSignedOut},
+		BackchannelLogoutURI:   ten.connectionURL("/backchannel-logout/"),
 	})
 }
 
 // connectionURL returns the URL that consists of path followed by the connection's ID.
-func (x *tenant) connectionURL(path string) string {
-	return x.env.server.URL + path + string(x.connection)
+func (ten *tenant) connectionURL(path string) string {
+	return ten.env.server.URL + path + string(ten.connection)
 }
 
 // signInWithNewBrowser signs a user in with a new browser and returns that browser.
-func (x *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
-	x.env.t.Helper()
-	b := x.env.browser()
-	if done := x.env.signIn(b, email); done.status != http.StatusSeeOther {
-		x.env.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
+func (ten *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
+	ten.env.t.Helper()
+	b := ten.env.browser()
+	if done := ten.env.signIn(b, email); done.status != http.StatusSeeOther {
+		ten.env.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
 	}
-	x.env.wantSignedIn(b, true)
+	ten.env.wantSignedIn(b, true)
 	return b
 }
 
 // wantSignedIn checks on every node that the browser has a valid session if want is true, and none otherwise.
-func (w *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
-	w.t.Helper()
-	for node := range w.nodes {
-		w.activeNode.Store(int64(node))
-		status, _ := w.session(b)
+func (e *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
+	e.t.Helper()
+	for node := range e.nodes {
+		e.activeNode.Store(int64(node))
+		status, _ := e.session(b)
 		if (status == http.StatusOK) != want || !want && status != http.StatusUnauthorized {
-			w.t.Errorf("session endpoint returned %d on node %d, want signed in: %v", status, node, want)
+			e.t.Errorf("session endpoint returned %d on node %d, want signed in: %v", status, node, want)
 		}
 	}
-	w.activeNode.Store(0)
+	e.activeNode.Store(0)
 }
 
 // providerSIDs returns the identity provider's session IDs for all sessions that were opened through the connection.
-func (x *tenant) providerSIDs() []string {
-	o, _ := x.env.ledger.FSM.View().Organization(x.id)
+func (ten *tenant) providerSIDs() []string {
+	o, _ := ten.env.ledger.FSM.View().Organization(ten.id)
 	var list []string
 	for session := range o.Sessions() {
-		if session.Connection == x.connection {
+		if session.Connection == ten.connection {
 			list = append(list, session.ProviderSID)
 		}
 	}
@@ -80,20 +80,20 @@ func (x *tenant) providerSIDs() []string {
 const formType = "application/x-www-form-urlencoded"
 
 // postLogoutToken posts a logout token to the connection's back-channel logout endpoint.
-func (x *tenant) postLogoutToken(token string) reply {
-	x.env.t.Helper()
-	return x.env.send(http.MethodPost, x.connectionURL("/backchannel-logout/"), formType,
+func (ten *tenant) postLogoutToken(token string) reply {
+	ten.env.t.Helper()
+	return ten.env.send(http.MethodPost, ten.connectionURL("/backchannel-logout/"), formType,
 		url.Values{"logout_token": {token}}.Encode())
 }
 
 // logoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
-func (x *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
-	x.env.t.Helper()
-	x.provider.Script(oidctest.Faults{Lasting: faults})
-	defer x.provider.Script(oidctest.Faults{})
-	token, err := x.provider.LogoutToken("client-"+x.slug, sub, sid)
+func (ten *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
+	ten.env.t.Helper()
+	ten.provider.Script(oidctest.Faults{Lasting: faults})
+	defer ten.provider.Script(oidctest.Faults{})
+	token, err := ten.provider.LogoutToken("client-"+ten.slug, sub, sid)
 	if err != nil {
-		x.env.t.Fatal(err)
+		ten.env.t.Fatal(err)
 	}
 	return token
 }
@@ -119,14 +119,14 @@ func wantJSONError(t *testing.T, a reply, status int, code string) {
 
 // A browser without a session has nothing to end, so its logout succeeds even if the ledger is unavailable.
 func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
-	w.ledger.SetUnavailable(true)
-	if a := w.do(w.browser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther ||
+	e.ledger.SetUnavailable(true)
+	if a := e.do(e.browser(), http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther ||
 		a.header.Get("Location") != "/logout" {
 		t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 	}
-	if a := w.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusServiceUnavailable {
+	if a := e.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusServiceUnavailable {
 		t.Errorf("with a session: %d", a.status)
 	}
 }
@@ -134,26 +134,26 @@ func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 // The subtests are named after the modules of the OpenID Foundation's back-channel logout test plan for relying
 // parties.
 func TestOIDF_backchannelLogout(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		other := w.browser() // gets a second session here from the same IdP session
-		other.SetCookies(w.serverURL(), w.cookies(b, "oidctest_"))
-		if done := w.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
+		other := e.browser() // gets a second session here from the same IdP session
+		other.SetCookies(e.serverURL(), e.cookies(b, "oidctest_"))
+		if done := e.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
 		}
 		if sids := acme.providerSIDs(); len(sids) != 2 || sids[0] != sids[1] || sids[0] == "" {
 			t.Fatalf("IdP session IDs = %q, want the same ID twice", sids)
 		}
-		logoutResp := w.do(b, http.MethodPost, "/logout", nil)
-		w.wantSignedIn(b, false)
-		w.wantSignedIn(other, true)
+		logoutResp := e.do(b, http.MethodPost, "/logout", nil)
+		e.wantSignedIn(b, false)
+		e.wantSignedIn(other, true)
 		resp, trail, err := b.SignIn(t.Context(), logoutResp.header.Get("Location"), "", "")
 		if err != nil || resp.StatusCode != http.StatusOK || !strings.Contains(trail[len(trail)-1], directory.PathSignedOut) {
 			t.Fatalf("after the provider's logout: %v at %q, %v", resp, trail, err)
 		}
-		w.wantSignedIn(other, false)
+		e.wantSignedIn(other, false)
 	})
 	for module, fault := range map[string]oidctest.Fault{
 		"oidcc-client-test-rp-backchannel-rpinitlogout-alg-none":    oidctest.LogoutAlgNone,
@@ -165,12 +165,12 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 		"oidcc-client-test-rp-backchannel-rpinitlogout-wrong-iss":   oidctest.LogoutWrongIss,
 	} {
 		t.Run(module, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			b := acme.signInWithNewBrowser("alice@acme.example")
 			wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", acme.providerSIDs()[0], fault)),
 				http.StatusBadRequest, "invalid_request")
-			w.wantSignedIn(b, true)
-			w.do(b, http.MethodPost, "/logout", nil)
+			e.wantSignedIn(b, true)
+			e.do(b, http.MethodPost, "/logout", nil)
 		})
 	}
 }
@@ -178,27 +178,27 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 // The subtests are named after the modules of the OpenID Foundation's test plans for RP-initiated and front-channel
 // logout.
 func TestOIDF_rpInitiatedLogout(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	for module, change := range map[string]func(url.Values){
 		"oidcc-client-test-rp-init-logout":             func(url.Values) {},
 		"oidcc-client-test-rp-init-logout-other-state": func(q url.Values) { q.Set("state", "of-somebody-else") },
 		"oidcc-client-test-rp-init-logout-no-state":    func(q url.Values) { q.Del("state") },
 	} {
 		t.Run(module, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			b := acme.signInWithNewBrowser("alice@acme.example")
-			logoutResp := w.do(b, http.MethodPost, "/logout", nil)
-			w.wantSignedIn(b, false)
+			logoutResp := e.do(b, http.MethodPost, "/logout", nil)
+			e.wantSignedIn(b, false)
 			location := mustURL(t, logoutResp.header.Get("Location"))
 			query := location.Query()
 			if logoutResp.status != http.StatusSeeOther ||
 				!strings.HasPrefix(location.String(), acme.provider.Issuer()+"/logout?") ||
 				query.Get("client_id") != "client-acme" ||
-				query.Get("post_logout_redirect_uri") != w.server.URL+directory.PathSignedOut ||
+				query.Get("post_logout_redirect_uri") != e.server.URL+directory.PathSignedOut ||
 				len(query.Get("state")) < 43 || strings.Count(query.Get("id_token_hint"), ".") != 2 {
 				t.Fatalf("%d to %s", logoutResp.status, location)
 			}
-			if cookies := w.cookies(b, "domicile_logout"); len(cookies) != 1 || cookies[0].Value != query.Get("state") {
+			if cookies := e.cookies(b, "domicile_logout"); len(cookies) != 1 || cookies[0].Value != query.Get("state") {
 				t.Errorf("logout cookies = %v", cookies)
 			}
 			change(query)
@@ -208,11 +208,11 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 				t.Fatalf("back from the provider: %v at %q, %v", resp, trail, err)
 			}
 			body, _ := io.ReadAll(resp.Body)
-			if !strings.Contains(string(body), "You are signed out") || len(w.cookies(b, "domicile_logout")) != 0 {
-				t.Errorf("cookies %v\n%s", w.cookies(b, "domicile_logout"), body)
+			if !strings.Contains(string(body), "You are signed out") || len(e.cookies(b, "domicile_logout")) != 0 {
+				t.Errorf("cookies %v\n%s", e.cookies(b, "domicile_logout"), body)
 			}
 			// The session at the identity provider has ended too, so it asks for the password again.
-			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			authURL, _ := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil ||
 				page.StatusCode != http.StatusUnauthorized {
 				t.Errorf("the identity provider returned %v, %v", page, err)
@@ -220,14 +220,14 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 		})
 	}
 	t.Run("oidcc-client-test-rp-frontchannel-rpinitlogout", func(t *testing.T) {
-		w.t = t
+		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		a := w.frontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.providerSIDs()[0]}})
+		a := e.frontchannelLogout(acme, url.Values{"iss": {acme.provider.Issuer()}, "sid": {acme.providerSIDs()[0]}})
 		if a.status != http.StatusOK || a.header.Get("Cache-Control") != "no-store" || a.header.Get("X-Frame-Options") != "" ||
 			a.header.Get("Content-Security-Policy") != "default-src 'none'; frame-ancestors "+acme.provider.Issuer() {
 			t.Errorf("%d %v", a.status, a.header)
 		}
-		w.wantSignedIn(b, false)
+		e.wantSignedIn(b, false)
 	})
 }
 
@@ -242,15 +242,15 @@ func mustURL(t testing.TB, address string) *url.URL {
 
 // frontchannelLogout sends the request that an iframe on the identity provider's logout page would send, without
 // cookies.
-func (w *testEnv) frontchannelLogout(x *tenant, query url.Values) reply {
-	w.t.Helper()
-	return w.send(http.MethodGet, x.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
+func (e *testEnv) frontchannelLogout(ten *tenant, query url.Values) reply {
+	e.t.Helper()
+	return e.send(http.MethodGet, ten.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
 
 // A logout token with a session ID ends that session. A token with only a subject ends all of the subject's sessions on
 // the connection. A token that matches no session still succeeds.
 func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	first := acme.signInWithNewBrowser("alice@acme.example")
 	second := acme.signInWithNewBrowser("alice@acme.example")
@@ -264,22 +264,22 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 			firstSID = sid // sessions are sorted by user and then by age
 		}
 	}
-	w.wantSignedIn(first, true)
+	e.wantSignedIn(first, true)
 	a := acme.postLogoutToken(acme.logoutToken("", firstSID))
 	if a.status != http.StatusOK || a.body != "" || a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("%d %q %v", a.status, a.body, a.header)
 	}
-	w.wantSignedIn(first, false)
-	w.wantSignedIn(second, true)
+	e.wantSignedIn(first, false)
+	e.wantSignedIn(second, true)
 	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "")); a.status != http.StatusOK {
 		t.Errorf("by subject: %d", a.status)
 	}
-	w.wantSignedIn(second, false)
-	w.wantSignedIn(bob, true)
+	e.wantSignedIn(second, false)
+	e.wantSignedIn(bob, true)
 	if a := acme.postLogoutToken(acme.logoutToken("sub-alice", "sid-of-nobody")); a.status != http.StatusOK {
 		t.Errorf("unknown session ID: %d", a.status)
 	}
-	if text := w.logs.String(); strings.Contains(text, "sub-alice") || strings.Contains(text, firstSID) {
+	if text := e.logs.String(); strings.Contains(text, "sub-alice") || strings.Contains(text, firstSID) {
 		t.Error("the logs contain a subject or an IdP session ID")
 	}
 }
@@ -287,19 +287,19 @@ func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 // A logout token takes effect only once in the region, even if several nodes receive it at the same time. A retry after
 // a lost response succeeds, unless the user has signed in again since then.
 func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
 	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Fatalf("%d", a.status)
 	}
-	w.activeNode.Store(1)
+	e.activeNode.Store(1)
 	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("retry: %d", a.status)
 	}
-	w.activeNode.Store(0)
+	e.activeNode.Store(0)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	wantJSONError(t, acme.postLogoutToken(token), http.StatusBadRequest, "invalid_request")
-	w.wantSignedIn(b, true)
+	e.wantSignedIn(b, true)
 	same := []string{
 		acme.logoutToken("sub-alice", "", oidctest.LogoutSameJTI), acme.logoutToken("sub-bob", "", oidctest.LogoutSameJTI),
 	}
@@ -309,7 +309,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	var group sync.WaitGroup
 	for i := range cap(statuses) {
 		group.Go(func() {
-			w.activeNode.Store(int64(i % len(w.nodes)))
+			e.activeNode.Store(int64(i % len(e.nodes)))
 			statuses <- acme.postLogoutToken(same[i%2]).status
 		})
 	}
@@ -321,7 +321,7 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	}
 	left := 0
 	for _, b := range []*oidctest.Browser{b, bob} {
-		if status, _ := w.session(b); status == http.StatusOK {
+		if status, _ := e.session(b); status == http.StatusOK {
 			left++
 		}
 	}
@@ -334,10 +334,10 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 // The test covers requests without a well-formed logout token, and valid tokens that arrive during an outage or for a
 // disabled connection.
 func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	address := acme.connectionURL("/backchannel-logout/")
-	if a := w.send(http.MethodGet, address+"?logout_token="+acme.logoutToken("sub-alice", ""), "",
+	if a := e.send(http.MethodGet, address+"?logout_token="+acme.logoutToken("sub-alice", ""), "",
 		""); a.status != http.StatusMethodNotAllowed ||
 		a.header.Get("Allow") != http.MethodPost {
 		t.Errorf("GET: %d, Allow %q", a.status, a.header.Get("Allow"))
@@ -354,27 +354,27 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 		"malformed form": "logout_token=%zz",
 	} {
 		t.Run(name, func(t *testing.T) {
-			w.t = t
-			wantJSONError(t, w.send(http.MethodPost, address, formType, body), http.StatusBadRequest, "invalid_request")
+			e.t = t
+			wantJSONError(t, e.send(http.MethodPost, address, formType, body), http.StatusBadRequest, "invalid_request")
 		})
 	}
-	w.t = t
-	wantJSONError(t, w.send(http.MethodPost, address, "application/json", `{"logout_token":"`+validToken+`"}`),
+	e.t = t
+	wantJSONError(t, e.send(http.MethodPost, address, "application/json", `{"logout_token":"`+validToken+`"}`),
 		http.StatusBadRequest, "invalid_request")
-	wantJSONError(t, w.send(http.MethodPost, address+"?"+validBody, formType, ""), http.StatusBadRequest, "invalid_request")
-	wantJSONError(t, w.send(http.MethodPost, w.server.URL+"/backchannel-logout/unknown", formType, validBody),
+	wantJSONError(t, e.send(http.MethodPost, address+"?"+validBody, formType, ""), http.StatusBadRequest, "invalid_request")
+	wantJSONError(t, e.send(http.MethodPost, e.server.URL+"/backchannel-logout/unknown", formType, validBody),
 		http.StatusBadRequest, "invalid_request")
-	wantJSONError(t, w.send(http.MethodPost, address, formType, "logout_token="+strings.Repeat("a", 65<<10)),
+	wantJSONError(t, e.send(http.MethodPost, address, formType, "logout_token="+strings.Repeat("a", 65<<10)),
 		http.StatusRequestEntityTooLarge, "invalid_request")
 
-	w.ledger.SetUnavailable(true)
+	e.ledger.SetUnavailable(true)
 	wantJSONError(t, acme.postLogoutToken(validToken), http.StatusServiceUnavailable, "temporarily_unavailable")
-	w.ledger.SetUnavailable(false)
-	w.wantSignedIn(b, true)
+	e.ledger.SetUnavailable(false)
+	e.wantSignedIn(b, true)
 	if a := acme.postLogoutToken(validToken); a.status != http.StatusOK {
 		t.Errorf("the same token after the outage: %d", a.status)
 	}
-	w.wantSignedIn(b, false)
+	e.wantSignedIn(b, false)
 
 	acme.putConnection(false)
 	wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
@@ -383,19 +383,19 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 // If a token cannot be verified because the identity provider is down, the response asks for a retry instead of
 // rejecting the token permanently.
 func TestBackchannelLogout_isRetryableWhileIdPIsDown(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
 	acme.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.KeysFail, oidctest.DiscoveryFails}})
 	wantJSONError(t, acme.postLogoutToken(token), http.StatusServiceUnavailable, "temporarily_unavailable")
 	acme.provider.Script(oidctest.Faults{})
-	w.ledger.Advance(time.Minute)
+	e.ledger.Advance(time.Minute)
 	if a := acme.postLogoutToken(token); a.status != http.StatusOK {
 		t.Errorf("once the provider is back: %d %s", a.status, a.body)
 	}
 }
 
 func TestRevocation_endsSessionsOfSubject(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
 	issuer, root := acme.provider.Issuer(), "root@acme.example"
 	tests := []struct {
@@ -414,28 +414,28 @@ func TestRevocation_endsSessionsOfSubject(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			first := acme.signInWithNewBrowser("alice@acme.example")
 			second := acme.signInWithNewBrowser("alice@acme.example")
 			status, err := acme.provider.Revoke(t.Context(), "client-acme", acme.connectionURL("/revoke/"), test.subject)
 			if err != nil || status != test.want {
 				t.Errorf("status %d, want %d, %v", status, test.want, err)
 			}
-			w.wantSignedIn(first, !test.ends)
-			w.wantSignedIn(second, !test.ends)
-			w.do(first, http.MethodPost, "/logout", nil)
-			w.do(second, http.MethodPost, "/logout", nil)
+			e.wantSignedIn(first, !test.ends)
+			e.wantSignedIn(second, !test.ends)
+			e.do(first, http.MethodPost, "/logout", nil)
+			e.do(second, http.MethodPost, "/logout", nil)
 		})
 	}
-	w.t = t
-	if text := w.logs.String(); strings.Contains(text, "alice@") || strings.Contains(text, "sub-alice") ||
+	e.t = t
+	if text := e.logs.String(); strings.Contains(text, "alice@") || strings.Contains(text, "sub-alice") ||
 		strings.Contains(text, root) {
 		t.Error("the logs contain personal data")
 	}
 }
 
 func TestRevocation_rejectsInvalidRequests(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
 	address := acme.connectionURL("/revoke/")
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
@@ -444,17 +444,17 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	post := func(target, body string, header ...string) reply {
-		return w.send(http.MethodPost, target, "application/json", body, header...)
+		return e.send(http.MethodPost, target, "application/json", body, header...)
 	}
 	bearer := []string{"Authorization", "Bearer " + token}
-	if a := w.send(http.MethodGet, address, "", "", bearer...); a.status != http.StatusMethodNotAllowed {
+	if a := e.send(http.MethodGet, address, "", "", bearer...); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: %d", a.status)
 	}
 	for name, a := range map[string]reply{
 		"no token":           post(address, body),
 		"basic":              post(address, body, "Authorization", "Basic YTpi"),
 		"no JWT":             post(address, body, "Authorization", "Bearer abc"),
-		"unknown connection": post(w.server.URL+"/revoke/unknown", body, bearer...),
+		"unknown connection": post(e.server.URL+"/revoke/unknown", body, bearer...),
 	} {
 		wantJSONError(t, a, http.StatusUnauthorized, "invalid_token")
 		if !strings.HasPrefix(a.header.Get("WWW-Authenticate"), "Bearer ") {
@@ -462,96 +462,96 @@ func TestRevocation_rejectsInvalidRequests(t *testing.T) {
 		}
 	}
 	wantJSONError(t, post(address, strings.Repeat(" ", 65<<10), bearer...), http.StatusRequestEntityTooLarge, "invalid_request")
-	w.ledger.SetUnavailable(true)
+	e.ledger.SetUnavailable(true)
 	wantJSONError(t, post(address, body, bearer...), http.StatusServiceUnavailable, "temporarily_unavailable")
-	w.ledger.SetUnavailable(false)
-	w.wantSignedIn(b, true)
+	e.ledger.SetUnavailable(false)
+	e.wantSignedIn(b, true)
 	if a := post(address, body, bearer...); a.status != http.StatusNoContent || a.body != "" {
 		t.Errorf("%d %s", a.status, a.body)
 	}
-	w.wantSignedIn(b, false)
+	e.wantSignedIn(b, false)
 	b = acme.signInWithNewBrowser("alice@acme.example")
-	w.activeNode.Store(1)
+	e.activeNode.Store(1)
 	wantJSONError(t, post(address, body, bearer...), http.StatusUnauthorized, "invalid_token") // replayed token
-	w.wantSignedIn(b, true)
+	e.wantSignedIn(b, true)
 }
 
 // The local session ends even if the identity provider does not support logout or is unreachable. It stays valid if the
 // node is cut off or the request comes from another site.
 func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	t.Run("no end_session_endpoint", func(t *testing.T) {
-		w := newTestEnv(t, false)
-		acme := w.addTenant("acme", "acme.example")
+		e := newTestEnv(t, false)
+		acme := e.addTenant("acme", "acme.example")
 		acme.addProvisionedUser("sub-alice", "alice@acme.example")
 		acme.configureIdP("", oidctest.EndSessionNotAnnounced)
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		if hints := w.cookies(b, "domicile_hint"); len(hints) != 0 {
+		if hints := e.cookies(b, "domicile_hint"); len(hints) != 0 {
 			t.Errorf("unexpected hint cookies: %v", hints)
 		}
-		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
+		if resp := e.do(b, http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
 			t.Errorf("redirected to %q", resp.header.Get("Location"))
 		}
-		w.wantSignedIn(b, false)
+		e.wantSignedIn(b, false)
 	})
 	t.Run("provider down", func(t *testing.T) {
-		w, acme := newLogoutEnv(t)
+		e, acme := newLogoutEnv(t)
 		b := acme.signInWithNewBrowser("alice@acme.example")
 		acme.provider.Close()
-		w.nodes[0] = w.newNode() // a new node has not contacted the identity provider yet
-		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusSeeOther {
+		e.nodes[0] = e.newNode() // a new node has not contacted the identity provider yet
+		if resp := e.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusSeeOther {
 			t.Errorf("status %d", resp.status)
 		}
-		w.wantSignedIn(b, false)
+		e.wantSignedIn(b, false)
 	})
 	t.Run("no session", func(t *testing.T) {
-		w, _ := newLogoutEnv(t)
-		if resp := w.do(w.browser(), http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
+		e, _ := newLogoutEnv(t)
+		if resp := e.do(e.browser(), http.MethodPost, "/logout", nil); resp.header.Get("Location") != "/logout" {
 			t.Errorf("redirected to %q", resp.header.Get("Location"))
 		}
 	})
 	t.Run("cut off", func(t *testing.T) {
-		w, acme := newLogoutEnv(t)
+		e, acme := newLogoutEnv(t)
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		w.ledger.SetUnavailable(true)
-		if resp := w.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusServiceUnavailable ||
+		e.ledger.SetUnavailable(true)
+		if resp := e.do(b, http.MethodPost, "/logout", nil); resp.status != http.StatusServiceUnavailable ||
 			len(resp.header.Values("Set-Cookie")) != 0 {
 			t.Errorf("%d, cookies %v", resp.status, resp.header.Values("Set-Cookie"))
 		}
-		w.ledger.SetUnavailable(false)
-		w.wantSignedIn(b, true)
+		e.ledger.SetUnavailable(false)
+		e.wantSignedIn(b, true)
 	})
 	t.Run("from another site", func(t *testing.T) {
-		w, acme := newLogoutEnv(t)
+		e, acme := newLogoutEnv(t)
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		if resp := w.do(b, http.MethodPost, "/logout", nil, "Sec-Fetch-Site",
+		if resp := e.do(b, http.MethodPost, "/logout", nil, "Sec-Fetch-Site",
 			"cross-site"); resp.status != http.StatusForbidden {
 			t.Errorf("status %d", resp.status)
 		}
-		w.wantSignedIn(b, true)
+		e.wantSignedIn(b, true)
 	})
 }
 
 // The ID token for id_token_hint is stored in an encrypted cookie that is valid only for the session it was issued
 // with.
 func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
-	w, acme := newLogoutEnv(t)
+	e, acme := newLogoutEnv(t)
 	first := acme.signInWithNewBrowser("alice@acme.example")
 	second := acme.signInWithNewBrowser("alice@acme.example")
-	hint := w.cookies(first, "domicile_hint")
+	hint := e.cookies(first, "domicile_hint")
 	if len(hint) != 1 || len(hint[0].Value) > 3500 || strings.Contains(hint[0].Value, ".") {
 		t.Fatalf("hint %v", hint)
 	}
 	// An attacker plants the hint cookie of another session.
-	second.SetCookies(w.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
-	location := mustURL(t, w.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
+	second.SetCookies(e.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
+	location := mustURL(t, e.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
 	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {
 		t.Errorf("redirected to %s", location)
 	}
-	done := w.do(first, http.MethodPost, "/logout", nil)
+	done := e.do(first, http.MethodPost, "/logout", nil)
 	if !mustURL(t, done.header.Get("Location")).Query().Has("id_token_hint") {
 		t.Errorf("redirected to %s", done.header.Get("Location"))
 	}
-	if left := w.cookies(first, "domicile_"); slices.ContainsFunc(left, func(c *http.Cookie) bool {
+	if left := e.cookies(first, "domicile_"); slices.ContainsFunc(left, func(c *http.Cookie) bool {
 		return strings.Contains(c.Name, "hint") || strings.Contains(c.Name, "session")
 	}) {
 		t.Errorf("cookies left %v", left)
@@ -566,14 +566,14 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 
 // No query parameter can make the signed-out page redirect, and no parameter is reflected on the page.
 func TestSignedOut_ignoresQueryParameters(t *testing.T) {
-	w, _ := newLogoutEnv(t)
+	e, _ := newLogoutEnv(t)
 	query := url.Values{}
 	for _, name := range []string{
 		"post_logout_redirect_uri", "return_to", "redirect_uri", "target_link_uri", "state", "error",
 	} {
 		query.Set(name, "https://evil.example/<script>")
 	}
-	a := w.get(w.browser(), directory.PathSignedOut+"?"+query.Encode())
+	a := e.get(e.browser(), directory.PathSignedOut+"?"+query.Encode())
 	if a.status != http.StatusOK || a.header.Get("Location") != "" || a.header.Get("Refresh") != "" ||
 		strings.Contains(a.body, "evil.example") {
 		t.Errorf("%d %v\n%s", a.status, a.header, a.body)

@@ -37,75 +37,75 @@ type header struct {
 }
 
 // newRouteHandler returns the gin handler for a route.
-func (a *server) newRouteHandler(r route) gin.HandlerFunc {
+func (ser *server) newRouteHandler(r route) gin.HandlerFunc {
 	if r.doc != nil && r.doc.IsPublic() { // other API routes check the query after authentication; see apiRoutes
 		r.handler = handler(openapi.RejectUnknownParameters(r.doc, nil, openapi.Handler(r.handler)))
 	}
-	w := &routeHandler{
-		server: a, route: r, span: a.newServerSpan(r),
-		metrics: a.Metrics.Class(r.class.name), headers: a.responseHeaders(r.class),
+	rh := &routeHandler{
+		server: ser, route: r, span: ser.newServerSpan(r),
+		metrics: ser.Metrics.Class(r.class.name), headers: ser.responseHeaders(r.class),
 	}
-	return w.serve
+	return rh.serve
 }
 
-func (w *routeHandler) serve(c *gin.Context) {
-	start := w.Now()
+func (rh *routeHandler) serve(c *gin.Context) {
+	start := rh.Now()
 	ctx := c.Request.Context()
-	if timeout := w.route.class.timeout; timeout > 0 {
+	if timeout := rh.route.class.timeout; timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	event := telemetry.NewEvent(c.Request.Method, w.route.path)
-	ctx, span := w.startSpan(ctx, w.span.nameFor(c.Request), c.Request, event)
+	event := telemetry.NewEvent(c.Request.Method, rh.route.path)
+	ctx, span := rh.startSpan(ctx, rh.span.nameFor(c.Request), c.Request, event)
 	ctx = telemetry.WithEvent(ctx, event)
 	c.Request = c.Request.WithContext(ctx)
-	w.metrics.Begin()
+	rh.metrics.Begin()
 	defer func() {
 		recovered := recover()
 		if recovered != nil {
-			w.writeError(c, w.route.class.protocol, w.handlePanic(ctx, recovered))
+			rh.writeError(c, rh.route.class.protocol, rh.handlePanic(ctx, recovered))
 		}
 		status := c.Writer.Status()
 		event.SetStatus(status)
-		w.span.end(span, c.Request, status)
-		took := w.Now().Sub(start)
-		w.metrics.Done(c.Request.Method, status, took)
-		w.events.Finish(ctx, event, took)
+		rh.span.end(span, c.Request, status)
+		took := rh.Now().Sub(start)
+		rh.metrics.Done(c.Request.Method, status, took)
+		rh.events.Finish(ctx, event, took)
 		if recovered != nil && (recovered == http.ErrAbortHandler || c.Writer.Size() > 0 && !c.IsAborted()) {
 			panic(http.ErrAbortHandler) // abort the connection so that a partial response does not look complete
 		}
 	}()
-	w.prepare(c, telemetry.RequestID(ctx))
-	if err := w.route.handler(c); err != nil {
-		w.writeError(c, w.route.class.protocol, err)
+	rh.prepare(c, telemetry.RequestID(ctx))
+	if err := rh.route.handler(c); err != nil {
+		rh.writeError(c, rh.route.class.protocol, err)
 	}
 }
 
 // prepare sets the common response headers and limits the size of the request body.
-func (w *routeHandler) prepare(c *gin.Context, requestID string) {
+func (rh *routeHandler) prepare(c *gin.Context, requestID string) {
 	h := c.Writer.Header()
-	for _, field := range w.headers {
+	for _, field := range rh.headers {
 		h[field.name] = field.value
 	}
 	h["X-Request-Id"] = []string{requestID}
-	if w.Ready != nil && w.Ready() != nil {
+	if rh.Ready != nil && rh.Ready() != nil {
 		h["Connection"] = []string{"close"}
 	}
 	if c.Request.Body != nil && c.Request.Body != http.NoBody {
-		c.Request.Body = http.MaxBytesReader(c.Writer, c.Request.Body, w.route.class.maxBody)
+		c.Request.Body = http.MaxBytesReader(c.Writer, c.Request.Body, rh.route.class.maxBody)
 	}
 }
 
 // handlePanic logs a panic and returns the error to respond with. A panic value may contain request data, so only its
 // type is logged, unless it is a runtime error.
-func (w *routeHandler) handlePanic(ctx context.Context, recovered any) error {
+func (rh *routeHandler) handlePanic(ctx context.Context, recovered any) error {
 	if recovered != http.ErrAbortHandler {
 		text := fmt.Sprintf("%T", recovered)
 		if err, ok := recovered.(runtime.Error); ok {
 			text = err.Error()
 		}
-		w.Logger.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.String("route", w.route.path),
+		rh.Logger.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.String("route", rh.route.path),
 			slog.String("fault", text), slog.String("stack", string(debug.Stack())))
 	}
 	return directory.Errorf(directory.KindInternal, "", "")
@@ -122,7 +122,7 @@ func bearerToken(r *http.Request) (string, bool) {
 }
 
 // responseHeaders returns the fixed headers of all responses in a route class.
-func (a *server) responseHeaders(cl *routeClass) []header {
+func (ser *server) responseHeaders(cl *routeClass) []header {
 	fixed := map[string]string{
 		"X-Content-Type-Options": "nosniff",
 	}
@@ -133,7 +133,7 @@ func (a *server) responseHeaders(cl *routeClass) []header {
 		fixed["Content-Security-Policy"] = "default-src 'none'"
 	case cl == classSignIn || cl == classConsole || cl == classUnmatched:
 		fixed["Cache-Control"] = "no-store"
-		fixed["Content-Security-Policy"] = a.defaultPageCSP()
+		fixed["Content-Security-Policy"] = ser.defaultPageCSP()
 		fixed["X-Frame-Options"] = "DENY"
 		fixed["Referrer-Policy"] = "no-referrer"
 	default:
@@ -141,7 +141,7 @@ func (a *server) responseHeaders(cl *routeClass) []header {
 		fixed["Content-Security-Policy"] = "default-src 'none'; frame-ancestors 'none'"
 		fixed["Referrer-Policy"] = "no-referrer"
 	}
-	if a.secure {
+	if ser.secure {
 		fixed["Strict-Transport-Security"] = "max-age=31536000"
 	}
 	var headers []header
@@ -153,7 +153,7 @@ func (a *server) responseHeaders(cl *routeClass) []header {
 
 // handleUnmatched installs the handlers for requests that match no route. The path determines the format of the error
 // response.
-func (a *server) handleUnmatched(engine *gin.Engine) {
+func (ser *server) handleUnmatched(engine *gin.Engine) {
 	newHandler := func(status int) gin.HandlerFunc {
 		handlers := make(map[string]*routeHandler)
 		for _, root := range []string{scimRoot, apiRoot, "/"} {
@@ -166,11 +166,11 @@ func (a *server) handleUnmatched(engine *gin.Engine) {
 				return routingError(status)
 			}
 			handlers[root] = &routeHandler{
-				server:  a,
+				server:  ser,
 				route:   route{path: root + "*", class: &cl, handler: handle},
-				span:    a.newServerSpan(route{path: root}),
-				metrics: a.Metrics.Class(cl.name),
-				headers: a.responseHeaders(classUnmatched),
+				span:    ser.newServerSpan(route{path: root}),
+				metrics: ser.Metrics.Class(cl.name),
+				headers: ser.responseHeaders(classUnmatched),
 			}
 		}
 		return func(c *gin.Context) { handlers[pathRoot(c.Request.URL.Path)].serve(c) }

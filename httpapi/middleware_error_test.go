@@ -24,7 +24,7 @@ import (
 func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
-	a := &server{
+	ser := &server{
 		Deps: Deps{
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now,
 			Region: directory.Region{ID: "us", Name: "United States"}, Brand: func() *ui.Brand { return ui.Domicile },
@@ -34,7 +34,7 @@ func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	engine.POST("/x", a.newRouteHandler(route{method: http.MethodPost, path: "/x", class: &cl, handler: handle}))
+	engine.POST("/x", ser.newRouteHandler(route{method: http.MethodPost, path: "/x", class: &cl, handler: handle}))
 	server := httptest.NewUnstartedServer(engine)
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.Start()

@@ -12,7 +12,7 @@ import (
 )
 
 func TestUnmatchedRoutes_useErrorFormatOfPath(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	for _, test := range []struct {
 		method, path, mediaType string
 		status                  int
@@ -31,7 +31,7 @@ func TestUnmatchedRoutes_useErrorFormatOfPath(t *testing.T) {
 		{"GET", "/apidocs", "text/html; charset=utf-8", http.StatusNotFound},
 	} {
 		t.Run(test.method+" "+test.path, func(t *testing.T) {
-			got := o.do(adminRequest{method: test.method, path: test.path})
+			got := env.do(adminRequest{method: test.method, path: test.path})
 			if got.status != test.status || got.header.Get("Content-Type") != test.mediaType {
 				t.Fatalf("%d %s\n%s", got.status, got.header.Get("Content-Type"), got.body)
 			}
@@ -46,7 +46,7 @@ func TestUnmatchedRoutes_useErrorFormatOfPath(t *testing.T) {
 }
 
 func TestMiddleware_setsSecurityHeaders(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	for path, want := range map[string]map[string]string{
 		organizationsPath: {
 			"Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Strict-Transport-Security": "max-age=31536000",
@@ -58,7 +58,7 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 		},
 		"/api/v1/openapi.json": {"Cache-Control": "public, max-age=300", "Content-Type": "application/json"},
 	} {
-		got := o.do(adminRequest{method: "GET", path: path})
+		got := env.do(adminRequest{method: "GET", path: path})
 		for name, value := range want {
 			if got.header.Get(name) != value {
 				t.Errorf("%s: %s is %q, want %q", path, name, got.header.Get(name), value)
@@ -68,58 +68,58 @@ func TestMiddleware_setsSecurityHeaders(t *testing.T) {
 			t.Errorf("%s: request id %q", path, got.header.Get("X-Request-Id"))
 		}
 	}
-	if !strings.Contains(o.do(adminRequest{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"),
+	if !strings.Contains(env.do(adminRequest{method: "GET", path: "/nothing"}).header.Get("Content-Security-Policy"),
 		"frame-ancestors 'none'") {
 		t.Error("a page may be framed")
 	}
 }
 
 func TestMiddleware_normalizesOnlySCIMPaths(t *testing.T) {
-	o := newAdminEnv(t)
+	env := newAdminEnv(t)
 	for _, path := range []string{
 		"/scim/v2/x/Schemas/", "/scim/v2/x//Schemas", "/scim//v2/x/Schemas//", "/scim/v2/x/Schemas?",
 	} {
-		if got := o.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusOK {
+		if got := env.do(adminRequest{method: "GET", path: path, token: "-"}); got.status != http.StatusOK {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
 		}
 	}
 	for _, path := range []string{"//api/v1/organizations", "/api/v1/organizations/"} {
-		if got := o.do(adminRequest{method: "GET", path: path}); got.status != http.StatusNotFound {
+		if got := env.do(adminRequest{method: "GET", path: path}); got.status != http.StatusNotFound {
 			t.Errorf("%s: %d %s", path, got.status, got.body)
 		}
 	}
 }
 
 func TestMiddleware_servesHEADWithoutBody(t *testing.T) {
-	o := newAdminEnv(t)
-	got := o.do(adminRequest{method: "HEAD", path: organizationsPath})
+	env := newAdminEnv(t)
+	got := env.do(adminRequest{method: "HEAD", path: organizationsPath})
 	if got.status != http.StatusOK || got.body != "" {
 		t.Fatalf("%d %q", got.status, got.body)
 	}
 }
 
 func TestMiddleware_closesConnectionsWhileDraining(t *testing.T) {
-	o := newAdminEnv(t)
-	if got := o.do(adminRequest{method: "GET", path: organizationsPath}); got.header.Get("Connection") != "" {
+	env := newAdminEnv(t)
+	if got := env.do(adminRequest{method: "GET", path: organizationsPath}); got.header.Get("Connection") != "" {
 		t.Fatal("a ready node closes connections")
 	}
-	o.notReady.Store(true)
+	env.notReady.Store(true)
 	req := httptest.NewRequest("GET", organizationsPath, nil)
 	req.Header.Set("Authorization", "Bearer "+operatorToken)
 	recorder := httptest.NewRecorder()
-	o.nodes[0].ServeHTTP(recorder, req)
+	env.nodes[0].ServeHTTP(recorder, req)
 	if recorder.Code != http.StatusOK || recorder.Header().Get("Connection") != "close" {
 		t.Fatalf("draining: %d, Connection: %q", recorder.Code, recorder.Header().Get("Connection"))
 	}
 }
 
 func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
-	o := newAdminEnv(t)
-	path := o.createOrganization("acme")
-	o.do(adminRequest{method: "GET", path: path + "?email=someone@acme.example"})
-	o.do(adminRequest{method: "GET", path: organizationsPath + "/someone@acme.example"})
-	o.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`})
-	logs := o.logs.String()
+	env := newAdminEnv(t)
+	path := env.createOrganization("acme")
+	env.do(adminRequest{method: "GET", path: path + "?email=someone@acme.example"})
+	env.do(adminRequest{method: "GET", path: organizationsPath + "/someone@acme.example"})
+	env.do(adminRequest{method: "POST", path: organizationsPath, body: `{"slug":"acme","name":"x"}`})
+	logs := env.logs.String()
 	if strings.Contains(logs, "someone") || strings.Contains(logs, operatorToken) {
 		t.Fatalf("the logs contain an email address or a token:\n%s", logs)
 	}
@@ -137,7 +137,7 @@ func TestMiddleware_recordsLogsAndMetrics(t *testing.T) {
 		last["outcome"] != "refused" {
 		t.Fatalf("event %v", last)
 	}
-	families, err := o.nodes[0].parts.Registry.Gather()
+	families, err := env.nodes[0].parts.Registry.Gather()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,19 +178,19 @@ func TestNew_rejectsMissingDependencies(t *testing.T) {
 // BenchmarkWalk measures the overhead of the middleware. It requests the public OpenAPI document, whose handler does
 // only a single write.
 func BenchmarkWalk(b *testing.B) {
-	o := newAdminEnv(b)
+	env := newAdminEnv(b)
 	req := httptest.NewRequest("GET", "/api/v1/openapi.json", nil)
 	w := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(w.header)
-		o.nodes[0].ServeHTTP(w, req)
+		env.nodes[0].ServeHTTP(w, req)
 	}
 }
 
 // discardWriter is an http.ResponseWriter that discards the response.
 type discardWriter struct{ header http.Header }
 
-func (s *discardWriter) Header() http.Header         { return s.header }
-func (s *discardWriter) Write(p []byte) (int, error) { return io.Discard.Write(p) }
-func (s *discardWriter) WriteHeader(int)             {}
+func (w *discardWriter) Header() http.Header         { return w.header }
+func (w *discardWriter) Write(p []byte) (int, error) { return io.Discard.Write(p) }
+func (w *discardWriter) WriteHeader(int)             {}

@@ -15,13 +15,13 @@ import (
 // unlessMoved wraps the handler of a page on which users identify their organization. If the organization has moved, it
 // shows a link to the new location instead. It does not redirect, so that neither the user's input nor data from an
 // identity provider is sent to another region.
-func (a *server) unlessMoved(next handler) handler {
+func (ser *server) unlessMoved(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
 			return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 		}
-		if move, moved := a.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
-			return a.renderMovedPage(c, move)
+		if move, moved := ser.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
+			return ser.renderMovedPage(c, move)
 		}
 		return next(c)
 	}
@@ -38,13 +38,13 @@ func requestedOrganization(c *gin.Context) string {
 	return directory.EmailDomain(normalizeEmail(form.Get("email")))
 }
 
-func (a *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
+func (ser *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 	link := move.Other.Region.LoginURL + "/" + url.PathEscape(move.NewSlug)
 	if len(move.Connections) == 0 {
-		link = move.Other.Region.Origin() + a.localSignInURL(move.NewSlug, "")
+		link = move.Other.Region.Origin() + ser.localSignInURL(move.NewSlug, "")
 	}
-	link = cmp.Or(a.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
-	frame := a.frame("Your organization has moved")
+	link = cmp.Or(ser.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
+	frame := ser.frame("Your organization has moved")
 	frame.Region = "" // the organization's data is no longer stored here
 	message := ui.Message{
 		Frame:   frame,
@@ -56,8 +56,8 @@ func (a *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 		Action:  "Go to sign-in",
 		Link:    link,
 	}
-	if move.Other.Region.ID == a.Region.ID {
+	if move.Other.Region.ID == ser.Region.ID {
 		message.Text = "It is still hosted in %s, but on another cluster."
 	}
-	return a.render(c, http.StatusMisdirectedRequest, message)
+	return ser.render(c, http.StatusMisdirectedRequest, message)
 }

@@ -25,22 +25,22 @@ var (
 
 // oauthRoutes returns the routes of the OAuth 2.0 authorization server for identity providers. Its consent page uses
 // the same route class as the sign-in pages.
-func (a *server) oauthRoutes() []route {
-	if a.OAuth == nil {
+func (ser *server) oauthRoutes() []route {
+	if ser.OAuth == nil {
 		return nil
 	}
 	return []route{
-		{http.MethodGet, oauth.PathMetadata, classOAuth, a.getOAuthMetadata, nil},
-		{http.MethodGet, oauth.PathAuthorize, classSignIn, a.getConsent, nil},
-		{http.MethodPost, oauth.PathAuthorize, classSignIn, a.postConsent, nil},
-		{http.MethodPost, oauth.PathToken, classOAuth, a.issueOAuthTokens, nil},
-		{http.MethodPost, oauth.PathRevoke, classOAuth, a.revokeGrant, nil},
+		{http.MethodGet, oauth.PathMetadata, classOAuth, ser.getOAuthMetadata, nil},
+		{http.MethodGet, oauth.PathAuthorize, classSignIn, ser.getConsent, nil},
+		{http.MethodPost, oauth.PathAuthorize, classSignIn, ser.postConsent, nil},
+		{http.MethodPost, oauth.PathToken, classOAuth, ser.issueOAuthTokens, nil},
+		{http.MethodPost, oauth.PathRevoke, classOAuth, ser.revokeGrant, nil},
 	}
 }
 
 // getOAuthMetadata handles GET /.well-known/oauth-authorization-server (RFC 8414 §3).
-func (a *server) getOAuthMetadata(c *gin.Context) error {
-	return openapi.Respond(c, http.StatusOK, a.OAuth.Metadata())
+func (ser *server) getOAuthMetadata(c *gin.Context) error {
+	return openapi.Respond(c, http.StatusOK, ser.OAuth.Metadata())
 }
 
 // oauthTokenResponse is a successful access token response (RFC 6749 §5.1).
@@ -53,12 +53,12 @@ type oauthTokenResponse struct {
 }
 
 // issueOAuthTokens handles POST /oauth/token.
-func (a *server) issueOAuthTokens(c *gin.Context) error {
+func (ser *server) issueOAuthTokens(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
-	tokens, err := a.OAuth.Token(c.Request.Context(), request)
+	tokens, err := ser.OAuth.Token(c.Request.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -69,12 +69,12 @@ func (a *server) issueOAuthTokens(c *gin.Context) error {
 }
 
 // revokeGrant handles POST /oauth/revoke (RFC 7009 §2.2). The response is empty, whether or not the token existed.
-func (a *server) revokeGrant(c *gin.Context) error {
+func (ser *server) revokeGrant(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
-	if err := a.OAuth.Revoke(c.Request.Context(), request); err != nil {
+	if err := ser.OAuth.Revoke(c.Request.Context(), request); err != nil {
 		return err
 	}
 	c.Writer.WriteHeader(http.StatusOK)
@@ -99,42 +99,42 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 }
 
 // getConsent handles GET /oauth/authorize, the page on which an owner approves a client.
-func (a *server) getConsent(c *gin.Context) error {
-	prompt, err := a.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
+func (ser *server) getConsent(c *gin.Context) error {
+	prompt, err := ser.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
 	if err != nil {
-		return a.handleConsentError(c, err)
+		return ser.handleConsentError(c, err)
 	}
-	return a.render(c, http.StatusOK, a.newConsentPage(prompt, ""))
+	return ser.render(c, http.StatusOK, ser.newConsentPage(prompt, ""))
 }
 
 // postConsent handles POST /oauth/authorize. It redirects to the client, or shows the page again if the approval code
 // is invalid.
-func (a *server) postConsent(c *gin.Context) error {
-	if !a.isSameOrigin(c.Request) {
-		return a.rejectCrossOriginForm(c)
+func (ser *server) postConsent(c *gin.Context) error {
+	if !ser.isSameOrigin(c.Request) {
+		return ser.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	values := c.Request.PostForm
-	location, err := a.OAuth.Decide(c.Request.Context(), values)
+	location, err := ser.OAuth.Decide(c.Request.Context(), values)
 	if errors.Is(err, oauth.ErrApproval) {
-		prompt, authorizeErr := a.OAuth.Authorize(c.Request.Context(), values)
+		prompt, authorizeErr := ser.OAuth.Authorize(c.Request.Context(), values)
 		if authorizeErr != nil {
-			return a.handleConsentError(c, authorizeErr)
+			return ser.handleConsentError(c, authorizeErr)
 		}
-		return a.render(c, http.StatusForbidden, a.newConsentPage(prompt, ui.ToSentence(oauth.ErrApproval.Detail)))
+		return ser.render(c, http.StatusForbidden, ser.newConsentPage(prompt, ui.ToSentence(oauth.ErrApproval.Detail)))
 	}
 	if err != nil {
-		return a.handleConsentError(c, err)
+		return ser.handleConsentError(c, err)
 	}
 	c.Redirect(http.StatusSeeOther, location)
 	return nil
 }
 
-func (a *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Connect {
+func (ser *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Connect {
 	page := ui.Connect{
-		Frame: a.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
+		Frame: ser.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Parameters)) {
 		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: q.Parameters.Get(name)})
@@ -144,7 +144,7 @@ func (a *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Conne
 
 // handleConsentError redirects an error to the client if the redirect URI is known to belong to it. Otherwise it shows
 // the error to the user (RFC 6749 §4.1.2.1).
-func (a *server) handleConsentError(c *gin.Context, err error) error {
+func (ser *server) handleConsentError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
 		return err
@@ -154,8 +154,8 @@ func (a *server) handleConsentError(c *gin.Context, err error) error {
 		c.Redirect(http.StatusSeeOther, authErr.Redirect)
 		return nil
 	}
-	return a.render(c, http.StatusBadRequest, ui.Message{
-		Frame:     a.frame("Connection failed"),
+	return ser.render(c, http.StatusBadRequest, ui.Message{
+		Frame:     ser.frame("Connection failed"),
 		Tone:      ui.ToneTrouble,
 		Heading:   "The connection failed",
 		Text:      ui.ToSentence(authErr.Detail),
@@ -173,32 +173,32 @@ type oauthErrorResponse struct {
 // toOAuthHTTPError is like toHTTPError, but sets the title to an OAuth 2.0 error code.
 func toOAuthHTTPError(err error) *httpError {
 	if authErr, ok := errors.AsType[*authserver.Error](err); ok {
-		r := &httpError{
+		he := &httpError{
 			status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(authErr.Code), detail: authErr.Detail,
 		}
 		switch authErr.Code {
 		case authserver.CodeInvalidClient:
-			r.status = http.StatusUnauthorized
-			r.kind = directory.KindUnauthenticated
-			r.challenge = `Basic realm="domicile"`
+			he.status = http.StatusUnauthorized
+			he.kind = directory.KindUnauthenticated
+			he.challenge = `Basic realm="domicile"`
 		case authserver.CodeInvalidToken:
-			r.status = http.StatusUnauthorized
-			r.kind = directory.KindUnauthenticated
+			he.status = http.StatusUnauthorized
+			he.kind = directory.KindUnauthenticated
 		}
-		return r
+		return he
 	}
-	r := *toHTTPError(err)
+	he := *toHTTPError(err)
 	switch {
-	case r.status == http.StatusServiceUnavailable:
-		r.title = "temporarily_unavailable"
-	case r.status >= http.StatusInternalServerError:
-		r.title = "server_error"
+	case he.status == http.StatusServiceUnavailable:
+		he.title = "temporarily_unavailable"
+	case he.status >= http.StatusInternalServerError:
+		he.title = "server_error"
 	default:
-		r.title = string(authserver.CodeInvalidRequest)
+		he.title = string(authserver.CodeInvalidRequest)
 	}
-	return &r
+	return &he
 }
 
-func writeOAuthError(_ *server, c *gin.Context, r *httpError, _ string) {
-	openapi.WriteJSON(c, r.status, "application/json", oauthErrorResponse{Error: r.title, Description: r.detail})
+func writeOAuthError(_ *server, c *gin.Context, he *httpError, _ string) {
+	openapi.WriteJSON(c, he.status, "application/json", oauthErrorResponse{Error: he.title, Description: he.detail})
 }

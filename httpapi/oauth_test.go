@@ -35,68 +35,68 @@ type oauthEnv struct {
 }
 
 func newOAuthEnv(t *testing.T) *oauthEnv {
-	a := &oauthEnv{
+	env := &oauthEnv{
 		testEnv: newTestEnv(t, false), org: directory.OrganizationID(seal.NewID()),
 		client: directory.SCIMClientID(seal.NewID()),
 	}
-	a.service = a.nodes[0].services().HTTP.OAuth
-	a.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	env.service = env.nodes[0].services().HTTP.OAuth
+	env.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme & <Sons>", RootEmail: "root@acme.example", Profile: directory.ProfileInterop,
 		SCIM: directory.SCIMActive,
 	}})
-	a.propose(&command.CreateSCIMClient{
-		ID: a.client, Name: "Okta <i>", SecretHash: seal.HashToken(oauthSecret), RedirectURIs: []string{oauthCallback},
+	env.propose(&command.CreateSCIMClient{
+		ID: env.client, Name: "Okta <i>", SecretHash: seal.HashToken(oauthSecret), RedirectURIs: []string{oauthCallback},
 	})
-	return a
+	return env
 }
 
-func (a *oauthEnv) propose(p command.Payload) {
-	a.t.Helper()
-	a.ledger.MustApply(a.org, p)
+func (env *oauthEnv) propose(p command.Payload) {
+	env.t.Helper()
+	env.ledger.MustApply(env.org, p)
 }
 
-func (a *oauthEnv) approve() string {
-	a.t.Helper()
-	approval, err := a.service.Approve(a.t.Context(), api.Call{Organization: string(a.org), ID: string(a.client)}, api.None{})
+func (env *oauthEnv) approve() string {
+	env.t.Helper()
+	approval, err := env.service.Approve(env.t.Context(), api.Call{Organization: string(env.org), ID: string(env.client)}, api.None{})
 	if err != nil {
-		a.t.Fatal(err)
+		env.t.Fatal(err)
 	}
 	return string(approval.Code)
 }
 
 // context returns a context that makes the oauth2 package trust the test server's certificate.
-func (a *oauthEnv) context() context.Context {
-	return context.WithValue(a.t.Context(), oauth2.HTTPClient, a.server.Client())
+func (env *oauthEnv) context() context.Context {
+	return context.WithValue(env.t.Context(), oauth2.HTTPClient, env.server.Client())
 }
 
 // config returns the client's configuration for the oauth2 package.
-func (a *oauthEnv) config() *oauth2.Config {
+func (env *oauthEnv) config() *oauth2.Config {
 	return &oauth2.Config{
-		ClientID: string(a.client), ClientSecret: oauthSecret, RedirectURL: oauthCallback, Scopes: []string{"scim"},
-		Endpoint: oauth2.Endpoint{AuthURL: a.server.URL + "/oauth/authorize", TokenURL: a.server.URL + "/oauth/token"},
+		ClientID: string(env.client), ClientSecret: oauthSecret, RedirectURL: oauthCallback, Scopes: []string{"scim"},
+		Endpoint: oauth2.Endpoint{AuthURL: env.server.URL + "/oauth/authorize", TokenURL: env.server.URL + "/oauth/token"},
 	}
 }
 
 // listUsers requests the organization's SCIM users with an authenticated client and returns the status code.
-func (a *oauthEnv) listUsers(client *http.Client) int {
-	a.t.Helper()
-	return a.roundTrip(client.Do, a.newRequest(http.MethodGet, "/scim/v2/"+string(a.org)+"/Users", "")).status
+func (env *oauthEnv) listUsers(client *http.Client) int {
+	env.t.Helper()
+	return env.roundTrip(client.Do, env.newRequest(http.MethodGet, "/scim/v2/"+string(env.org)+"/Users", "")).status
 }
 
 // post submits a form directly, without the oauth2 package.
-func (a *oauthEnv) post(path string, form url.Values, header ...string) reply {
-	a.t.Helper()
-	return a.do(a.browser(), http.MethodPost, path, form, header...)
+func (env *oauthEnv) post(path string, form url.Values, header ...string) reply {
+	env.t.Helper()
+	return env.do(env.browser(), http.MethodPost, path, form, header...)
 }
 
 // wantOAuthError checks that the response is an error as defined in RFC 6749 §5.2.
-func wantOAuthError(t *testing.T, v reply, status int, code authserver.Code) {
+func wantOAuthError(t *testing.T, r reply, status int, code authserver.Code) {
 	t.Helper()
-	wantJSONError(t, v, status, string(code))
-	if v.header.Get("Pragma") != "no-cache" {
-		t.Errorf("headers %v", v.header)
+	wantJSONError(t, r, status, string(code))
+	if r.header.Get("Pragma") != "no-cache" {
+		t.Errorf("headers %v", r.header)
 	}
-	if challenge := v.header.Get("WWW-Authenticate"); (challenge != "") != (status == http.StatusUnauthorized) ||
+	if challenge := r.header.Get("WWW-Authenticate"); (challenge != "") != (status == http.StatusUnauthorized) ||
 		challenge != "" && !strings.HasPrefix(challenge, "Basic ") {
 		t.Errorf("challenge %q", challenge)
 	}
@@ -104,14 +104,14 @@ func wantOAuthError(t *testing.T, v reply, status int, code authserver.Code) {
 
 // A standard OAuth client can get a token with either authentication style and use it for SCIM requests.
 func TestOAuth_clientCredentials(t *testing.T) {
-	a := newOAuthEnv(t)
+	env := newOAuthEnv(t)
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
 			config := clientcredentials.Config{
-				ClientID: string(a.client), ClientSecret: oauthSecret, TokenURL: a.server.URL + "/oauth/token",
+				ClientID: string(env.client), ClientSecret: oauthSecret, TokenURL: env.server.URL + "/oauth/token",
 				AuthStyle: style,
 			}
-			token, err := config.Token(a.context())
+			token, err := config.Token(env.context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -119,14 +119,14 @@ func TestOAuth_clientCredentials(t *testing.T) {
 				left < 59*time.Minute || left > time.Hour {
 				t.Errorf("a %s token for %s", token.Type(), left)
 			}
-			if status := a.listUsers(config.Client(a.context())); status != http.StatusOK {
+			if status := env.listUsers(config.Client(env.context())); status != http.StatusOK {
 				t.Errorf("SCIM request: status %d", status)
 			}
 		})
 	}
 	_, err := (&clientcredentials.Config{
-		ClientID: string(a.client), ClientSecret: "no", TokenURL: a.server.URL + "/oauth/token",
-	}).Token(a.context())
+		ClientID: string(env.client), ClientSecret: "no", TokenURL: env.server.URL + "/oauth/token",
+	}).Token(env.context())
 	if retrieveErr, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || retrieveErr.ErrorCode != "invalid_client" {
 		t.Errorf("a wrong secret: %v", err)
 	}
@@ -135,11 +135,11 @@ func TestOAuth_clientCredentials(t *testing.T) {
 // A standard OAuth client redirects the owner's browser, gets a code from one node, and exchanges it for tokens on
 // another node. It then refreshes and revokes the tokens.
 func TestOAuth_authorizationCode(t *testing.T) {
-	a := newOAuthEnv(t)
-	config := a.config()
+	env := newOAuthEnv(t)
+	config := env.config()
 	verifier := oauth2.GenerateVerifier()
-	browser := a.browser()
-	page := a.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
+	browser := env.browser()
+	page := env.get(browser, config.AuthCodeURL("state &<>", oauth2.S256ChallengeOption(verifier)))
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Connect Okta &lt;i&gt;?") ||
 		!strings.Contains(page.body, "Acme &amp; &lt;Sons&gt;") {
 		t.Fatalf("%d\n%s", page.status, page.body)
@@ -149,45 +149,45 @@ func TestOAuth_authorizationCode(t *testing.T) {
 	}
 	form := hiddenFields(page.body)
 	form.Set(oauth.FieldApproval, "wrong")
-	rejected := a.do(browser, http.MethodPost, "/oauth/authorize", form)
+	rejected := env.do(browser, http.MethodPost, "/oauth/authorize", form)
 	if rejected.status != http.StatusForbidden || !strings.Contains(rejected.body, "approval code is not valid") {
 		t.Errorf("a wrong approval: %d\n%s", rejected.status, rejected.body)
 	}
 	form = hiddenFields(rejected.body)
-	form.Set(oauth.FieldApproval, a.approve())
-	if foreign := a.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
+	form.Set(oauth.FieldApproval, env.approve())
+	if foreign := env.do(browser, http.MethodPost, "/oauth/authorize", form, "Sec-Fetch-Site",
 		"cross-site"); foreign.status != http.StatusForbidden {
 		t.Errorf("another site's form: %d", foreign.status)
 	}
-	sent := a.do(browser, http.MethodPost, "/oauth/authorize", form)
+	sent := env.do(browser, http.MethodPost, "/oauth/authorize", form)
 	location, err := url.Parse(sent.header.Get("Location"))
 	if err != nil || sent.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), oauthCallback+"?") {
 		t.Fatalf("%d to %q\n%s", sent.status, location, sent.body)
 	}
 	query := location.Query()
-	if query.Get("state") != "state &<>" || query.Get("iss") != a.server.URL {
+	if query.Get("state") != "state &<>" || query.Get("iss") != env.server.URL {
 		t.Errorf("redirected to %s", location)
 	}
 
-	a.activeNode.Store(1)
-	token, err := config.Exchange(a.context(), query.Get("code"), oauth2.VerifierOption(verifier))
+	env.activeNode.Store(1)
+	token, err := config.Exchange(env.context(), query.Get("code"), oauth2.VerifierOption(verifier))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if status := a.listUsers(config.Client(a.context(), token)); status != http.StatusOK {
+	if status := env.listUsers(config.Client(env.context(), token)); status != http.StatusOK {
 		t.Errorf("SCIM request: status %d", status)
 	}
-	a.ledger.Advance(oauth.AccessTokenTTL)
-	old := a.listUsers(oauth2.NewClient(a.context(), oauth2.StaticTokenSource(token)))
+	env.ledger.Advance(oauth.AccessTokenTTL)
+	old := env.listUsers(oauth2.NewClient(env.context(), oauth2.StaticTokenSource(token)))
 	token.Expiry = time.Now()
-	fresh := config.Client(a.context(), token)
-	if status := a.listUsers(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
+	fresh := config.Client(env.context(), token)
+	if status := env.listUsers(fresh); status != http.StatusOK || old != http.StatusUnauthorized {
 		t.Errorf("after an hour, SCIM returned %d for the old token and %d for the refreshed one", old, status)
 	}
-	revoked := a.post("/oauth/revoke", url.Values{
-		"token": {token.RefreshToken}, "client_id": {string(a.client)}, "client_secret": {oauthSecret},
+	revoked := env.post("/oauth/revoke", url.Values{
+		"token": {token.RefreshToken}, "client_id": {string(env.client)}, "client_secret": {oauthSecret},
 	})
-	if status := a.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
+	if status := env.listUsers(fresh); revoked.status != http.StatusOK || revoked.body != "" ||
 		status != http.StatusUnauthorized {
 		t.Errorf("the revocation returned %d %q, and SCIM then returned %d", revoked.status, revoked.body, status)
 	}
@@ -195,21 +195,21 @@ func TestOAuth_authorizationCode(t *testing.T) {
 
 // An invalid redirect URI is reported to the user on a page. Other errors are sent to the client's redirect URI.
 func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
-	a := newOAuthEnv(t)
-	config := a.config()
+	env := newOAuthEnv(t)
+	config := env.config()
 	config.RedirectURL = "https://evil.example/"
-	page := a.get(a.browser(), config.AuthCodeURL("x"))
+	page := env.get(env.browser(), config.AuthCodeURL("x"))
 	if page.status != http.StatusBadRequest || page.header.Get("Location") != "" ||
 		strings.Contains(page.body, "evil.example") {
 		t.Errorf("a foreign redirect URI: %d\n%s", page.status, page.body)
 	}
-	redirect := a.get(a.browser(), a.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
+	redirect := env.get(env.browser(), env.config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
 	if location := redirect.header.Get("Location"); redirect.status != http.StatusSeeOther ||
 		!strings.Contains(location, "error=unsupported_response_type") {
 		t.Errorf("%d to %q", redirect.status, location)
 	}
-	form := url.Values{"client_id": {string(a.client)}, "response_type": {"code"}, oauth.FieldDeny: {"1"}, "state": {"s"}}
-	denied := a.do(a.browser(), http.MethodPost, "/oauth/authorize", form)
+	form := url.Values{"client_id": {string(env.client)}, "response_type": {"code"}, oauth.FieldDeny: {"1"}, "state": {"s"}}
+	denied := env.do(env.browser(), http.MethodPost, "/oauth/authorize", form)
 	if location := denied.header.Get("Location"); !strings.Contains(location, "error=access_denied") ||
 		!strings.Contains(location, "state=s") {
 		t.Errorf("%d to %q", denied.status, location)
@@ -217,65 +217,65 @@ func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 }
 
 func TestOAuth_tokenErrors(t *testing.T) {
-	a := newOAuthEnv(t)
-	good := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(a.client)}, "client_secret": {oauthSecret}}
-	wrong := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(a.client)}, "client_secret": {"x"}}
+	env := newOAuthEnv(t)
+	good := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(env.client)}, "client_secret": {oauthSecret}}
+	wrong := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(env.client)}, "client_secret": {"x"}}
 	for name, c := range map[string]struct {
 		resp   reply
 		status int
 		code   authserver.Code
 	}{
-		"empty form":   {a.post("/oauth/token", nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
-		"wrong secret": {a.post("/oauth/token", wrong), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"empty form":   {env.post("/oauth/token", nil), http.StatusUnauthorized, authserver.CodeInvalidClient},
+		"wrong secret": {env.post("/oauth/token", wrong), http.StatusUnauthorized, authserver.CodeInvalidClient},
 		"credentials in the URL": {
-			a.post("/oauth/token?"+good.Encode(), nil), http.StatusUnauthorized, authserver.CodeInvalidClient,
+			env.post("/oauth/token?"+good.Encode(), nil), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
 		"json": {
-			a.post("/oauth/token", good, "Content-Type", "application/json"),
+			env.post("/oauth/token", good, "Content-Type", "application/json"),
 			http.StatusBadRequest,
 			authserver.CodeInvalidRequest,
 		},
-		"malformed query": {a.post("/oauth/token?%zz", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"malformed query": {env.post("/oauth/token?%zz", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
 		"oversized": {
-			a.post("/oauth/token", url.Values{"x": {strings.Repeat("x", 70<<10)}}),
+			env.post("/oauth/token", url.Values{"x": {strings.Repeat("x", 70<<10)}}),
 			http.StatusRequestEntityTooLarge,
 			authserver.CodeInvalidRequest,
 		},
 		"a bad code": {
-			a.post("/oauth/token", url.Values{
+			env.post("/oauth/token", url.Values{
 				"grant_type": {"authorization_code"}, "code": {"x"}, "client_id": good["client_id"],
 				"client_secret": good["client_secret"],
 			}), http.StatusBadRequest, authserver.CodeInvalidGrant,
 		},
 		"revoke without client": {
-			a.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient,
+			env.post("/oauth/revoke", url.Values{"token": {"x"}}), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
-		"revoke without token": {a.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
+		"revoke without token": {env.post("/oauth/revoke", good), http.StatusBadRequest, authserver.CodeInvalidRequest},
 	} {
 		t.Run(name, func(t *testing.T) { wantOAuthError(t, c.resp, c.status, c.code) })
 	}
-	a.ledger.SetUnavailable(true)
-	cut := a.post("/oauth/token", good)
+	env.ledger.SetUnavailable(true)
+	cut := env.post("/oauth/token", good)
 	if cut.header.Get("Retry-After") == "" {
 		t.Error("the response of a node that is cut off has no Retry-After header")
 	}
 	wantOAuthError(t, cut, http.StatusServiceUnavailable, "temporarily_unavailable")
-	if got := a.do(a.browser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
+	if got := env.do(env.browser(), http.MethodGet, "/oauth/token", nil); got.status != http.StatusMethodNotAllowed {
 		t.Errorf("GET: status %d, want 405", got.status)
 	}
 }
 
 // Every endpoint in the metadata document must exist.
 func TestOAuth_metadataEndpointsExist(t *testing.T) {
-	a := newOAuthEnv(t)
-	resp := a.get(a.browser(), "/.well-known/oauth-authorization-server")
+	env := newOAuthEnv(t)
+	resp := env.get(env.browser(), "/.well-known/oauth-authorization-server")
 	var doc oauth.Metadata
 	if err := json.Unmarshal([]byte(resp.body), &doc); err != nil || resp.status != http.StatusOK ||
-		doc.Issuer != a.server.URL {
+		doc.Issuer != env.server.URL {
 		t.Fatalf("%d %s", resp.status, resp.body)
 	}
 	for _, endpoint := range []string{doc.AuthorizationEndpoint, doc.TokenEndpoint, doc.RevocationEndpoint} {
-		if got := a.do(a.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound ||
+		if got := env.do(env.browser(), http.MethodPost, endpoint, nil); got.status == http.StatusNotFound ||
 			got.status == http.StatusMethodNotAllowed {
 			t.Errorf("%s: status %d", endpoint, got.status)
 		}

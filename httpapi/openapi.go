@@ -19,8 +19,8 @@ func buildOpenAPI(routes []route, region directory.Region) ([]byte, error) {
 }
 
 // getOpenAPI handles GET /api/v1/openapi.json.
-func (a *server) getOpenAPI(c *gin.Context) error {
-	document, err := a.openAPI()
+func (ser *server) getOpenAPI(c *gin.Context) error {
+	document, err := ser.openAPI()
 	if err != nil {
 		return err
 	}

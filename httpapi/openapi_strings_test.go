@@ -67,22 +67,22 @@ func allStringInputs(t *testing.T) []stringInput {
 
 // decode decodes a request in which this field is set to input. It returns the normalized value, or texttest.Rejected if
 // the input is rejected.
-func (g *stringInput) decode(t *testing.T, input string) string {
+func (s *stringInput) decode(t *testing.T, input string) string {
 	t.Helper()
-	schema := g.schema
+	schema := s.schema
 	var body any = input
-	if g.inArray {
+	if s.inArray {
 		schema = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}
 		body = []string{input}
 	}
-	for i := len(g.path) - 1; i >= 0; i-- {
-		if g.path[i] == "[]" {
+	for i := len(s.path) - 1; i >= 0; i-- {
+		if s.path[i] == "[]" {
 			schema = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}
 			body = []any{body}
 			continue
 		}
-		schema = &openapi.Schema{Type: openapi.Types{"object"}, Properties: map[string]*openapi.Schema{g.path[i]: schema}}
-		body = map[string]any{g.path[i]: body}
+		schema = &openapi.Schema{Type: openapi.Types{"object"}, Properties: map[string]*openapi.Schema{s.path[i]: schema}}
+		body = map[string]any{s.path[i]: body}
 	}
 	raw, err := json.Marshal(body)
 	if err != nil {
@@ -91,8 +91,8 @@ func (g *stringInput) decode(t *testing.T, input string) string {
 	var decoded any
 	if err := schema.Decode(raw, &decoded); err != nil {
 		if e, ok := errors.AsType[*directory.Error](err); !ok || e.Kind != directory.KindInvalid ||
-			!strings.HasPrefix(e.Field, g.path[0]) {
-			t.Errorf("%s: %q in %v: %v", g.operation, input, g.path, err)
+			!strings.HasPrefix(e.Field, s.path[0]) {
+			t.Errorf("%s: %q in %v: %v", s.operation, input, s.path, err)
 		}
 		return texttest.Rejected
 	}
@@ -120,24 +120,24 @@ func collectStrings(v any, out *[]string) {
 // value of that kind must be normalized correctly.
 func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
-	for _, g := range allStringInputs(t) {
-		if len(g.schema.Enum) > 0 || g.schema.Format == "date-time" { // enums and times need no kind of text
+	for _, s := range allStringInputs(t) {
+		if len(s.schema.Enum) > 0 || s.schema.Format == "date-time" { // enums and times need no kind of text
 			kinds["choice or time"]++
 			continue
 		}
-		if g.schema.Text == "" {
-			t.Errorf("%s: %s does not declare a kind of text; add is:\"text=…\" to its tag", g.operation,
-				strings.Join(g.path, "."))
+		if s.schema.Text == "" {
+			t.Errorf("%s: %s does not declare a kind of text; add is:\"text=…\" to its tag", s.operation,
+				strings.Join(s.path, "."))
 			continue
 		}
-		kinds[g.schema.Text]++
-		for input, want := range texttest.Spellings[g.schema.Text] {
-			if !g.inArray && strings.Contains(want, " | ") ||
-				g.schema.MaxLength > 0 && len(want) > g.schema.MaxLength && !g.inArray {
+		kinds[s.schema.Text]++
+		for input, want := range texttest.Spellings[s.schema.Text] {
+			if !s.inArray && strings.Contains(want, " | ") ||
+				s.schema.MaxLength > 0 && len(want) > s.schema.MaxLength && !s.inArray {
 				want = texttest.Rejected // the field takes only one value, or the value is too long
 			}
-			if got := g.decode(t, input); got != want {
-				t.Errorf("%s: %q in %s was read as %q, want %q", g.operation, input, strings.Join(g.path, "."), got, want)
+			if got := s.decode(t, input); got != want {
+				t.Errorf("%s: %q in %s was read as %q, want %q", s.operation, input, strings.Join(s.path, "."), got, want)
 			}
 		}
 	}

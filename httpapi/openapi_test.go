@@ -239,7 +239,7 @@ func TestErrorKinds_haveStatusAndTitle(t *testing.T) {
 			t.Errorf("%s is %+v", kind, v)
 		}
 	}
-	if r := toHTTPError(directory.Errorf(200, "f", "d")); r.status != http.StatusInternalServerError || r.detail == "d" {
-		t.Errorf("an unknown kind is %+v", r)
+	if he := toHTTPError(directory.Errorf(200, "f", "d")); he.status != http.StatusInternalServerError || he.detail == "d" {
+		t.Errorf("an unknown kind is %+v", he)
 	}
 }

@@ -18,16 +18,16 @@ import (
 //
 // Browsers also apply form-action to the redirect after a form submission. The sign-in form redirects to an identity
 // provider, so the policy allows any HTTPS URL, and in development mode any HTTP URL.
-func (a *server) defaultPageCSP() string {
-	return buildCSP("form-action 'self' " + strings.Join(a.formSchemes(), " ") + "; ")
+func (ser *server) defaultPageCSP() string {
+	return buildCSP("form-action 'self' " + strings.Join(ser.formSchemes(), " ") + "; ")
 }
 
 func buildCSP(formAction string) string {
 	return "default-src 'none'; style-src 'self'; img-src 'self'; " + formAction + "frame-ancestors 'none'; base-uri 'none'"
 }
 
-func (a *server) formSchemes() []string {
-	if a.Dev {
+func (ser *server) formSchemes() []string {
+	if ser.Dev {
 		return []string{"https:", "http:"}
 	}
 	return []string{"https:"}
@@ -37,11 +37,11 @@ func (a *server) formSchemes() []string {
 // end at a mobile or desktop application. If the region has such an application, pages outside the console omit
 // form-action. A list of all URL schemes could exceed the header size limit, and would be no safer than allowing
 // "https:".
-func (a *server) pageCSP(c *gin.Context, page ui.Page) string {
-	policy := a.defaultPageCSP()
+func (ser *server) pageCSP(c *gin.Context, page ui.Page) string {
+	policy := ser.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
 		policy += "; connect-src 'self'" // console pages fetch live updates
-	} else if a.Apps != nil && a.Apps.UsesOtherSchemes(c.Request.Context(), a.formSchemes()) {
+	} else if ser.Apps != nil && ser.Apps.UsesOtherSchemes(c.Request.Context(), ser.formSchemes()) {
 		policy = buildCSP("")
 	}
 	if ui.UsesScript(page) {
@@ -50,19 +50,19 @@ func (a *server) pageCSP(c *gin.Context, page ui.Page) string {
 	return policy
 }
 
-func (a *server) frame(title string) ui.Frame {
-	return ui.Frame{Title: title, Region: a.Region.Name, Brand: a.Brand(), Dev: a.Dev}
+func (ser *server) frame(title string) ui.Frame {
+	return ui.Frame{Title: title, Region: ser.Region.Name, Brand: ser.Brand(), Dev: ser.Dev}
 }
 
 // render writes an HTML page as the response.
-func (a *server) render(c *gin.Context, status int, page ui.Page) error {
+func (ser *server) render(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
-	if err := a.pages.Render(&body, a.language(c), a.applyBrand(c, page)); err != nil {
+	if err := ser.pages.Render(&body, ser.language(c), ser.applyBrand(c, page)); err != nil {
 		return err
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", a.pageCSP(c, page))
+	h.Set("Content-Security-Policy", ser.pageCSP(c, page))
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	c.Writer.WriteHeader(status)
 	_, _ = c.Writer.Write(body.Bytes()) // fails only if the client disconnected
@@ -71,27 +71,27 @@ func (a *server) render(c *gin.Context, status int, page ui.Page) error {
 
 // renderUnavailable renders a 503 page for when this node cannot check the session. If autoRetry is true, the page
 // reloads automatically. Set it only if the request is safe to repeat.
-func (a *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
+func (ser *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	h := c.Writer.Header()
 	h.Set("Retry-After", pageRetrySeconds)
 	if autoRetry {
 		h.Set("Refresh", pageRetrySeconds)
 	}
 	page := ui.Message{
-		Frame: a.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
+		Frame: ser.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
 		Text: "The service cannot respond right now. This usually takes a few seconds. You are still signed in.",
 	}
 	page.Action, page.Link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
 	if autoRetry {
 		page.Advice, page.Link = "This page retries automatically.", oidc.SanitizeReturnTo(c.Request.URL.RequestURI())
 	}
-	return a.render(c, http.StatusServiceUnavailable, page)
+	return ser.render(c, http.StatusServiceUnavailable, page)
 }
 
 // rejectCrossOriginForm responds to a form that was submitted from another site.
-func (a *server) rejectCrossOriginForm(c *gin.Context) error {
-	return a.render(c, http.StatusForbidden, ui.Message{
-		Frame: a.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
+func (ser *server) rejectCrossOriginForm(c *gin.Context) error {
+	return ser.render(c, http.StatusForbidden, ui.Message{
+		Frame: ser.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
 		Text: "It was not sent from one of our pages.", Action: "Go to sign-in", Link: pathLogin,
 	})
 }
@@ -99,12 +99,12 @@ func (a *server) rejectCrossOriginForm(c *gin.Context) error {
 // isSameOrigin reports whether a write request comes from one of our own pages. Current browsers send Sec-Fetch-Site
 // (Fetch Metadata), and older ones send Origin. A client that sends neither is not a browser, so it cannot be tricked
 // into sending a victim's cookies.
-func (a *server) isSameOrigin(r *http.Request) bool {
+func (ser *server) isSameOrigin(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
 		return site == "same-origin" || site == "none"
 	}
 	origin := r.Header.Get("Origin")
-	if origin == "" || origin == a.loginOrigin() {
+	if origin == "" || origin == ser.loginOrigin() {
 		return true
 	}
 	u, err := url.Parse(origin)
@@ -112,8 +112,8 @@ func (a *server) isSameOrigin(r *http.Request) bool {
 }
 
 // loginOrigin returns the public origin (scheme, host and port) of the sign-in page.
-func (a *server) loginOrigin() string {
-	u, err := url.Parse(a.Region.LoginURL)
+func (ser *server) loginOrigin() string {
+	u, err := url.Parse(ser.Region.LoginURL)
 	if err != nil {
 		return ""
 	}
@@ -133,10 +133,10 @@ func redirect(c *gin.Context, path string) error {
 }
 
 // getAsset handles GET /static/:file.
-func (a *server) getAsset(c *gin.Context) error {
-	asset, ok := a.pages.Asset(c.Param("file"))
+func (ser *server) getAsset(c *gin.Context) error {
+	asset, ok := ser.pages.Asset(c.Param("file"))
 	if !ok {
-		asset, ok = a.Brand().Asset(c.Param("file"))
+		asset, ok = ser.Brand().Asset(c.Param("file"))
 	}
 	return sendAsset(c, asset, ok)
 }

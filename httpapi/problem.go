@@ -32,22 +32,22 @@ type httpError struct {
 }
 
 // Error implements error.
-func (r *httpError) Error() string { return r.title + ": " + r.detail }
+func (he *httpError) Error() string { return he.title + ": " + he.detail }
 
 // Unwrap returns the cause.
-func (r *httpError) Unwrap() error { return r.cause }
+func (he *httpError) Unwrap() error { return he.cause }
 
 // translate returns the detail as a sentence in the reader's language.
-func (r *httpError) translate(l *ui.Language) string {
-	if r.message.String() != r.detail { // The detail has no format, or was replaced.
-		return ui.ToSentence(l.TranslateText(r.detail))
+func (he *httpError) translate(l *ui.Language) string {
+	if he.message.String() != he.detail { // The detail has no format, or was replaced.
+		return ui.ToSentence(l.TranslateText(he.detail))
 	}
-	return ui.ToSentence(l.Translate(r.message))
+	return ui.ToSentence(l.Translate(he.message))
 }
 
 // additionalErrors returns the further errors in the request, in the format of the API.
-func (r *httpError) additionalErrors() (errs []api.Fault) {
-	for _, other := range r.also {
+func (he *httpError) additionalErrors() (errs []api.Fault) {
+	for _, other := range he.also {
 		errs = append(errs, api.Fault{Field: other.Field, Detail: other.Detail})
 	}
 	return errs
@@ -79,18 +79,18 @@ var statusByKind = map[directory.Kind]errorStatus{
 // toHTTPError converts any error to an httpError, independent of the protocol. Errors of unknown types are treated as
 // internal, and their text is never sent to the client.
 func toHTTPError(err error) *httpError {
-	if r, ok := errors.AsType[*httpError](err); ok {
-		return r
+	if he, ok := errors.AsType[*httpError](err); ok {
+		return he
 	}
 	if e, ok := errors.AsType[*openapi.StatusError](err); ok {
 		return &httpError{status: e.Status, title: http.StatusText(e.Status), detail: e.Detail}
 	}
 	if e, ok := errors.AsType[*directory.Error](err); ok {
-		r := fromDirectoryError(e)
+		he := fromDirectoryError(e)
 		if outdated, ok := errors.AsType[*api.StalePreviewError](err); ok {
-			r.preview = &outdated.Preview
+			he.preview = &outdated.Preview
 		}
-		return r
+		return he
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "",
@@ -113,39 +113,39 @@ func fromDirectoryError(e *directory.Error) *httpError {
 	if e.Kind == directory.KindTooLarge && e.RetryAfter > 0 { // a rate limit, not a size limit
 		v = errorStatus{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
 	}
-	r := &httpError{
+	he := &httpError{
 		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail, message: e.Message(), also: e.Also,
 		retryAfter: e.RetryAfter, cause: e.Err,
 	}
 	if e.Kind == directory.KindInternal {
-		r.field = ""
-		r.detail = "an internal error occurred; include the reference (request ID) when you report it"
-		r.cause = e
+		he.field = ""
+		he.detail = "an internal error occurred; include the reference (request ID) when you report it"
+		he.cause = e
 	}
-	if r.status == http.StatusServiceUnavailable && r.detail == "" {
-		r.detail = "try again in a moment"
+	if he.status == http.StatusServiceUnavailable && he.detail == "" {
+		he.detail = "try again in a moment"
 	}
-	return r
+	return he
 }
 
 // toSCIMHTTPError is like toHTTPError, but lets package scim choose the status, scimType and detail that SCIM clients
 // expect.
 func toSCIMHTTPError(err error) *httpError {
-	r := toHTTPError(err)
-	if r.kind == 0 || r.status == http.StatusRequestEntityTooLarge {
-		return r // an error of the HTTP layer
+	he := toHTTPError(err)
+	if he.kind == 0 || he.status == http.StatusRequestEntityTooLarge {
+		return he // an error of the HTTP layer
 	}
 	scimErr := scim.ToError(err)
-	r.status = scimErr.Status
-	r.scimType = scimErr.ScimType
-	r.detail = scimErr.Detail
-	r.challenge = scimErr.Challenge
-	r.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
-	if r.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
+	he.status = scimErr.Status
+	he.scimType = scimErr.ScimType
+	he.detail = scimErr.Detail
+	he.challenge = scimErr.Challenge
+	he.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
+	if he.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
 		// the SCIM engine rejected the request, so this is not an internal error
-		r.kind, r.cause = kindForStatus(scimErr.Status), nil
+		he.kind, he.cause = kindForStatus(scimErr.Status), nil
 	}
-	return r
+	return he
 }
 
 // kindForStatus returns the error kind to record in the request event for an error that has only a status.

@@ -24,8 +24,8 @@ import (
 
 // protocol defines how a service reports errors.
 type protocol struct {
-	convert func(err error) *httpError                                      // converts an error for this protocol
-	write   func(a *server, c *gin.Context, r *httpError, requestID string) // writes the error response
+	convert func(err error) *httpError                                         // converts an error for this protocol
+	write   func(ser *server, c *gin.Context, he *httpError, requestID string) // writes the error response
 }
 
 // Error formats for SCIM, the JSON API and HTML pages.
@@ -49,28 +49,28 @@ func protocolForRoot(root string) *protocol {
 
 // writeError records err and writes it in the format of protocol p. It writes nothing if the response has already
 // started.
-func (a *server) writeError(c *gin.Context, p *protocol, err error) {
-	r := p.convert(err)
+func (ser *server) writeError(c *gin.Context, p *protocol, err error) {
+	he := p.convert(err)
 	ctx := c.Request.Context()
-	if r.kind != 0 {
-		telemetry.EventFrom(ctx).SetError(cmp.Or(r.scimType, r.kind.String()))
+	if he.kind != 0 {
+		telemetry.EventFrom(ctx).SetError(cmp.Or(he.scimType, he.kind.String()))
 	}
-	if r.kind == directory.KindInternal && r.cause != nil {
-		a.Logger.LogAttrs(ctx, slog.LevelError, "request failed", slog.String("route", c.FullPath()),
-			slog.Any("error", r.cause))
+	if he.kind == directory.KindInternal && he.cause != nil {
+		ser.Logger.LogAttrs(ctx, slog.LevelError, "request failed", slog.String("route", c.FullPath()),
+			slog.Any("error", he.cause))
 	}
 	if c.Writer.Written() {
 		return
 	}
 	c.Abort()
 	h := c.Writer.Header()
-	if r.status == http.StatusServiceUnavailable || r.retryAfter > 0 {
-		h.Set("Retry-After", strconv.Itoa(retrySeconds(r.retryAfter)))
+	if he.status == http.StatusServiceUnavailable || he.retryAfter > 0 {
+		h.Set("Retry-After", strconv.Itoa(retrySeconds(he.retryAfter)))
 	}
-	if r.status == http.StatusUnauthorized {
-		h.Set("WWW-Authenticate", cmp.Or(r.challenge, bearerChallenge(c.Request)))
+	if he.status == http.StatusUnauthorized {
+		h.Set("WWW-Authenticate", cmp.Or(he.challenge, bearerChallenge(c.Request)))
 	}
-	p.write(a, c, r, h.Get("X-Request-Id"))
+	p.write(ser, c, he, h.Get("X-Request-Id"))
 }
 
 // bearerChallenge returns the value of the WWW-Authenticate header. It includes an error code only if the request has a
@@ -82,61 +82,61 @@ func bearerChallenge(r *http.Request) string {
 	return `Bearer realm="domicile"`
 }
 
-func writeProblem(_ *server, c *gin.Context, r *httpError, requestID string) {
+func writeProblem(_ *server, c *gin.Context, he *httpError, requestID string) {
 	p := api.Problem{
 		Type:      "about:blank",
-		Title:     r.title,
-		Status:    r.status,
-		Detail:    r.detail,
-		Field:     r.field,
-		Also:      r.additionalErrors(),
+		Title:     he.title,
+		Status:    he.status,
+		Detail:    he.detail,
+		Field:     he.field,
+		Also:      he.additionalErrors(),
 		RequestID: requestID,
-		Preview:   r.preview,
+		Preview:   he.preview,
 	}
-	if r.kind != 0 {
-		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(r.kind.String(), " ", "-")
+	if he.kind != 0 {
+		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(he.kind.String(), " ", "-")
 	}
-	openapi.WriteJSON(c, r.status, "application/problem+json", p)
+	openapi.WriteJSON(c, he.status, "application/problem+json", p)
 }
 
-func writeSCIMError(_ *server, c *gin.Context, r *httpError, _ string) {
-	scimErr := scim.Error{Status: r.status, ScimType: r.scimType, Detail: r.detail}
+func writeSCIMError(_ *server, c *gin.Context, he *httpError, _ string) {
+	scimErr := scim.Error{Status: he.status, ScimType: he.scimType, Detail: he.detail}
 	c.Writer.Header()["Content-Type"] = []string{scimResponseType(c.Request)}
-	c.Writer.WriteHeader(r.status)
+	c.Writer.WriteHeader(he.status)
 	_, _ = c.Writer.Write(scimErr.Body())
 }
 
-func writeErrorPage(a *server, c *gin.Context, r *httpError, requestID string) {
+func writeErrorPage(ser *server, c *gin.Context, he *httpError, requestID string) {
 	tone := ui.ToneNotice
-	if r.status >= http.StatusInternalServerError {
+	if he.status >= http.StatusInternalServerError {
 		tone = ui.ToneTrouble
 	}
 	var page bytes.Buffer
 	action, link, form := "Go to sign-in", pathLogin, url.Values(nil)
 	switch path := c.Request.URL.Path; {
 	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.Root("")):
-	case r.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
+	case he.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
 		// the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm
-	case r.status == http.StatusServiceUnavailable:
+	case he.status == http.StatusServiceUnavailable:
 		action, link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
 	default: // a user who gets this far is signed in
 		action, link = "Back to the console", pathConsole
 	}
-	err := a.pages.Render(&page, a.language(c), a.applyBrand(c, ui.Message{
-		Frame:     a.frame(r.title),
+	err := ser.pages.Render(&page, ser.language(c), ser.applyBrand(c, ui.Message{
+		Frame:     ser.frame(he.title),
 		Tone:      tone,
-		Heading:   r.title,
-		Text:      r.translate(a.language(c)),
+		Heading:   he.title,
+		Text:      he.translate(ser.language(c)),
 		Reference: requestID,
 		Action:    action,
 		Link:      link,
 		Typed:     form,
 	}))
 	if err != nil {
-		page.WriteString(template.HTMLEscapeString(r.title)) // fall back to the bare title
+		page.WriteString(template.HTMLEscapeString(he.title)) // fall back to the bare title
 	}
 	c.Writer.Header()["Content-Type"] = []string{"text/html; charset=utf-8"}
-	c.Writer.WriteHeader(r.status)
+	c.Writer.WriteHeader(he.status)
 	_, _ = c.Writer.Write(page.Bytes())
 }

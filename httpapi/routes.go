@@ -55,133 +55,133 @@ var (
 )
 
 // routes returns the complete routing table.
-func (a *server) routes() []route {
-	return slices.Concat(a.scimRoutes(), a.signInRoutes(), a.logoutRoutes(), a.localRoutes(), a.accountRoutes(),
-		a.phoneRoutes(), a.consoleRoutes(), a.oauthRoutes(), a.appRoutes(), a.apiRoutes())
+func (ser *server) routes() []route {
+	return slices.Concat(ser.scimRoutes(), ser.signInRoutes(), ser.logoutRoutes(), ser.localRoutes(), ser.accountRoutes(),
+		ser.phoneRoutes(), ser.consoleRoutes(), ser.oauthRoutes(), ser.appRoutes(), ser.apiRoutes())
 }
 
 // scimRoutes returns the SCIM endpoints (RFC 7644 §3.2).
-func (a *server) scimRoutes() []route {
-	d := &scimAPI{server: a, engine: a.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
+func (ser *server) scimRoutes() []route {
+	s := &scimAPI{server: ser, engine: ser.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
 	users, groups := scim.Users, scim.Groups
-	d.canonical = []route{
-		{http.MethodGet, pathSCIM, classSCIMRead, d.withoutBody(d.listAll), nil},
-		{http.MethodPost, pathSCIM + "/.search", classSCIM, d.searchAll(), nil},
-		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, d.bulk(), nil},
+	s.canonical = []route{
+		{http.MethodGet, pathSCIM, classSCIMRead, s.withoutBody(s.listAll), nil},
+		{http.MethodPost, pathSCIM + "/.search", classSCIM, s.searchAll(), nil},
+		{http.MethodPost, pathSCIM + "/Bulk", classSCIM, s.bulk(), nil},
 
-		{http.MethodGet, pathSCIM + "/Users", classSCIMRead, d.list(users), nil},
-		{http.MethodPost, pathSCIM + "/Users", classSCIM, d.create(users), nil},
-		{http.MethodPost, pathSCIM + "/Users/.search", classSCIM, d.search(users), nil},
-		{http.MethodGet, pathSCIM + "/Users/:id", classSCIMRead, d.get(users), nil},
-		{http.MethodPut, pathSCIM + "/Users/:id", classSCIM, d.replace(users), nil},
-		{http.MethodPatch, pathSCIM + "/Users/:id", classSCIM, d.patch(users), nil},
-		{http.MethodDelete, pathSCIM + "/Users/:id", classSCIM, d.delete(users), nil},
+		{http.MethodGet, pathSCIM + "/Users", classSCIMRead, s.list(users), nil},
+		{http.MethodPost, pathSCIM + "/Users", classSCIM, s.create(users), nil},
+		{http.MethodPost, pathSCIM + "/Users/.search", classSCIM, s.search(users), nil},
+		{http.MethodGet, pathSCIM + "/Users/:id", classSCIMRead, s.get(users), nil},
+		{http.MethodPut, pathSCIM + "/Users/:id", classSCIM, s.replace(users), nil},
+		{http.MethodPatch, pathSCIM + "/Users/:id", classSCIM, s.patch(users), nil},
+		{http.MethodDelete, pathSCIM + "/Users/:id", classSCIM, s.delete(users), nil},
 
-		{http.MethodGet, pathSCIM + "/Groups", classSCIMRead, d.list(groups), nil},
-		{http.MethodPost, pathSCIM + "/Groups", classSCIMGroups, d.create(groups), nil},
-		{http.MethodPost, pathSCIM + "/Groups/.search", classSCIM, d.search(groups), nil},
-		{http.MethodGet, pathSCIM + "/Groups/:id", classSCIMRead, d.get(groups), nil},
-		{http.MethodPut, pathSCIM + "/Groups/:id", classSCIMGroups, d.replace(groups), nil},
-		{http.MethodPatch, pathSCIM + "/Groups/:id", classSCIMGroups, d.patch(groups), nil},
-		{http.MethodDelete, pathSCIM + "/Groups/:id", classSCIM, d.delete(groups), nil},
+		{http.MethodGet, pathSCIM + "/Groups", classSCIMRead, s.list(groups), nil},
+		{http.MethodPost, pathSCIM + "/Groups", classSCIMGroups, s.create(groups), nil},
+		{http.MethodPost, pathSCIM + "/Groups/.search", classSCIM, s.search(groups), nil},
+		{http.MethodGet, pathSCIM + "/Groups/:id", classSCIMRead, s.get(groups), nil},
+		{http.MethodPut, pathSCIM + "/Groups/:id", classSCIMGroups, s.replace(groups), nil},
+		{http.MethodPatch, pathSCIM + "/Groups/:id", classSCIMGroups, s.patch(groups), nil},
+		{http.MethodDelete, pathSCIM + "/Groups/:id", classSCIM, s.delete(groups), nil},
 
-		{http.MethodGet, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
-		{http.MethodPost, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
-		{http.MethodPut, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
-		{http.MethodPatch, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
-		{http.MethodDelete, pathSCIM + "/Me", classSCIM, d.withoutBody(d.me), nil},
+		{http.MethodGet, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
+		{http.MethodPost, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
+		{http.MethodPut, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
+		{http.MethodPatch, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
+		{http.MethodDelete, pathSCIM + "/Me", classSCIM, s.withoutBody(s.me), nil},
 
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, d.discoveryHandler(d.config), nil},
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfig", classSCIM, s.discoveryHandler(s.config), nil},
 		// the SCIM 1.1 name
-		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, d.discoveryHandler(d.config), nil},
-		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, d.discoveryHandler(d.resourceTypes), nil},
-		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, d.discoveryHandler(d.resourceType), nil},
-		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, d.discoveryHandler(d.schemas), nil},
-		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, d.discoveryHandler(d.schema), nil},
+		{http.MethodGet, pathSCIM + "/ServiceProviderConfigs", classSCIM, s.discoveryHandler(s.config), nil},
+		{http.MethodGet, pathSCIM + "/ResourceTypes", classSCIM, s.discoveryHandler(s.resourceTypes), nil},
+		{http.MethodGet, pathSCIM + "/ResourceTypes/:id", classSCIM, s.discoveryHandler(s.resourceType), nil},
+		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, s.discoveryHandler(s.schemas), nil},
+		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, s.discoveryHandler(s.schema), nil},
 	}
 	// Catch-all routes handle endpoints in a different letter case, and unknown endpoints. They include OPTIONS,
 	// although no endpoint supports it, so that the Allow header lists the methods of the real endpoint. The router
 	// would list those of the catch-all patterns.
-	all := d.canonical
+	all := s.canonical
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 	} {
 		all = append(all,
-			route{method, pathSCIM + "/:endpoint", classSCIMGroups, d.routeIgnoringCase, nil},
-			route{method, pathSCIM + "/:endpoint/:id", classSCIMGroups, d.routeIgnoringCase, nil})
+			route{method, pathSCIM + "/:endpoint", classSCIMGroups, s.routeIgnoringCase, nil},
+			route{method, pathSCIM + "/:endpoint/:id", classSCIMGroups, s.routeIgnoringCase, nil})
 	}
 	return all
 }
 
 // signInRoutes returns the routes for browsers: sign-in, the user's own sessions, links and static assets.
-func (a *server) signInRoutes() []route {
-	start := func(next handler) handler { return a.withThrottle(limit.Start, a.unlessMoved(next)) }
-	begin := func(next handler) handler { return start(a.requireLoginHost(next)) }
-	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
-	finish := a.withThrottle(limit.Callback, a.finishSignIn)
+func (ser *server) signInRoutes() []route {
+	start := func(next handler) handler { return ser.withThrottle(limit.Start, ser.unlessMoved(next)) }
+	begin := func(next handler) handler { return start(ser.requireLoginHost(next)) }
+	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
+	finish := ser.withThrottle(limit.Callback, ser.finishSignIn)
 	return []route{
-		{http.MethodGet, "/", classSignIn, a.getHome, nil},
-		{http.MethodGet, pathLogin, classSignIn, begin(a.login), nil},
-		{http.MethodPost, pathLogin, classSignIn, start(a.initiateSignIn), nil},
-		{http.MethodGet, pathStart, classSignIn, a.redirectToParent, nil},
-		{http.MethodPost, pathStart, classSignIn, start(a.startSignIn), nil},
-		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(a.loginOrganization), nil},
-		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(a.initiateSignIn), nil},
-		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(a.initiateSignIn), nil},
-		{http.MethodGet, pathBack + ":id", classSignIn, a.followReturnURL, nil},
+		{http.MethodGet, "/", classSignIn, ser.getHome, nil},
+		{http.MethodGet, pathLogin, classSignIn, begin(ser.login), nil},
+		{http.MethodPost, pathLogin, classSignIn, start(ser.initiateSignIn), nil},
+		{http.MethodGet, pathStart, classSignIn, ser.redirectToParent, nil},
+		{http.MethodPost, pathStart, classSignIn, start(ser.startSignIn), nil},
+		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(ser.loginOrganization), nil},
+		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(ser.initiateSignIn), nil},
+		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(ser.initiateSignIn), nil},
+		{http.MethodGet, pathBack + ":id", classSignIn, ser.followReturnURL, nil},
 		{http.MethodGet, pathCallback, classSignIn, finish, nil},
 		{http.MethodPost, pathCallback, classSignIn, finish, nil},
 		{http.MethodGet, pathCallback + "/:connection", classSignIn, finish, nil},
 		{http.MethodPost, pathCallback + "/:connection", classSignIn, finish, nil},
-		{http.MethodGet, "/.well-known/client-keys.json", classSignIn, a.getClientKeys, nil},
-		{http.MethodGet, "/.well-known/client-certificate.pem", classSignIn, a.getClientCertificate, nil},
-		selfServiceRoute(api.Do.GetSession.Spec, a.getSession),
-		selfServiceRoute(api.Do.ListOwnSessions.Spec, a.listOwnSessions),
-		selfServiceRoute(api.Do.EndOtherSessions.Spec, a.endOtherSessions),
-		selfServiceRoute(api.Do.EndOwnSession.Spec, a.endOwnSession),
-		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(a.getLink), nil},
-		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(a.postLink), nil},
-		{http.MethodGet, ui.StaticRoot + ":file", classStatic, a.getAsset, nil},
-		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, a.getBrandAsset, nil},
+		{http.MethodGet, "/.well-known/client-keys.json", classSignIn, ser.getClientKeys, nil},
+		{http.MethodGet, "/.well-known/client-certificate.pem", classSignIn, ser.getClientCertificate, nil},
+		selfServiceRoute(api.Do.GetSession.Spec, ser.getSession),
+		selfServiceRoute(api.Do.ListOwnSessions.Spec, ser.listOwnSessions),
+		selfServiceRoute(api.Do.EndOtherSessions.Spec, ser.endOtherSessions),
+		selfServiceRoute(api.Do.EndOwnSession.Spec, ser.endOwnSession),
+		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(ser.getLink), nil},
+		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(ser.postLink), nil},
+		{http.MethodGet, ui.StaticRoot + ":file", classStatic, ser.getAsset, nil},
+		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, ser.getBrandAsset, nil},
 	}
 }
 
 // localRoutes returns the routes for users who sign in without an identity provider.
-func (a *server) localRoutes() []route {
-	if a.Local == nil {
+func (ser *server) localRoutes() []route {
+	if ser.Local == nil {
 		return nil
 	}
-	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
+	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
 	setup := local.EnrollmentPath + ":token"
 	undo := local.UndoAddressPath + ":token"
 	routes := []route{
-		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(a.unlessMoved(a.signInWithEmail)), nil},
-		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(a.signInWithRecoveryCode), nil},
+		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(ser.unlessMoved(ser.signInWithEmail)), nil},
+		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(ser.signInWithRecoveryCode), nil},
 
-		{http.MethodGet, setup, classSignIn, throttle(a.getEnrollmentPage), nil},
-		{http.MethodPost, setup + "/passkey", classSignIn, throttle(a.enrollPasskey), nil},
-		{http.MethodPost, setup + "/codes", classSignIn, throttle(a.enrollRecoveryCodes), nil},
-		{http.MethodPost, setup + "/mail", classSignIn, throttle(a.enrollWithEmailCode), nil},
+		{http.MethodGet, setup, classSignIn, throttle(ser.getEnrollmentPage), nil},
+		{http.MethodPost, setup + "/passkey", classSignIn, throttle(ser.enrollPasskey), nil},
+		{http.MethodPost, setup + "/codes", classSignIn, throttle(ser.enrollRecoveryCodes), nil},
+		{http.MethodPost, setup + "/mail", classSignIn, throttle(ser.enrollWithEmailCode), nil},
 
-		{http.MethodGet, pathKeys, classSignIn, a.getPasskeysPage, nil},
-		{http.MethodPost, pathKeys + "/passkey", classSignIn, a.credentialFormHandler(a.addPasskey), nil},
-		{http.MethodPost, pathKeys + "/remove", classSignIn, a.credentialFormHandler(a.removePasskey), nil},
-		{http.MethodPost, pathKeys + "/codes", classSignIn, a.credentialFormHandler(a.renewRecoveryCodes), nil},
-		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(a.credentialFormHandler(a.requestEmailChange)), nil},
-		{http.MethodGet, pathAddress, classSignIn, a.getEmailChangeForm, nil},
-		{http.MethodPost, pathAddress, classSignIn, throttle(a.credentialFormHandler(a.confirmEmailChange)), nil},
-		{http.MethodGet, undo, classSignIn, throttle(a.confirmUndoEmailChange), nil},
-		{http.MethodPost, undo, classSignIn, throttle(a.undoEmailChange), nil},
+		{http.MethodGet, pathKeys, classSignIn, ser.getPasskeysPage, nil},
+		{http.MethodPost, pathKeys + "/passkey", classSignIn, ser.credentialFormHandler(ser.addPasskey), nil},
+		{http.MethodPost, pathKeys + "/remove", classSignIn, ser.credentialFormHandler(ser.removePasskey), nil},
+		{http.MethodPost, pathKeys + "/codes", classSignIn, ser.credentialFormHandler(ser.renewRecoveryCodes), nil},
+		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(ser.credentialFormHandler(ser.requestEmailChange)), nil},
+		{http.MethodGet, pathAddress, classSignIn, ser.getEmailChangeForm, nil},
+		{http.MethodPost, pathAddress, classSignIn, throttle(ser.credentialFormHandler(ser.confirmEmailChange)), nil},
+		{http.MethodGet, undo, classSignIn, throttle(ser.confirmUndoEmailChange), nil},
+		{http.MethodPost, undo, classSignIn, throttle(ser.undoEmailChange), nil},
 	}
-	for _, e := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {
+	for _, p := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {
 		routes = append(routes,
 			route{
-				http.MethodGet, e.path, classSignIn,
-				a.withThrottle(limit.Start, a.unlessMoved(a.requireLoginHost(a.localSignInHandler(e)))), nil,
+				http.MethodGet, p.path, classSignIn,
+				ser.withThrottle(limit.Start, ser.unlessMoved(ser.requireLoginHost(ser.localSignInHandler(p)))), nil,
 			},
-			route{http.MethodPost, e.path + "/passkey", classSignIn, throttle(a.signInWithPasskey(e)), nil},
-			route{http.MethodGet, e.codePath(), classSignIn, a.codePageHandler(e), nil},
-			route{http.MethodPost, e.codePath(), classSignIn, throttle(a.signInWithCode(e)), nil})
+			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(ser.signInWithPasskey(p)), nil},
+			route{http.MethodGet, p.codePath(), classSignIn, ser.codePageHandler(p), nil},
+			route{http.MethodPost, p.codePath(), classSignIn, throttle(ser.signInWithCode(p)), nil})
 	}
 	for _, formPath := range []string{
 		invitedSignIn.path + "/mail", invitedSignIn.path + "/passkey",
@@ -189,7 +189,7 @@ func (a *server) localRoutes() []route {
 		setup + "/passkey", setup + "/codes", setup + "/mail", pathKeys + "/passkey", pathKeys + "/remove",
 		pathKeys + "/codes", pathKeys + "/address",
 	} {
-		routes = append(routes, route{http.MethodGet, formPath, classSignIn, a.redirectToParent, nil})
+		routes = append(routes, route{http.MethodGet, formPath, classSignIn, ser.redirectToParent, nil})
 	}
 	return routes
 }

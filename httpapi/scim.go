@@ -81,42 +81,42 @@ func (call *scimCall) releaseSlot() {
 type scimOperation func(c *gin.Context, call *scimCall) (scim.Response, error)
 
 // withoutBody returns a handler that authenticates the request and runs an operation that has no body.
-func (d *scimAPI) withoutBody(run scimOperation) handler { return d.newHandler(run, false) }
+func (s *scimAPI) withoutBody(run scimOperation) handler { return s.newHandler(run, false) }
 
 // withBody returns a handler that authenticates the request, reads its JSON body, and runs the operation.
-func (d *scimAPI) withBody(run scimOperation) handler { return d.newHandler(run, true) }
+func (s *scimAPI) withBody(run scimOperation) handler { return s.newHandler(run, true) }
 
-func (d *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
+func (s *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
 	return func(c *gin.Context) error {
-		actor, err := d.authenticate(c)
+		actor, err := s.authenticate(c)
 		if err != nil {
 			return err
 		}
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(actor.Organization))
-		call := scimCall{actor: actor, gate: d.large}
+		call := scimCall{actor: actor, gate: s.large}
 		defer call.releaseSlot()
 		if err := call.read(c.Request, hasBody); err != nil {
 			_, path, _ := strings.Cut(c.Request.URL.Path, c.Param("org"))
-			return d.engine.RecordRejection(actor, c.Request.Method, path, err)
+			return s.engine.RecordRejection(actor, c.Request.Method, path, err)
 		}
 		response, err := run(c, &call)
 		if err != nil {
 			return err
 		}
-		d.write(c, &response)
+		s.write(c, &response)
 		return nil
 	}
 }
 
-func (d *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
-	actor, err := d.engine.Authenticate(c.Request.Context(), directory.OrganizationID(c.Param("org")), scim.Caller{
+func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
+	actor, err := s.engine.Authenticate(c.Request.Context(), directory.OrganizationID(c.Param("org")), scim.Caller{
 		Authorization: c.GetHeader("Authorization"), UserAgent: c.GetHeader("User-Agent"),
-		RequestID: c.Writer.Header().Get("X-Request-Id"), IP: d.clientIP(c),
+		RequestID: c.Writer.Header().Get("X-Request-Id"), IP: s.clientIP(c),
 	})
 	if err != nil {
 		return actor, err
 	}
-	if wait := d.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
+	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
 		return actor, rateLimitError(wait,
 			"this organization has exceeded its rate limit; the request was not processed, so retry it after the number of seconds in Retry-After")
 	}
@@ -125,8 +125,8 @@ func (d *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 
 // clientIP returns the client's IP address. If no proxies are trusted, it avoids the cost of parsing the forwarding
 // header.
-func (d *scimAPI) clientIP(c *gin.Context) string {
-	if len(d.TrustedProxies) > 0 {
+func (s *scimAPI) clientIP(c *gin.Context) string {
+	if len(s.TrustedProxies) > 0 {
 		return c.ClientIP()
 	}
 	host, _, err := net.SplitHostPort(c.Request.RemoteAddr)
@@ -155,12 +155,12 @@ type scimDiscovery func(c *gin.Context, org directory.OrganizationID, call *scim
 // discoveryHandler returns a handler for a discovery operation (RFC 7644 §4). If the request has a token, the token is
 // verified and the response includes the organization's extensions. Without a token, the response is the same for all
 // organizations.
-func (d *scimAPI) discoveryHandler(run scimDiscovery) handler {
+func (s *scimAPI) discoveryHandler(run scimDiscovery) handler {
 	return func(c *gin.Context) error {
 		var call scimCall
 		if c.GetHeader("Authorization") != "" {
 			var err error
-			if call.actor, err = d.authenticate(c); err != nil {
+			if call.actor, err = s.authenticate(c); err != nil {
 				return err
 			}
 		}
@@ -171,91 +171,91 @@ func (d *scimAPI) discoveryHandler(run scimDiscovery) handler {
 		if err != nil {
 			return err
 		}
-		d.write(c, &response)
+		s.write(c, &response)
 		return nil
 	}
 }
 
-func (d *scimAPI) get(kind scim.Kind) handler {
-	return d.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, parseConditions(c))
+func (s *scimAPI) get(kind scim.Kind) handler {
+	return s.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Get(c.Request.Context(), call.actor, kind, c.Param("id"), call.query, parseConditions(c))
 	})
 }
 
-func (d *scimAPI) list(kind scim.Kind) handler {
-	return d.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.List(c.Request.Context(), call.actor, kind, call.query)
+func (s *scimAPI) list(kind scim.Kind) handler {
+	return s.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.List(c.Request.Context(), call.actor, kind, call.query)
 	})
 }
 
-func (d *scimAPI) listAll(c *gin.Context, call *scimCall) (scim.Response, error) {
-	return d.engine.ListAll(c.Request.Context(), call.actor, call.query)
+func (s *scimAPI) listAll(c *gin.Context, call *scimCall) (scim.Response, error) {
+	return s.engine.ListAll(c.Request.Context(), call.actor, call.query)
 }
 
-func (d *scimAPI) search(kind scim.Kind) handler {
-	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Search(c.Request.Context(), call.actor, kind, call.body)
+func (s *scimAPI) search(kind scim.Kind) handler {
+	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Search(c.Request.Context(), call.actor, kind, call.body)
 	})
 }
 
-func (d *scimAPI) searchAll() handler {
-	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.SearchAll(c.Request.Context(), call.actor, call.body)
+func (s *scimAPI) searchAll() handler {
+	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.SearchAll(c.Request.Context(), call.actor, call.body)
 	})
 }
 
-func (d *scimAPI) create(kind scim.Kind) handler {
-	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Create(c.Request.Context(), call.actor, kind, call.body, call.query)
+func (s *scimAPI) create(kind scim.Kind) handler {
+	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Create(c.Request.Context(), call.actor, kind, call.body, call.query)
 	})
 }
 
-func (d *scimAPI) replace(kind scim.Kind) handler {
-	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
+func (s *scimAPI) replace(kind scim.Kind) handler {
+	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Replace(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
 	})
 }
 
-func (d *scimAPI) patch(kind scim.Kind) handler {
-	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
+func (s *scimAPI) patch(kind scim.Kind) handler {
+	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Patch(c.Request.Context(), call.actor, kind, c.Param("id"), call.body, call.query, parseConditions(c))
 	})
 }
 
-func (d *scimAPI) delete(kind scim.Kind) handler {
-	return d.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), parseConditions(c))
+func (s *scimAPI) delete(kind scim.Kind) handler {
+	return s.withoutBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Delete(c.Request.Context(), call.actor, kind, c.Param("id"), parseConditions(c))
 	})
 }
 
-func (d *scimAPI) bulk() handler {
-	return d.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
-		return d.engine.Bulk(c.Request.Context(), call.actor, call.body)
+func (s *scimAPI) bulk() handler {
+	return s.withBody(func(c *gin.Context, call *scimCall) (scim.Response, error) {
+		return s.engine.Bulk(c.Request.Context(), call.actor, call.body)
 	})
 }
 
-func (d *scimAPI) me(_ *gin.Context, call *scimCall) (scim.Response, error) {
-	return d.engine.Me(call.actor)
+func (s *scimAPI) me(_ *gin.Context, call *scimCall) (scim.Response, error) {
+	return s.engine.Me(call.actor)
 }
 
-func (d *scimAPI) config(_ *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
-	return d.engine.ServiceProviderConfig(org, call.query)
+func (s *scimAPI) config(_ *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+	return s.engine.ServiceProviderConfig(org, call.query)
 }
 
-func (d *scimAPI) resourceTypes(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
-	return d.engine.ResourceTypes(c.Request.Context(), org, call.actor, call.query)
+func (s *scimAPI) resourceTypes(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+	return s.engine.ResourceTypes(c.Request.Context(), org, call.actor, call.query)
 }
 
-func (d *scimAPI) resourceType(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
-	return d.engine.ResourceType(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
+func (s *scimAPI) resourceType(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+	return s.engine.ResourceType(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
-func (d *scimAPI) schemas(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
-	return d.engine.Schemas(c.Request.Context(), org, call.actor, call.query)
+func (s *scimAPI) schemas(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+	return s.engine.Schemas(c.Request.Context(), org, call.actor, call.query)
 }
 
-func (d *scimAPI) schema(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
-	return d.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
+func (s *scimAPI) schema(c *gin.Context, org directory.OrganizationID, call *scimCall) (scim.Response, error) {
+	return s.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
 // checkMediaType accepts the media types of RFC 7644 §3.8 in any letter case, and a missing Content-Type. It ignores
@@ -318,7 +318,7 @@ func scimResponseType(r *http.Request) string {
 }
 
 // write sends a response and releases its buffer.
-func (d *scimAPI) write(c *gin.Context, r *scim.Response) {
+func (s *scimAPI) write(c *gin.Context, r *scim.Response) {
 	defer r.Release()
 	h := c.Writer.Header()
 	values := make([]string, 0, 5) // a single allocation for all header values
@@ -350,10 +350,10 @@ func (d *scimAPI) write(c *gin.Context, r *scim.Response) {
 
 // routeIgnoringCase serves paths that differ from a SCIM route only in letter case. It responds with 404 for an unknown
 // endpoint, and with 405 and an Allow header for an unsupported method.
-func (d *scimAPI) routeIgnoringCase(c *gin.Context) error {
+func (s *scimAPI) routeIgnoringCase(c *gin.Context) error {
 	path := strings.Split(strings.TrimPrefix(c.Request.URL.Path, scimRoot), "/")
 	var allowed []string
-	for _, r := range d.canonical {
+	for _, r := range s.canonical {
 		if !matchesRoute(strings.Split(strings.TrimPrefix(r.path, scimRoot), "/"), path) {
 			continue
 		}

@@ -29,12 +29,12 @@ const maxAllocBytes = 1 << 30
 
 // wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must
 // have one of the expected status codes and a SCIM error body with that status, a detail and, for 400, a scimType.
-func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
+func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	t.Helper()
 	defer scimtest.LimitCPUTime(t, h.method+" "+h.path)()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	r := w.send(t, h.method, h.path, h.body, h.headers)
+	r := env.send(t, h.method, h.path, h.body, h.headers)
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		t.Fatal(err)
@@ -82,25 +82,25 @@ func (w *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 
 // newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, and the paths of both. The state
 // function lists all users and groups, so that a test can check that nothing has changed.
-func newPopulatedSCIMEnv(t *testing.T) (w *scimEnv, user, group string, state func() string) {
+func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state func() string) {
 	t.Helper()
-	w = newSCIMEnv(t)
+	env = newSCIMEnv(t)
 	create := func(path, body string) string {
-		r := w.send(t, "POST", path, body, nil)
+		r := env.send(t, "POST", path, body, nil)
 		if r.StatusCode != http.StatusCreated {
 			t.Fatal(r.Status)
 		}
-		return strings.TrimPrefix(r.Header.Get("Location"), w.baseURL(w.org))
+		return strings.TrimPrefix(r.Header.Get("Location"), env.baseURL(env.org))
 	}
 	user = create("/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"jo","emails":[{"value":"jo@x","type":"work"}]}`)
 	group = create("/Groups",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"g","members":[{"value":"`+
 			user[len("/Users/"):]+`"}]}`)
-	return w, user, group, func() string {
+	return env, user, group, func() string {
 		all := ""
 		for _, path := range []string{"/Users", "/Groups"} {
-			body, err := io.ReadAll(w.send(t, "GET", path, "", nil).Body)
+			body, err := io.ReadAll(env.send(t, "GET", path, "", nil).Body)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -112,7 +112,7 @@ func newPopulatedSCIMEnv(t *testing.T) (w *scimEnv, user, group string, state fu
 
 // Every malicious JSON body is sent to every endpoint that reads a body.
 func TestSCIMHostile_rejectsBodies(t *testing.T) {
-	w, user, group, state := newPopulatedSCIMEnv(t)
+	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileJSON() {
 		t.Run(in.Name, func(t *testing.T) {
@@ -120,11 +120,11 @@ func TestSCIMHostile_rejectsBodies(t *testing.T) {
 				"POST /Users", "PUT " + user, "PATCH " + user, "POST /Groups", "PUT " + group, "PATCH " + group, "POST /Bulk",
 			} {
 				method, path, _ := strings.Cut(to, " ")
-				w.wantRejected(t, hostileRequest{
+				env.wantRejected(t, hostileRequest{
 					method, path, in.Text, map[string]string{"Content-Type": "application/scim+json"}, []int{400},
 				})
 			}
-			r := w.send(t, "POST", "/Users/.search", in.Text, nil)
+			r := env.send(t, "POST", "/Users/.search", in.Text, nil)
 			if r.StatusCode >= 500 { // an object with only unknown fields is a valid, empty search
 				t.Errorf("search: %s", r.Status)
 			}
@@ -137,11 +137,11 @@ func TestSCIMHostile_rejectsBodies(t *testing.T) {
 
 // Every malicious filter, PATCH path and query parameter must be rejected without changing anything.
 func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
-	w, user, _, state := newPopulatedSCIMEnv(t)
+	env, user, _, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileFilters() {
 		t.Run("filter, "+in.Name, func(t *testing.T) {
-			w.wantRejected(t, hostileRequest{"GET", "/Users?filter=" + url.QueryEscape(in.Text), "", nil, []int{400}})
+			env.wantRejected(t, hostileRequest{"GET", "/Users?filter=" + url.QueryEscape(in.Text), "", nil, []int{400}})
 			body, err := json.Marshal(map[string]any{"schemas": []string{scim.SearchURN}, "filter": in.Text})
 			if err != nil {
 				t.Fatal(err)
@@ -149,7 +149,7 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 			if strings.Contains(in.Name, "UTF-8") {
 				body = []byte(`{"filter":"` + strings.ReplaceAll(in.Text, `"`, `\"`) + `"}`)
 			}
-			w.wantRejected(t, hostileRequest{"POST", "/Users/.search", string(body), nil, []int{400}})
+			env.wantRejected(t, hostileRequest{"POST", "/Users/.search", string(body), nil, []int{400}})
 		})
 	}
 	for _, in := range scimtest.HostilePaths() {
@@ -163,7 +163,7 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 			}
 			for _, op := range []string{"add", "replace", "remove"} {
 				body := fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":%q,"path":%s,"value":"x"}]}`, op, path)
-				w.wantRejected(t, hostileRequest{"PATCH", user, body, nil, []int{400}})
+				env.wantRejected(t, hostileRequest{"PATCH", user, body, nil, []int{400}})
 			}
 		})
 	}
@@ -182,7 +182,7 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 		"sorted by a deep path": "sortBy=name" + strings.Repeat(".x", 1000),
 	} {
 		t.Run("query, "+name, func(t *testing.T) {
-			w.wantRejected(t, hostileRequest{"GET", "/Users?" + query, "", nil, []int{400}})
+			env.wantRejected(t, hostileRequest{"GET", "/Users?" + query, "", nil, []int{400}})
 		})
 	}
 	if after := state(); after != before {
@@ -192,7 +192,7 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 
 // These requests are invalid because of their credentials, path, method, headers or size.
 func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
-	w, user, group, state := newPopulatedSCIMEnv(t)
+	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	oversize := strings.Repeat(" ", 1<<20)
 	patch := func(operations string) string {
@@ -208,7 +208,7 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 		"a long token": {
 			"GET", user, "", header("Authorization", "Bearer "+strings.Repeat("A", 500_000)), []int{401},
 		},
-		"a token in the query":    {"GET", "/Users?access_token=" + w.token, "", header("Authorization", ""), []int{401}},
+		"a token in the query":    {"GET", "/Users?access_token=" + env.token, "", header("Authorization", ""), []int{401}},
 		"no such endpoint":        {"GET", "/Printers", "", nil, []int{404}},
 		"a path that is too deep": {"GET", user + "/emails/0", "", nil, []int{404}},
 		"path traversal":          {"GET", "/Users/..%2f..%2fGroups", "", nil, []int{404}},
@@ -260,20 +260,20 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 		"a password in a filter": {"GET", "/Users?filter=" + url.QueryEscape(`password sw "a"`), "", nil, []int{400}},
 		"me":                     {"GET", "/Me", "", nil, []int{501}},
 	} {
-		t.Run(name, func(t *testing.T) { w.wantRejected(t, h) })
+		t.Run(name, func(t *testing.T) { env.wantRejected(t, h) })
 	}
 	for _, path := range []string{
-		"/scim/v1/" + string(w.org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/",
-		"/scim/v2/" + string(w.org) + "/%2e%2e/Users",
+		"/scim/v1/" + string(env.org) + "/Users", "/scim/v2", "/scim/v2/nobody/Users", "/scim/",
+		"/scim/v2/" + string(env.org) + "/%2e%2e/Users",
 	} {
 		t.Run(path, func(t *testing.T) {
-			w.wantRejected(t, hostileRequest{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
+			env.wantRejected(t, hostileRequest{"GET", "/../../../.." + path, "", nil, []int{401, 404}})
 		})
 	}
 	if after := state(); after != before {
 		t.Errorf("%s became %s", before, after)
 	}
-	w.ledger.SetUnavailable(true)
+	env.ledger.SetUnavailable(true)
 	for _, to := range []string{
 		"GET /Users", "GET " + user, "POST /Users", "DELETE " + user, "PATCH " + group, "GET /Nothing",
 	} {
@@ -282,7 +282,7 @@ func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
 		if path == "/Nothing" {
 			want = []int{404}
 		}
-		w.wantRejected(t, hostileRequest{method, path, map[string]string{
+		env.wantRejected(t, hostileRequest{method, path, map[string]string{
 			"POST":  `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x"}`,
 			"PATCH": patch(`{"op":"replace","path":"displayName","value":"h"}`),
 		}[method], nil, want})

@@ -24,22 +24,22 @@ const (
 	idLength           = 36 // length of an organization ID
 )
 
-func (f legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	// Almost all SCIM requests have a standard path and one of our tokens, and need no lookup.
 	authorization, path := r.Header.Get("Authorization"), r.URL.Path
 	isStandard := len(path) > len(standardSCIMPrefix)+idLength && strings.HasPrefix(path, standardSCIMPrefix) &&
 		path[len(standardSCIMPrefix)+idLength] == '/'
 	if authorization != "" && (!isStandard || !strings.HasPrefix(authorization, "Bearer dom_")) {
-		if to, ok := f.standardPath(r, authorization); ok {
+		if to, ok := s.standardPath(r, authorization); ok {
 			r.URL.Path, r.URL.RawPath = to, ""
 		}
 	}
-	f.next.ServeHTTP(w, r)
+	s.next.ServeHTTP(w, r)
 }
 
 // standardPath returns the standard path for a request to a SCIM endpoint under a legacy base path. It returns false if
 // the request should not be rewritten.
-func (f legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
+func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
 	path := cleanSlashes(r.URL.Path)
 	if strings.HasPrefix(path, apps.PathVerify+"/") {
 		// The rest is the path of a proxied request, which a 200 response would authorize.
@@ -56,7 +56,7 @@ func (f legacySCIMPaths) standardPath(r *http.Request, authorization string) (st
 		if directory.ValidateSCIMPath(base) != nil {
 			continue
 		}
-		if org, ok := f.engine.OrganizationAt(r.Context(), base, authorization); ok {
+		if org, ok := s.engine.OrganizationAt(r.Context(), base, authorization); ok {
 			return standardSCIMPrefix + string(org) + rest, true
 		}
 		if org, ok := strings.CutPrefix(base, standardSCIMPrefix); ok && !strings.Contains(org, "/") {

@@ -15,14 +15,14 @@ import (
 // A reverse proxy appends the path of the original request to the path of its forward-auth check. If the result were
 // routed to SCIM, the check would return 200 for a SCIM token.
 func TestLegacySCIMPaths_doNotCaptureForwardAuth(t *testing.T) {
-	o := newAdminEnv(t)
-	id := directory.OrganizationID(path.Base(o.createOrganization("acme")))
+	env := newAdminEnv(t)
+	id := directory.OrganizationID(path.Base(env.createOrganization("acme")))
 	token := strings.Repeat("a", 40)
-	o.ledger.MustApply(id, &command.CreateToken{
+	env.ledger.MustApply(id, &command.CreateToken{
 		Tokens: []command.NewToken{{ID: "token", Hash: seal.HashToken(token), Name: "Entra"}},
 	})
-	o.ledger.MustApply(id, &command.PutSCIMPath{Path: apps.PathVerify + "/scim"})
-	got := o.do(adminRequest{method: "GET", path: apps.PathVerify + "/scim/Users", token: "Bearer " + token})
+	env.ledger.MustApply(id, &command.PutSCIMPath{Path: apps.PathVerify + "/scim"})
+	got := env.do(adminRequest{method: "GET", path: apps.PathVerify + "/scim/Users", token: "Bearer " + token})
 	if got.status != http.StatusUnauthorized || got.header.Get(apps.HeaderStart) == "" {
 		t.Errorf("status %d: %s", got.status, got.body)
 	}

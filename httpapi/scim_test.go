@@ -28,38 +28,38 @@ type scimEnv struct {
 
 func newSCIMEnv(t testing.TB) *scimEnv {
 	t.Helper()
-	w := &scimEnv{testEnv: newTestEnv(t, true)}
-	w.org, w.token = w.createOrganization(directory.ProfileInterop)
-	return w
+	env := &scimEnv{testEnv: newTestEnv(t, true)}
+	env.org, env.token = env.createOrganization(directory.ProfileInterop)
+	return env
 }
 
 // createOrganization creates an organization and returns its ID and a SCIM token.
-func (w *scimEnv) createOrganization(profile directory.Profile) (directory.OrganizationID, string) {
-	w.t.Helper()
+func (env *scimEnv) createOrganization(profile directory.Profile) (directory.OrganizationID, string) {
+	env.t.Helper()
 	org := directory.OrganizationID(seal.NewID())
-	w.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+	env.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "o-" + string(org[:8]), Name: "Organization", Profile: profile, SCIM: directory.SCIMActive,
 	}})
-	return org, w.createSCIMToken(org)
+	return org, env.createSCIMToken(org)
 }
 
 // createSCIMToken creates a SCIM token for the organization and returns it.
-func (w *testEnv) createSCIMToken(org directory.OrganizationID) string {
-	w.t.Helper()
+func (e *testEnv) createSCIMToken(org directory.OrganizationID) string {
+	e.t.Helper()
 	secret, hash := seal.MintToken("dom_" + testIdentity.Region + "_")
-	w.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
+	e.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(seal.NewID()), Hash: directory.Hash(hash), Name: "test", Hint: "test",
 	}}})
 	return secret.Reveal()
 }
 
-func (w *scimEnv) baseURL(org directory.OrganizationID) string {
-	return w.server.URL + "/scim/v2/" + string(org)
+func (env *scimEnv) baseURL(org directory.OrganizationID) string {
+	return env.server.URL + "/scim/v2/" + string(org)
 }
 
 // TestSCIMConversations replays the request sequences of identity providers over real HTTP.
 func TestSCIMConversations(t *testing.T) {
-	w := newSCIMEnv(t)
+	env := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
@@ -69,8 +69,8 @@ func TestSCIMConversations(t *testing.T) {
 		if orgProfile == "" {
 			orgProfile = directory.ProfileInterop
 		}
-		org, token := w.createOrganization(orgProfile)
-		return scimtest.Tenant{Base: w.baseURL(org), Token: token}, nil
+		org, token := env.createOrganization(orgProfile)
+		return scimtest.Tenant{Base: env.baseURL(org), Token: token}, nil
 	}}
 	report := runner.RunAll(t.Context(), conversations)
 	for _, failure := range report.Failures() {
@@ -85,14 +85,14 @@ func TestSCIMConversations(t *testing.T) {
 
 // The conversations must also pass with the strict profile, except for those that depend on a quirk.
 func TestSCIMConversations_strict(t *testing.T) {
-	w := newSCIMEnv(t)
+	env := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {
 		t.Fatal(err)
 	}
 	runner := scimtest.Runner{Tenant: func(context.Context, string) (scimtest.Tenant, error) {
-		org, token := w.createOrganization(directory.ProfileStrict)
-		return scimtest.Tenant{Base: w.baseURL(org), Token: token}, nil
+		org, token := env.createOrganization(directory.ProfileStrict)
+		return scimtest.Tenant{Base: env.baseURL(org), Token: token}, nil
 	}}
 	needsQuirk := map[string]bool{"entra-02-create-default-mapping": true}
 	for _, c := range conversations {
@@ -108,14 +108,14 @@ func TestSCIMConversations_strict(t *testing.T) {
 // The test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
 // response headers.
 func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
-	w := newSCIMEnv(t)
+	env := newSCIMEnv(t)
 	const user = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"%s"}`
-	first := w.send(t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
+	first := env.send(t, "POST", "/Users", fmt.Sprintf(user, "first"), nil)
 	if first.StatusCode != http.StatusCreated {
 		t.Fatal(first.Status)
 	}
 	location := first.Header.Get("Location")
-	id := location[len(w.baseURL(w.org)):]
+	id := location[len(env.baseURL(env.org)):]
 	large := strings.Repeat(" ", 1<<20)
 	for name, c := range map[string]struct {
 		method, path, body string
@@ -199,7 +199,7 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 		"invalid count": {"GET", id + "?count=x", "", nil, 400, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := w.send(t, c.method, c.path, c.body, c.headers)
+			r := env.send(t, c.method, c.path, c.body, c.headers)
 			if r.StatusCode != c.status {
 				t.Fatalf("%d, want %d", r.StatusCode, c.status)
 			}
@@ -227,9 +227,9 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 			}
 		})
 	}
-	w.ledger.SetUnavailable(true)
+	env.ledger.SetUnavailable(true)
 	after := strconv.Itoa(int(fsmtest.RetryAfter.Seconds()))
-	if r := w.send(t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable ||
+	if r := env.send(t, "GET", id, "", nil); r.StatusCode != http.StatusServiceUnavailable ||
 		r.Header.Get("Retry-After") != after {
 		t.Errorf("cut off: %d, Retry-After %q", r.StatusCode, r.Header.Get("Retry-After"))
 	}
@@ -237,15 +237,15 @@ func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 
 // The sync log records the request ID and user agent of a request. It includes requests that the HTTP layer rejects.
 func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
-	w := newSCIMEnv(t)
+	env := newSCIMEnv(t)
 	agent := map[string]string{"User-Agent": "Okta SCIM Client 1.0.0 (Linux)"}
-	created := w.send(t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
+	created := env.send(t, "POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"a"}`, agent)
 	agent["Content-Type"] = "text/xml"
-	xml := w.send(t, "PUT", "/Users/someone", "<x/>", agent)
-	query := w.send(t, "GET", "/Groups?count=x", "", agent)
-	large := w.send(t, "POST", "/Users", strings.Repeat(" ", 1<<20+1), nil)
-	w.nodes[0].services().Recorder.Flush(t.Context())
-	o, _ := w.ledger.FSM.View().Organization(w.org)
+	xml := env.send(t, "PUT", "/Users/someone", "<x/>", agent)
+	query := env.send(t, "GET", "/Groups?count=x", "", agent)
+	large := env.send(t, "POST", "/Users", strings.Repeat(" ", 1<<20+1), nil)
+	env.nodes[0].services().Recorder.Flush(t.Context())
+	o, _ := env.ledger.FSM.View().Organization(env.org)
 	var got []string
 	for row := range o.SyncLog() {
 		got = append(got,
@@ -271,9 +271,9 @@ func TestSCIMHTTP_recordsRequestsInSyncLog(t *testing.T) {
 }
 
 // send sends a request to a path under the organization's SCIM base URL. Headers with an empty value are omitted.
-func (w *scimEnv) send(t testing.TB, method, path, body string, headers map[string]string) *http.Response {
+func (env *scimEnv) send(t testing.TB, method, path, body string, headers map[string]string) *http.Response {
 	t.Helper()
-	r := w.newRequest(method, w.baseURL(w.org)+path, body, "Authorization", "Bearer "+w.token)
+	r := env.newRequest(method, env.baseURL(env.org)+path, body, "Authorization", "Bearer "+env.token)
 	if body != "" {
 		r.Header.Set("Content-Type", "application/scim+json")
 	}
@@ -294,20 +294,20 @@ func (w *scimEnv) send(t testing.TB, method, path, body string, headers map[stri
 
 // BenchmarkSCIMGet measures a GET by ID of a user who is in two groups, without network I/O.
 func BenchmarkSCIMGet(b *testing.B) {
-	w := newSCIMEnv(b)
-	_, id, _ := strings.Cut(w.send(b, "POST", "/Users",
+	env := newSCIMEnv(b)
+	_, id, _ := strings.Cut(env.send(b, "POST", "/Users",
 		`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"u"}`, nil).Header.Get("Location"), "/Users/")
 	for _, name := range []string{"a", "b"} {
-		w.send(b, "POST", "/Groups",
+		env.send(b, "POST", "/Groups",
 			fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":%q,"members":[{"value":%q}]}`, name, id), nil)
 	}
-	r := httptest.NewRequest("GET", w.baseURL(w.org)+"/Users/"+id, nil)
-	r.Header.Set("Authorization", "Bearer "+w.token)
+	r := httptest.NewRequest("GET", env.baseURL(env.org)+"/Users/"+id, nil)
+	r.Header.Set("Authorization", "Bearer "+env.token)
 	out := &discardWriter{header: make(http.Header)}
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(out.header)
-		w.server.Config.Handler.ServeHTTP(out, r)
+		env.server.Config.Handler.ServeHTTP(out, r)
 	}
 	if len(out.header["Etag"]) == 0 {
 		b.Fatal(out.header)

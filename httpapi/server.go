@@ -96,7 +96,7 @@ func New(deps Deps) (http.Handler, error) {
 		deps.Brand = func() *ui.Brand { return ui.Domicile }
 	}
 	deps.ClientHeader = http.CanonicalHeaderKey(cmp.Or(deps.ClientHeader, defaultClientHeader))
-	a := &server{
+	ser := &server{
 		Deps:   deps,
 		events: telemetry.NewEventLog(deps.Logger, deps.Events),
 		pages:  ui.New(),
@@ -104,33 +104,33 @@ func New(deps Deps) (http.Handler, error) {
 		tracer: deps.Tracing.Tracer("httpapi"),
 		secure: strings.HasPrefix(deps.Region.URL, "https://"),
 	}
-	engine, err := a.newRouter()
+	engine, err := ser.newRouter()
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	return requestNormalizer{legacySCIMPaths{engine, a.SCIM}, a.ClientHeader}, nil
+	return requestNormalizer{legacySCIMPaths{engine, ser.SCIM}, ser.ClientHeader}, nil
 }
 
-func (a *server) newRouter() (*gin.Engine, error) {
+func (ser *server) newRouter() (*gin.Engine, error) {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
 	engine.HandleMethodNotAllowed = true
-	engine.UseRawPath = true                          // an escaped slash in an ID is not a path separator
-	engine.RemoteIPHeaders = []string{a.ClientHeader} // clients could forge any other header
-	if err := engine.SetTrustedProxies(collections.Map(a.TrustedProxies, netip.Prefix.String)); err != nil {
+	engine.UseRawPath = true                            // an escaped slash in an ID is not a path separator
+	engine.RemoteIPHeaders = []string{ser.ClientHeader} // clients could forge any other header
+	if err := engine.SetTrustedProxies(collections.Map(ser.TrustedProxies, netip.Prefix.String)); err != nil {
 		return nil, fmt.Errorf("trusted proxies: %w", err)
 	}
-	routes := a.routes()
-	a.openAPI = sync.OnceValues(func() ([]byte, error) { return buildOpenAPI(routes, a.Region) })
+	routes := ser.routes()
+	ser.openAPI = sync.OnceValues(func() ([]byte, error) { return buildOpenAPI(routes, ser.Region) })
 	for _, r := range routes {
-		engine.Handle(r.method, r.path, a.newRouteHandler(r))
+		engine.Handle(r.method, r.path, ser.newRouteHandler(r))
 		if r.method == http.MethodGet { // a resource that supports GET must also support HEAD (RFC 9110 §9.1)
 			r.method = http.MethodHead
-			engine.Handle(r.method, r.path, a.newRouteHandler(r))
+			engine.Handle(r.method, r.path, ser.newRouteHandler(r))
 		}
 	}
-	a.handleUnmatched(engine)
+	ser.handleUnmatched(engine)
 	return engine, nil
 }
 
@@ -144,13 +144,13 @@ type requestNormalizer struct {
 
 const scimRoot = "/scim/"
 
-func (t requestNormalizer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	normalizeClientHeader(r.Header, t.clientHeader)
+func (n requestNormalizer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	normalizeClientHeader(r.Header, n.clientHeader)
 	path := r.URL.Path
 	if strings.HasPrefix(path, scimRoot) && (strings.Contains(path, "//") || path[len(path)-1] == '/') {
 		r.URL.Path, r.URL.RawPath = cleanSlashes(path), cleanSlashes(r.URL.RawPath)
 	}
-	t.next.ServeHTTP(w, r)
+	n.next.ServeHTTP(w, r)
 }
 
 func cleanSlashes(path string) string {

@@ -18,12 +18,12 @@ func selfServiceRoute(operation api.Spec, run handler) route {
 }
 
 // listOwnSessions handles GET /api/v1/session/sessions.
-func (a *server) listOwnSessions(c *gin.Context) error {
-	principal, err := a.currentUser(c)
+func (ser *server) listOwnSessions(c *gin.Context) error {
+	principal, err := ser.currentUser(c)
 	if err != nil {
 		return err
 	}
-	sessions, err := a.SignIn.Sessions(c.Request.Context(), principal)
+	sessions, err := ser.SignIn.Sessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
@@ -39,8 +39,8 @@ func (a *server) listOwnSessions(c *gin.Context) error {
 }
 
 // endOwnSession handles DELETE /api/v1/session/sessions/:session.
-func (a *server) endOwnSession(c *gin.Context) error {
-	principal, err := a.currentUserForWrite(c)
+func (ser *server) endOwnSession(c *gin.Context) error {
+	principal, err := ser.currentUserForWrite(c)
 	if err != nil {
 		return err
 	}
@@ -48,23 +48,23 @@ func (a *server) endOwnSession(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := a.SignIn.EndSession(c.Request.Context(), principal, directory.SessionID(id)); err != nil {
+	if err := ser.SignIn.EndSession(c.Request.Context(), principal, directory.SessionID(id)); err != nil {
 		return err
 	}
 	if directory.SessionID(id) == principal.Session.ID {
-		a.deleteCookie(c, a.SignIn.SessionCookie())
+		ser.deleteCookie(c, ser.SignIn.SessionCookie())
 	}
 	return openapi.RespondNoContent(c)
 }
 
 // endOtherSessions handles DELETE /api/v1/session/sessions, which ends all of the user's sessions except the current
 // one.
-func (a *server) endOtherSessions(c *gin.Context) error {
-	principal, err := a.currentUserForWrite(c)
+func (ser *server) endOtherSessions(c *gin.Context) error {
+	principal, err := ser.currentUserForWrite(c)
 	if err != nil {
 		return err
 	}
-	ended, err := a.SignIn.EndOtherSessions(c.Request.Context(), principal)
+	ended, err := ser.SignIn.EndOtherSessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
@@ -72,9 +72,9 @@ func (a *server) endOtherSessions(c *gin.Context) error {
 }
 
 // currentUserForWrite is like currentUser, but also rejects cross-origin requests.
-func (a *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
-	if !a.isSameOrigin(c.Request) {
+func (ser *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
+	if !ser.isSameOrigin(c.Request) {
 		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}
-	return a.currentUser(c)
+	return ser.currentUser(c)
 }

@@ -18,17 +18,17 @@ const phoneCookie = "domicile_phone" // holds the challenge for a code that was 
 var bodyPhoneChoice, bodyPhoneConfirmation = openapi.RequestSchema[api.PhoneChoice](), openapi.RequestSchema[api.PhoneConfirmation]()
 
 // phoneRoutes returns the routes for managing the signed-in user's phone number.
-func (a *server) phoneRoutes() []route {
-	if a.Phone == nil {
+func (ser *server) phoneRoutes() []route {
+	if ser.Phone == nil {
 		return nil
 	}
-	throttle := func(next handler) handler { return a.withThrottle(limit.Code, next) }
+	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
 	return []route{
-		selfServiceRoute(api.Do.GetOwnPhone.Spec, a.getPhone),
-		selfServiceRoute(api.Do.PutOwnPhone.Spec, throttle(a.putPhone)),
-		selfServiceRoute(api.Do.DeleteOwnPhone.Spec, throttle(a.deletePhone)),
-		selfServiceRoute(api.Do.SendPhoneCode.Spec, throttle(a.sendPhoneCode)),
-		selfServiceRoute(api.Do.ConfirmOwnPhone.Spec, throttle(a.confirmPhone)),
+		selfServiceRoute(api.Do.GetOwnPhone.Spec, ser.getPhone),
+		selfServiceRoute(api.Do.PutOwnPhone.Spec, throttle(ser.putPhone)),
+		selfServiceRoute(api.Do.DeleteOwnPhone.Spec, throttle(ser.deletePhone)),
+		selfServiceRoute(api.Do.SendPhoneCode.Spec, throttle(ser.sendPhoneCode)),
+		selfServiceRoute(api.Do.ConfirmOwnPhone.Spec, throttle(ser.confirmPhone)),
 	}
 }
 
@@ -47,16 +47,16 @@ func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	}, nil
 }
 
-func (a *server) getPhone(c *gin.Context) error {
-	call, err := newPhoneCall(a.currentUser(c))
+func (ser *server) getPhone(c *gin.Context) error {
+	call, err := newPhoneCall(ser.currentUser(c))
 	if err != nil {
 		return err
 	}
-	return phoneResponder(c)(a.Phone.Get(c.Request.Context(), call))
+	return phoneResponder(c)(ser.Phone.Get(c.Request.Context(), call))
 }
 
-func (a *server) putPhone(c *gin.Context) error {
-	call, err := newPhoneCall(a.currentUserForWrite(c))
+func (ser *server) putPhone(c *gin.Context) error {
+	call, err := newPhoneCall(ser.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
@@ -64,32 +64,32 @@ func (a *server) putPhone(c *gin.Context) error {
 	if err := openapi.ReadBody(c, bodyPhoneChoice, &choice); err != nil {
 		return err
 	}
-	return phoneResponder(c)(a.Phone.SetNumber(c.Request.Context(), call, choice))
+	return phoneResponder(c)(ser.Phone.SetNumber(c.Request.Context(), call, choice))
 }
 
-func (a *server) deletePhone(c *gin.Context) error {
-	call, err := newPhoneCall(a.currentUserForWrite(c))
+func (ser *server) deletePhone(c *gin.Context) error {
+	call, err := newPhoneCall(ser.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	return phoneResponder(c)(a.Phone.ResetNumber(c.Request.Context(), call))
+	return phoneResponder(c)(ser.Phone.ResetNumber(c.Request.Context(), call))
 }
 
-func (a *server) sendPhoneCode(c *gin.Context) error {
-	call, err := newPhoneCall(a.currentUserForWrite(c))
+func (ser *server) sendPhoneCode(c *gin.Context) error {
+	call, err := newPhoneCall(ser.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	challenge, sent, err := a.Phone.SendCode(c.Request.Context(), call)
+	challenge, sent, err := ser.Phone.SendCode(c.Request.Context(), call)
 	if err != nil {
 		return err
 	}
-	a.setCookie(c, a.cookieName(phoneCookie), challenge, phone.CodeTTL)
+	ser.setCookie(c, ser.cookieName(phoneCookie), challenge, phone.CodeTTL)
 	return openapi.Respond(c, http.StatusOK, sent)
 }
 
-func (a *server) confirmPhone(c *gin.Context) error {
-	call, err := newPhoneCall(a.currentUserForWrite(c))
+func (ser *server) confirmPhone(c *gin.Context) error {
+	call, err := newPhoneCall(ser.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
@@ -98,14 +98,14 @@ func (a *server) confirmPhone(c *gin.Context) error {
 		return err
 	}
 	challenge := ""
-	if cookie, err := c.Request.Cookie(a.cookieName(phoneCookie)); err == nil {
+	if cookie, err := c.Request.Cookie(ser.cookieName(phoneCookie)); err == nil {
 		challenge = cookie.Value
 	}
-	n, err := a.Phone.Confirm(c.Request.Context(), call, challenge, confirmation)
+	n, err := ser.Phone.Confirm(c.Request.Context(), call, challenge, confirmation)
 	if err != nil {
 		return err
 	}
-	a.deleteCookie(c, a.cookieName(phoneCookie))
+	ser.deleteCookie(c, ser.cookieName(phoneCookie))
 	return openapi.Respond(c, http.StatusOK, n)
 }
 

@@ -22,10 +22,10 @@ type fakePhoneSender struct {
 }
 
 // Send implements phone.Sender.
-func (t *fakePhoneSender) Send(_ context.Context, m phone.Message) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.messages = append(t.messages, m)
+func (s *fakePhoneSender) Send(_ context.Context, m phone.Message) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.messages = append(s.messages, m)
 	return nil
 }
 
@@ -38,43 +38,43 @@ const (
 // newPhoneEnv returns an application test environment whose user has a phone number from the identity provider.
 func newPhoneEnv(t *testing.T, policy directory.PhonePolicy) *appEnv {
 	t.Helper()
-	s := newAppEnv(t, false)
+	env := newAppEnv(t, false)
 	edited := newUserFields(appUserEmail, true, appUserEmail)
 	edited.Attributes = `{"phoneNumbers":[{"value":"+1 555 0100","type":"work"}]}`
-	s.propose(&command.ReplaceUser{ID: s.appUserID, UserFields: edited})
-	s.setPhonePolicy(policy)
-	return s
+	env.propose(&command.ReplaceUser{ID: env.appUserID, UserFields: edited})
+	env.setPhonePolicy(policy)
+	return env
 }
 
-func (s *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
-	s.testEnv.t.Helper()
-	s.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
+func (env *appEnv) setPhonePolicy(policy directory.PhonePolicy) {
+	env.testEnv.t.Helper()
+	env.updateOrg(func(f *command.OrganizationFields) { f.Phone, f.BreakGlass = policy, []string{breakGlassEmail} })
 }
 
 // phoneRequest sends a request to the phone API of the browser's session. Successive calls alternate between the nodes.
-func (s *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
-	s.testEnv.t.Helper()
-	s.activeNode.Store((s.activeNode.Load() + 1) % 2)
-	return s.doJSON(b, method, pathPhone+subpath, body, header...)
+func (env *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body string, header ...string) reply {
+	env.testEnv.t.Helper()
+	env.activeNode.Store((env.activeNode.Load() + 1) % 2)
+	return env.doJSON(b, method, pathPhone+subpath, body, header...)
 }
 
 // phoneClaims returns the user's phone number as an application receives it, and checks that a reverse proxy receives
 // the same.
-func (s *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool) {
-	s.testEnv.t.Helper()
-	access, _ := s.redeemCode(s.obtainCode(b, "scope", "openid phone"))
-	a := s.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
+func (env *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool) {
+	env.testEnv.t.Helper()
+	access, _ := env.redeemCode(env.obtainCode(b, "scope", "openid phone"))
+	a := env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, "Authorization", "Bearer "+access)
 	var claims struct {
 		Number   string `json:"phone_number"`
 		Verified bool   `json:"phone_number_verified"`
 		Email    string
 	}
 	if err := json.Unmarshal([]byte(a.body), &claims); err != nil || claims.Email != "" {
-		s.testEnv.t.Fatalf("%v in %s", err, a.body)
+		env.testEnv.t.Fatalf("%v in %s", err, a.body)
 	}
-	h := s.get(b, apps.PathVerify).header
+	h := env.get(b, apps.PathVerify).header
 	if h.Get(apps.HeaderPhone) != claims.Number || (h.Get(apps.HeaderPhoneVerified) == "true") != claims.Verified {
-		s.testEnv.t.Errorf("the proxy received %q %q, but the application received %+v", h.Get(apps.HeaderPhone),
+		env.testEnv.t.Errorf("the proxy received %q %q, but the application received %+v", h.Get(apps.HeaderPhone),
 			h.Get(apps.HeaderPhoneVerified), claims)
 	}
 	return claims.Number, claims.Verified
@@ -83,17 +83,17 @@ func (s *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool)
 // Applications receive a phone number that the user has chosen only after it is confirmed. When the user deletes it,
 // they receive the identity provider's number again. Neither numbers nor codes appear in the logs.
 func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
-	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
-	b := s.newSignedInBrowser(appUserEmail)
+	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
+	b := env.newSignedInBrowser(appUserEmail)
 	expect := func(when, want string, confirmed bool) {
 		t.Helper()
-		if number, verified := s.phoneClaims(b); number != want || verified != confirmed {
+		if number, verified := env.phoneClaims(b); number != want || verified != confirmed {
 			t.Errorf("%s: %q %t, want %q %t", when, number, verified, want, confirmed)
 		}
 	}
 	mustSucceed := func(method, subpath, body string) {
 		t.Helper()
-		if a := s.phoneRequest(b, method, subpath, body); a.status != http.StatusOK {
+		if a := env.phoneRequest(b, method, subpath, body); a.status != http.StatusOK {
 			t.Fatalf("%s %s: %d %s", method, subpath, a.status, a.body)
 		}
 	}
@@ -101,11 +101,11 @@ func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	mustSucceed(http.MethodPut, "", `{"number":"+44 (0)20 7946 0958"}`)
 	expect("chosen", idpPhone, false)
 	mustSucceed(http.MethodPost, "/code", "")
-	sent := s.phoneSender.messages[0]
+	sent := env.phoneSender.messages[0]
 	mustSucceed(http.MethodPost, "/confirmation", `{"code":"`+sent.Code+`"}`)
 	expect("confirmed", chosenPhone, true)
-	if o, _ := s.ledger.FSM.View().Organization(s.tenant.id); o != nil {
-		if user, _ := o.User(s.appUserID); !strings.Contains(user.Attributes.Text(), "+1 555 0100") {
+	if o, _ := env.ledger.FSM.View().Organization(env.tenant.id); o != nil {
+		if user, _ := o.User(env.appUserID); !strings.Contains(user.Attributes.Text(), "+1 555 0100") {
 			t.Errorf("the identity provider sees %s", user.Attributes)
 		}
 	}
@@ -114,15 +114,15 @@ func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	for what, canary := range map[string]string{
 		"code": sent.Code, "number": chosenPhone[1:], "typed number": "20 7946", "provider's number": "5550100",
 	} {
-		if strings.Contains(s.logs.String(), canary) {
+		if strings.Contains(env.logs.String(), canary) {
 			t.Errorf("the %s is in the logs", what)
 		}
 	}
 }
 
 func TestPhone_rejectsInvalidRequests(t *testing.T) {
-	s := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
-	b := s.newSignedInBrowser(appUserEmail)
+	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true})
+	b := env.newSignedInBrowser(appUserEmail)
 	const number = `{"number":"+442079460958"}`
 	for name, test := range map[string]struct {
 		method, subpath, body string
@@ -149,7 +149,7 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		"half a code":      {http.MethodPost, "/confirmation", `{"code":"1234"}`, nil, 400, "8 digits"},
 		"another endpoint": {http.MethodPost, "", number, nil, 405, ""},
 	} {
-		if a := s.phoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status ||
+		if a := env.phoneRequest(b, test.method, test.subpath, test.body, test.header...); a.status != test.status ||
 			!strings.Contains(a.body, test.part) {
 			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
@@ -158,33 +158,33 @@ func TestPhone_rejectsInvalidRequests(t *testing.T) {
 		{http.MethodGet, "", ""}, {http.MethodPut, "", number}, {http.MethodDelete, "", ""}, {http.MethodPost, "/code", ""},
 		{http.MethodPost, "/confirmation", `{"code":"12345678"}`},
 	} {
-		if a := s.phoneRequest(s.browser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
+		if a := env.phoneRequest(env.browser(), r[0], r[1], r[2]); a.status != http.StatusUnauthorized {
 			t.Errorf("%s %s without a session: %d", r[0], r[1], a.status)
 		}
 	}
 	for range 5 {
-		s.phoneRequest(b, http.MethodPost, "/code", "")
+		env.phoneRequest(b, http.MethodPost, "/code", "")
 	}
-	if a := s.phoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests ||
+	if a := env.phoneRequest(b, http.MethodPost, "/code", ""); a.status != http.StatusTooManyRequests ||
 		a.header.Get("Retry-After") != "3600" {
 		t.Errorf("a sixth code: %d %v", a.status, a.header)
 	}
-	s.setPhonePolicy(directory.PhonePolicy{})
-	if a := s.phoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden ||
+	env.setPhonePolicy(directory.PhonePolicy{})
+	if a := env.phoneRequest(b, http.MethodPut, "", number); a.status != http.StatusForbidden ||
 		!strings.Contains(a.body, "identity provider") {
 		t.Errorf("change forbidden by the policy: %d %s", a.status, a.body)
 	}
-	if number, _ := s.phoneClaims(b); number != idpPhone {
+	if number, _ := env.phoneClaims(b); number != idpPhone {
 		t.Errorf("after the rejected requests, the number is %q", number)
 	}
 }
 
 // A break-glass session acts on behalf of the root user, but must not read or change that user's phone number.
 func TestPhone_rejectsBreakGlassSession(t *testing.T) {
-	s := newPhoneEnv(t, directory.PhonePolicy{})
-	b := s.newBreakGlassBrowser(breakGlassEmail)
+	env := newPhoneEnv(t, directory.PhonePolicy{})
+	b := env.newBreakGlassBrowser(breakGlassEmail)
 	for _, method := range []string{http.MethodGet, http.MethodDelete} {
-		if a := s.phoneRequest(b, method, "", ""); a.status != http.StatusForbidden {
+		if a := env.phoneRequest(b, method, "", ""); a.status != http.StatusForbidden {
 			t.Errorf("%s: %d %s", method, a.status, a.body)
 		}
 	}

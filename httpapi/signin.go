@@ -33,29 +33,29 @@ const (
 
 // login handles GET /login, which asks for the region and the email address. Identity providers also use this URL to
 // initiate a sign-in, in which case the query contains the issuer.
-func (a *server) login(c *gin.Context) error {
+func (ser *server) login(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
-		return a.initiateSignIn(c)
+		return ser.initiateSignIn(c)
 	}
-	if a.resumeIfSignedIn(c, c.Query("return_to")) {
+	if ser.resumeIfSignedIn(c, c.Query("return_to")) {
 		return nil
 	}
 	notice := ""
 	if c.Query(fieldUnknown) != "" {
 		notice = noticeNotHere
 	}
-	return a.render(c, http.StatusOK, a.newLoginPage(c, notice))
+	return ser.render(c, http.StatusOK, ser.newLoginPage(c, notice))
 }
 
 // newLoginPage returns the page that asks for an email address. notice must be one of our own texts, never user input.
-func (a *server) newLoginPage(c *gin.Context, notice string) ui.Login {
-	return a.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
+func (ser *server) newLoginPage(c *gin.Context, notice string) ui.Login {
+	return ser.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
 }
 
 // newLoginPageWithReturn is like newLoginPage, but takes the path to return to as an argument.
-func (a *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
+func (ser *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
-		Frame: a.frame("Sign in"), Regions: a.regionLinks(c, "", returnTo), Remembered: a.isRegionRemembered(c), Notice: notice,
+		Frame: ser.frame("Sign in"), Regions: ser.regionLinks(c, "", returnTo), Remembered: ser.isRegionRemembered(c), Notice: notice,
 	}
 	if target := oidc.SanitizeReturnTo(returnTo); target != "/" {
 		page.ReturnTo = target
@@ -66,63 +66,63 @@ func (a *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string)
 	if email := c.Request.PostForm.Get("email"); email != "" { // keep the input so that the user can correct it
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
-	page.Local, page.Back, page.Self = a.localSignInURL("",
+	page.Local, page.Back, page.Self = ser.localSignInURL("",
 		page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
 // loginOrganization handles GET /login/:slug, an organization's own sign-in page, which needs no email address.
-func (a *server) loginOrganization(c *gin.Context) error {
+func (ser *server) loginOrganization(c *gin.Context) error {
 	slug := c.Param("slug")
-	organization, ok, err := a.SignIn.Organization(c.Request.Context(), slug)
+	organization, ok, err := ser.SignIn.Organization(c.Request.Context(), slug)
 	switch {
 	case err != nil:
-		return a.renderUnavailable(c, true)
+		return ser.renderUnavailable(c, true)
 	case !ok:
-		return a.render(c, http.StatusNotFound, a.newLoginPage(c, noticeUnknownOrganization))
+		return ser.render(c, http.StatusNotFound, ser.newLoginPage(c, noticeUnknownOrganization))
 	}
-	page := a.newLoginPage(c, "")
-	page.Regions = a.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
+	page := ser.newLoginPage(c, "")
+	page.Regions = ser.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
 	page.Organization, page.Slug, page.Plain = organization.Name, organization.Slug, withReturnTo(pathLogin, page.ReturnTo)
 	page.Self = withReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
-	page.Local = a.localSignInURL(organization.Slug, page.ReturnTo)
-	return a.render(c, http.StatusOK, page)
+	page.Local = ser.localSignInURL(organization.Slug, page.ReturnTo)
+	return ser.render(c, http.StatusOK, page)
 }
 
 // regionLinks returns a link for each region. If an application's request is pending at returnTo, the link restarts the
 // sign-in through that application. Otherwise it points to the same page in that region. The links contain no data from
 // the current request.
-func (a *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
-	links := make([]ui.Region, 0, len(a.Regions))
-	for _, region := range a.Regions {
-		link := cmp.Or(a.appSignInURL(c, region, returnTo), region.LoginURL+path)
-		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: link, Current: region.ID == a.Region.ID})
+func (ser *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
+	links := make([]ui.Region, 0, len(ser.Regions))
+	for _, region := range ser.Regions {
+		link := cmp.Or(ser.appSignInURL(c, region, returnTo), region.LoginURL+path)
+		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: link, Current: region.ID == ser.Region.ID})
 	}
 	return links
 }
 
 // isRegionRemembered reports whether this browser has signed in to this region before. The cookie contains only the
 // region ID.
-func (a *server) isRegionRemembered(c *gin.Context) bool {
-	cookie, err := c.Request.Cookie(a.cookieName(regionCookie))
-	return err == nil && cookie.Value == a.Region.ID
+func (ser *server) isRegionRemembered(c *gin.Context) bool {
+	cookie, err := c.Request.Cookie(ser.cookieName(regionCookie))
+	return err == nil && cookie.Value == ser.Region.ID
 }
 
 // startSignIn handles POST /login/start, which redirects to the identity provider.
-func (a *server) startSignIn(c *gin.Context) error {
-	if !a.isSameOrigin(c.Request) {
-		return a.rejectCrossOriginForm(c)
+func (ser *server) startSignIn(c *gin.Context) error {
+	if !ser.isSameOrigin(c.Request) {
+		return ser.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.PostForm
 	if id := form.Get(fieldRegion); id != "" {
-		return a.switchRegion(c, id, form.Get("email"), form.Get("return_to"))
+		return ser.switchRegion(c, id, form.Get("email"), form.Get("return_to"))
 	}
 	request := oidc.StartRequest{
 		Email:            normalizeEmail(form.Get("email")),
-		OrganizationSlug: a.resolveSlug(c, form.Get("organization"), false),
+		OrganizationSlug: ser.resolveSlug(c, form.Get("organization"), false),
 		Connection:       directory.ConnectionID(form.Get("connection")),
 		ReturnTo:         form.Get("return_to"),
 		Cookies:          c.Request.Cookies(),
@@ -130,21 +130,21 @@ func (a *server) startSignIn(c *gin.Context) error {
 	request.Requirements = oidc.AuthRequirements{
 		Login: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount),
 	}
-	if !request.Requirements.Select && a.isAlreadySignedIn(c, request) && a.resumeIfSignedIn(c, request.ReturnTo) {
+	if !request.Requirements.Select && ser.isAlreadySignedIn(c, request) && ser.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
-	return a.beginSignIn(c, request)
+	return ser.beginSignIn(c, request)
 }
 
 // switchRegion redirects the browser to another region. If an application's request is pending at returnTo, the sign-in
 // restarts through that application. Otherwise the browser goes to the region's sign-in page with the email address
 // filled in, since the user would enter it there anyway.
-func (a *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
-	for _, region := range a.Regions {
+func (ser *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
+	for _, region := range ser.Regions {
 		if region.ID != id {
 			continue
 		}
-		if link := a.appSignInURL(c, region, returnTo); link != "" {
+		if link := ser.appSignInURL(c, region, returnTo); link != "" {
 			return redirectExternal(c, link)
 		}
 		query := ""
@@ -158,8 +158,8 @@ func (a *server) switchRegion(c *gin.Context, id, input, returnTo string) error 
 
 // isAlreadySignedIn reports whether the user named in request already has a session in this browser. This happens if
 // the user signed in from another tab after the form was loaded.
-func (a *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
-	principal, err := a.currentUser(c)
+func (ser *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
+	principal, err := ser.currentUser(c)
 	if err != nil {
 		return false
 	}
@@ -169,36 +169,36 @@ func (a *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bo
 }
 
 // beginSignIn redirects the browser to the identity provider, or renders an error page.
-func (a *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
-	if err := a.redirectToProvider(c, request); err != nil {
-		return a.renderSignInRefusal(c, err, request)
+func (ser *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
+	if err := ser.redirectToProvider(c, request); err != nil {
+		return ser.renderSignInRefusal(c, err, request)
 	}
 	return nil
 }
 
 // redirectToProvider redirects the browser to the identity provider. If it returns an error, it has not written a
 // response.
-func (a *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
-	target := a.shortenReturnURL(c, request.ReturnTo)
-	_, demand := a.pendingApplication(c, request.ReturnTo)
+func (ser *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
+	target := ser.shortenReturnURL(c, request.ReturnTo)
+	_, demand := ser.pendingApplication(c, request.ReturnTo)
 	demand.Login = demand.Login || request.Requirements.Login
 	demand.Select = demand.Select || request.Requirements.Select
 	request.Requirements = demand
 	request.UserAgent, request.Address = c.Request.UserAgent(), c.ClientIP()
 	start := request
 	start.ReturnTo, start.ExtraCookieBytes = target.short, len(target.long)
-	redirect, err := a.SignIn.Start(c.Request.Context(), start)
+	redirect, err := ser.SignIn.Start(c.Request.Context(), start)
 	if err != nil {
 		return err
 	}
 	for _, name := range redirect.Drop {
-		a.deleteCookie(c, name)
+		ser.deleteCookie(c, name)
 	}
 	if target.long != "" {
-		a.setReturnCookie(c, target.short, target.long)
+		ser.setReturnCookie(c, target.short, target.long)
 	}
-	a.setTransactionCookie(c, redirect)
-	a.setCookie(c, a.cookieName(regionCookie), a.Region.ID, regionMaxAge)
+	ser.setTransactionCookie(c, redirect)
+	ser.setCookie(c, ser.cookieName(regionCookie), ser.Region.ID, regionMaxAge)
 	c.Redirect(http.StatusSeeOther, redirect.URL)
 	return nil
 }
@@ -206,7 +206,7 @@ func (a *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) e
 // finishSignIn handles the callback from the identity provider: GET and POST /signin-oidc/:connection, and /signin-oidc
 // for connections that share that URL. A POST is cross-site by design (OAuth 2.0 Form Post Response Mode), and is
 // protected by the sign-in's transaction cookie.
-func (a *server) finishSignIn(c *gin.Context) error {
+func (ser *server) finishSignIn(c *gin.Context) error {
 	switch {
 	case c.Request.Method == http.MethodHead: // a HEAD request must not consume the authorization code
 		return routingError(http.StatusMethodNotAllowed)
@@ -215,14 +215,14 @@ func (a *server) finishSignIn(c *gin.Context) error {
 			status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "this page cannot be prefetched",
 		}
 	}
-	if wait := a.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
+	if wait := ser.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
 		return rateLimitError(wait, "too many failed sign-ins from your network; wait a moment and try again")
 	}
 	values := url.Values{} // if parsing fails, the service rejects the empty values and counts the failure
 	if err := c.Request.ParseForm(); err == nil {
 		values = c.Request.Form
 	}
-	if c.Request.Method == http.MethodPost && a.shouldRetryAsGet(c.Request, values) {
+	if c.Request.Method == http.MethodPost && ser.shouldRetryAsGet(c.Request, values) {
 		return redirect(c, c.Request.URL.EscapedPath()+"?"+values.Encode())
 	}
 	connection := directory.ConnectionID(c.Param("connection"))
@@ -230,19 +230,19 @@ func (a *server) finishSignIn(c *gin.Context) error {
 		Connection: connection, Values: values, Cookies: c.Request.Cookies(),
 		UserAgent: c.Request.UserAgent(), Address: c.ClientIP(),
 	}
-	if name, ok := a.SignIn.FindTestSignIn(callback); ok {
-		return a.finishTestSignIn(c, name, callback)
+	if name, ok := ser.SignIn.FindTestSignIn(callback); ok {
+		return ser.finishTestSignIn(c, name, callback)
 	}
-	done, err := a.SignIn.Finish(c.Request.Context(), callback)
+	done, err := ser.SignIn.Finish(c.Request.Context(), callback)
 	if err != nil {
-		a.recordCallbackFailure(c, err, values)
-		return a.retryFailedSignIn(c, err, connection)
+		ser.recordCallbackFailure(c, err, values)
+		return ser.retryFailedSignIn(c, err, connection)
 	}
-	a.deleteCookie(c, done.TransactionCookie)
-	a.deleteCookiesIfSet(c, a.linkCookieName())
-	a.setCookie(c, a.SignIn.SessionCookie(), done.SessionToken.Reveal(), done.Lifetime)
-	a.setLogoutHint(c, done)
-	return a.redirectAfterSignIn(c, done.ReturnTo)
+	ser.deleteCookie(c, done.TransactionCookie)
+	ser.deleteCookiesIfSet(c, ser.linkCookieName())
+	ser.setCookie(c, ser.SignIn.SessionCookie(), done.SessionToken.Reveal(), done.Lifetime)
+	ser.setLogoutHint(c, done)
+	return ser.redirectAfterSignIn(c, done.ReturnTo)
 }
 
 // isPrefetch reports whether r is a speculative request by the browser (Fetch, Sec-Purpose).
@@ -257,63 +257,63 @@ func isPrefetch(r *http.Request) bool {
 // development mode. The cookie is also missing if the form is posted a second time. The GET then includes the other
 // cookies, which show whether the user is already signed in. Forms that contain tokens are excluded, so that tokens
 // never appear in URLs.
-func (a *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
-	return !hasCookie(r, a.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
+func (ser *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
+	return !hasCookie(r, ser.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
 // retryFailedSignIn responds to a failed callback. If the sign-in state was merely lost or the callback is a duplicate,
 // the user continues with the existing session, or with a new attempt that the identity provider completes without
 // interaction. Other failures show an error page.
-func (a *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
+func (ser *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
 	}
-	_, demand := a.pendingApplication(c, refusal.ReturnTo)
+	_, demand := ser.pendingApplication(c, refusal.ReturnTo)
 	switch {
-	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && a.isSignedIn(c):
+	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && ser.isSignedIn(c):
 		return redirect(c, oidc.SanitizeReturnTo(refusal.ReturnTo))
 	case refusal.Retry != nil:
 		retry := *refusal.Retry
 		retry.Cookies = c.Request.Cookies()
-		if a.redirectToProvider(c, retry) == nil {
+		if ser.redirectToProvider(c, retry) == nil {
 			return nil
 		}
 	}
-	return a.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
+	return ser.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
 }
 
 // recordCallbackFailure deletes the transaction cookie of a sign-in that can no longer succeed, and counts the failure
 // against the client's rate limit unless the region was unavailable. If the region was unavailable and the code is
 // still unused, it keeps the cookie so that the callback can be retried.
-func (a *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
+func (ser *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable
 	if unavailable && (refusal == nil || !refusal.CodeUsed) {
 		return
 	}
-	if name := a.SignIn.TransactionCookie(values); hasCookie(c.Request, name) {
-		a.deleteCookie(c, name)
+	if name := ser.SignIn.TransactionCookie(values); hasCookie(c.Request, name) {
+		ser.deleteCookie(c, name)
 	}
 	if !unavailable {
-		a.Limiter.Charge(c.ClientIP(), limit.Failure)
+		ser.Limiter.Charge(c.ClientIP(), limit.Failure)
 	}
 }
 
 // isSignedIn reports whether the request has a session that this node can confirm is valid.
-func (a *server) isSignedIn(c *gin.Context) bool {
-	token := a.sessionToken(c.Request)
+func (ser *server) isSignedIn(c *gin.Context) bool {
+	token := ser.sessionToken(c.Request)
 	if token == "" {
 		return false
 	}
-	_, err := a.SignIn.Resolve(c.Request.Context(), token)
+	_, err := ser.SignIn.Resolve(c.Request.Context(), token)
 	return err == nil
 }
 
 // renderSignInRefusal renders the page for a refused sign-in. The page shows a fixed text for the class of the refusal,
 // and a reference.
-func (a *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
+func (ser *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
@@ -325,14 +325,14 @@ func (a *server) renderSignInRefusal(c *gin.Context, err error, request oidc.Sta
 		if request.OrganizationSlug != "" {
 			notice = noticeUnknownOrganization
 		}
-		return a.render(c, http.StatusNotFound, a.newLoginPageWithReturn(c, notice, request.ReturnTo))
+		return ser.render(c, http.StatusNotFound, ser.newLoginPageWithReturn(c, notice, request.ReturnTo))
 	}
 	setBrandOrganization(c,
 		cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug,
 			directory.EmailDomain(request.Email)))
 	response := refusals.SignInPage(refusal)
 	page := response.Message
-	page.Frame = a.frame(page.Heading)
+	page.Frame = ser.frame(page.Heading)
 	page.Reference = refusal.Reference
 	returnTo := oidc.SanitizeReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
 	page.Back = abandonURL(returnTo)
@@ -350,5 +350,5 @@ func (a *server) renderSignInRefusal(c *gin.Context, err error, request oidc.Sta
 	if response.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", pageRetrySeconds)
 	}
-	return a.render(c, response.Status, page)
+	return ser.render(c, response.Status, page)
 }

@@ -23,8 +23,8 @@ import (
 
 // These attacks use responses from the identity provider, or from an attacker who impersonates it.
 func TestAttacks_idpResponses(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	rsa := jose.RS256
 	tests := []struct {
@@ -101,15 +101,15 @@ func TestAttacks_idpResponses(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			// Let the cached metadata expire, so that it is fetched again with this case's algorithm.
-			w.ledger.Advance(25 * time.Hour)
+			e.ledger.Advance(25 * time.Hour)
 			acme.configureIdP(test.algorithm)
-			b := w.browser()
-			authURL, _ := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			b := e.browser()
+			authURL, _ := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			acme.configureIdP(test.algorithm, test.faults...)
-			a := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
-			w.wantRefusal(b, a, test.want)
+			a := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
+			e.wantRefusal(b, a, test.want)
 			if test.want == oidc.ReasonRequest && a.status != http.StatusBadRequest {
 				t.Errorf("status %d", a.status)
 			}
@@ -118,10 +118,10 @@ func TestAttacks_idpResponses(t *testing.T) {
 			}
 		})
 	}
-	w.t = t
+	e.t = t
 	acme.configureIdP("")
-	w.ledger.Advance(25 * time.Hour)
-	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	e.ledger.Advance(25 * time.Hour)
+	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Errorf("afterwards a correct sign-in is refused: %d\n%s", done.status, done.body)
 	}
 }
@@ -142,23 +142,23 @@ func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			w := newTestEnv(t, false)
-			acme := w.addTenant("acme", "acme.example")
+			e := newTestEnv(t, false)
+			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.configureIdP("", test.faults...)
-			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d %v", done.status, w.logs.last("sign-in refused"))
+			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("callback: %d %v", done.status, e.logs.last("sign-in refused"))
 			}
 		})
 	}
 	for _, algorithm := range []jose.SignatureAlgorithm{jose.RS256, jose.PS256, jose.ES256, jose.EdDSA} {
 		t.Run(string(algorithm), func(t *testing.T) {
-			w := newTestEnv(t, false)
-			acme := w.addTenant("acme", "acme.example")
+			e := newTestEnv(t, false)
+			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			acme.configureIdP(algorithm)
-			if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-				t.Errorf("callback: %d %v", done.status, w.logs.last("sign-in refused"))
+			if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+				t.Errorf("callback: %d %v", done.status, e.logs.last("sign-in refused"))
 			}
 		})
 	}
@@ -167,10 +167,10 @@ func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 // A callback for a sign-in that this browser did not start is refused, and the code is not sent to the identity
 // provider.
 func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	callback := w.signInUntilCallback(w.browser(), "alice@acme.example", "/")
+	callback := e.signInUntilCallback(e.browser(), "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
@@ -192,11 +192,11 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
-			b := w.browser()
+			e.t = t
+			b := e.browser()
 			// gives the browser its own transaction, with a different state
-			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			w.wantRefusal(b, w.get(b, test.target), test.want)
+			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			e.wantRefusal(b, e.get(b, test.target), test.want)
 		})
 	}
 	if n := acme.provider.Count(oidctest.EndpointToken); n != 0 {
@@ -206,13 +206,13 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 
 // A transaction that was started for one connection is refused at the callback of another connection.
 func TestAttack14_callbackForAnotherConnection(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	evil := w.addTenant("evil", "evil.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.wantRefusal(b, w.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)),
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	e.wantRefusal(b, e.get(b, strings.Replace(callback, string(acme.connection), string(evil.connection), 1)),
 		oidc.ReasonOtherConnection)
 	if acme.provider.Count(oidctest.EndpointToken)+evil.provider.Count(oidctest.EndpointToken) != 0 {
 		t.Error("the code was sent to a provider")
@@ -222,52 +222,52 @@ func TestAttack14_callbackForAnotherConnection(t *testing.T) {
 // A malicious discovery document sends browsers to another identity provider. The attack fails because each connection
 // has its own redirect URI, which the other identity provider does not accept.
 func TestAttack17_redirectPerConnection(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	evil := w.addTenant("evil", "evil.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	evil.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryForeign}, Foreign: acme.provider.Issuer()})
-	b := w.browser()
-	authURL, _ := w.startSignIn(b, url.Values{"email": {"x@evil.example"}})
+	b := e.browser()
+	authURL, _ := e.startSignIn(b, url.Values{"email": {"x@evil.example"}})
 	forged := strings.Replace(authURL, "client-evil", "client-acme", 1)
-	if page := w.get(b, forged); page.status < 400 || page.header.Get("Location") != "" {
+	if page := e.get(b, forged); page.status < 400 || page.header.Get("Location") != "" {
 		t.Errorf("the legitimate identity provider accepted another connection's redirect URI: %d", page.status)
 	}
 }
 
 func TestAttack20_replay(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.CodeReusable) // only the ledger can prevent the replay now
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-	thief := w.browser()
-	thief.SetCookies(w.serverURL(), w.cookies(b, "domicile_tx_"))
-	if done := w.get(b, callback); done.status != http.StatusSeeOther {
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	thief := e.browser()
+	thief.SetCookies(e.serverURL(), e.cookies(b, "domicile_tx_"))
+	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback: %d", done.status)
 	}
-	w.wantRefusal(thief, w.get(thief, callback), oidc.ReasonReplayed)
-	w.ledger.Advance(11 * time.Minute)
-	late := w.browser()
-	late.SetCookies(w.serverURL(), w.cookies(thief, "domicile_tx_"))
-	if done := w.get(late, callback); done.status < 400 && !startsNewAttempt(done) {
+	e.wantRefusal(thief, e.get(thief, callback), oidc.ReasonReplayed)
+	e.ledger.Advance(11 * time.Minute)
+	late := e.browser()
+	late.SetCookies(e.serverURL(), e.cookies(thief, "domicile_tx_"))
+	if done := e.get(late, callback); done.status < 400 && !startsNewAttempt(done) {
 		t.Errorf("the replay works later: %d", done.status)
 	}
 }
 
 func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.CodeReusable)
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cookies := w.cookies(b, "domicile_tx_")
+	cookies := e.cookies(b, "domicile_tx_")
 	var group sync.WaitGroup
 	statuses, sessions := make([]int, 8), make([]bool, 8)
 	for i := range statuses {
@@ -281,7 +281,7 @@ func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
 				req.AddCookie(c)
 			}
 			recorder := httptest.NewRecorder()
-			w.nodes[i%2].ServeHTTP(recorder, req)
+			e.nodes[i%2].ServeHTTP(recorder, req)
 			statuses[i], sessions[i] = recorder.Code, strings.Contains(strings.Join(recorder.Header()["Set-Cookie"],
 				"\n"), "domicile_session=dom_")
 		})
@@ -300,37 +300,37 @@ func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
 
 func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
 	changes := map[string]func(*tenant){
-		"disabled": func(x *tenant) { x.putConnection(false) },
-		"another client": func(x *tenant) {
-			x.propose(&command.PutConnection{
-				ID: x.connection, Issuer: x.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
+		"disabled": func(ten *tenant) { ten.putConnection(false) },
+		"another client": func(ten *tenant) {
+			ten.propose(&command.PutConnection{
+				ID: ten.connection, Issuer: ten.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
 				Enabled:            true,
-				ConnectionSettings: x.settings,
+				ConnectionSettings: ten.settings,
 			})
 		},
-		"stricter": func(x *tenant) {
-			x.settings.ACRValues = []string{"phr"}
-			x.putConnection(true)
+		"stricter": func(ten *tenant) {
+			ten.settings.ACRValues = []string{"phr"}
+			ten.putConnection(true)
 		},
-		"deleted": func(x *tenant) { x.propose(&command.DeleteConnection{ID: x.connection}) },
-		"recreated": func(x *tenant) {
-			x.propose(&command.DeleteConnection{ID: x.connection})
-			x.env.ledger.Advance(time.Second)
-			x.putConnection(true)
+		"deleted": func(ten *tenant) { ten.propose(&command.DeleteConnection{ID: ten.connection}) },
+		"recreated": func(ten *tenant) {
+			ten.propose(&command.DeleteConnection{ID: ten.connection})
+			ten.env.ledger.Advance(time.Second)
+			ten.putConnection(true)
 		},
-		"organization deleted": func(x *tenant) {
-			x.propose(&command.DeleteOrganization{})
+		"organization deleted": func(ten *tenant) {
+			ten.propose(&command.DeleteOrganization{})
 		},
 	}
 	for name, change := range changes {
 		t.Run(name, func(t *testing.T) {
-			w := newTestEnv(t, false)
-			acme := w.addTenant("acme", "acme.example")
+			e := newTestEnv(t, false)
+			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := w.browser()
-			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+			b := e.browser()
+			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 			change(acme)
-			w.wantRefusal(b, w.get(b, callback), oidc.ReasonConnectionChanged)
+			e.wantRefusal(b, e.get(b, callback), oidc.ReasonConnectionChanged)
 			if acme.provider.Count(oidctest.EndpointToken) != 0 {
 				t.Error("the code was sent to the provider")
 			}
@@ -339,8 +339,8 @@ func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
 }
 
 func TestAttack22_transactionCookie(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	tests := []struct {
 		name   string
@@ -358,49 +358,49 @@ func TestAttack22_transactionCookie(t *testing.T) {
 		},
 		{"from another sign-in", func(b *oidctest.Browser, c *http.Cookie) {
 			old := c.Name
-			w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-			for _, other := range w.cookies(b, "domicile_tx_") {
+			e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			for _, other := range e.cookies(b, "domicile_tx_") {
 				if other.Name != old {
 					c.Value = other.Value
 				}
 			}
 		}, oidc.ReasonTransactionInvalid},
 		{"from another region", func(_ *oidctest.Browser, c *http.Cookie) {
-			c.Value = w.foreignTransaction(acme)
+			c.Value = e.foreignTransaction(acme)
 		}, oidc.ReasonTransactionInvalid},
 		{
-			"expired", func(*oidctest.Browser, *http.Cookie) { w.ledger.Advance(10*time.Minute + time.Second) },
+			"expired", func(*oidctest.Browser, *http.Cookie) { e.ledger.Advance(10*time.Minute + time.Second) },
 			oidc.ReasonTransactionExpired,
 		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
-			b := w.browser()
-			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-			cookie := w.cookies(b, "domicile_tx_")[0]
+			e.t = t
+			b := e.browser()
+			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			cookie := e.cookies(b, "domicile_tx_")[0]
 			test.tamper(b, cookie)
 			// A browser would drop an expired cookie, but an attacker can keep sending it.
-			fresh := w.browser()
-			fresh.SetCookies(w.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
-			w.wantRefusal(fresh, w.get(fresh, callback), test.want)
+			fresh := e.browser()
+			fresh.SetCookies(e.serverURL(), []*http.Cookie{{Name: cookie.Name, Value: cookie.Value, Path: "/", Secure: true}})
+			e.wantRefusal(fresh, e.get(fresh, callback), test.want)
 		})
 	}
 }
 
 // foreignTransaction returns a transaction cookie that was created by a node of another region with the same encryption
 // keys.
-func (w *testEnv) foreignTransaction(x *tenant) string {
-	w.t.Helper()
+func (e *testEnv) foreignTransaction(ten *tenant) string {
+	e.t.Helper()
 	service := oidc.New(oidc.Deps{
-		Proposer: w.ledger, Viewer: w.ledger, Keyring: w.parts.Keyring,
+		Proposer: e.ledger, Viewer: e.ledger, Keyring: e.parts.Keyring,
 		Identity: state.Identity{Region: "eu", Cluster: testIdentity.Cluster},
-		Region:   directory.Region{ID: "eu", URL: w.server.URL, LoginURL: w.server.URL + "/login"},
-		HTTP:     w.parts.Providers.HTTP(), Now: w.ledger.Now,
+		Region:   directory.Region{ID: "eu", URL: e.server.URL, LoginURL: e.server.URL + "/login"},
+		HTTP:     e.parts.Providers.HTTP(), Now: e.ledger.Now,
 	})
-	redirect, err := service.Start(w.t.Context(), oidc.StartRequest{Connection: x.connection})
+	redirect, err := service.Start(e.t.Context(), oidc.StartRequest{Connection: ten.connection})
 	if err != nil {
-		w.t.Fatal(err)
+		e.t.Fatal(err)
 	}
 	return redirect.CookieValue
 }
@@ -414,16 +414,16 @@ func differentChar(c byte) string {
 
 // One tenant's identity provider asserts the email address of another tenant's user.
 func TestAttack24_emailFromAnotherTenant(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	evil := w.addTenant("evil", "evil.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	evil := e.addTenant("evil", "evil.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	evil.addIdPUser("sub-alice", "alice@acme.example", nil)
 	evil.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
-	b := w.browser()
-	authURL, _ := w.startSignIn(b, url.Values{"organization": {"evil"}})
-	done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
-	_, session := w.session(b)
+	b := e.browser()
+	authURL, _ := e.startSignIn(b, url.Values{"organization": {"evil"}})
+	done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
+	_, session := e.session(b)
 	if organization, ok := session["organization"].(map[string]any); done.status == http.StatusSeeOther &&
 		(!ok || organization["slug"] != "evil") {
 		t.Errorf("evil's provider signed in to %v", session)
@@ -431,26 +431,26 @@ func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 	// If evil has no user with that address, the identity matches no user at all.
 	evil.addIdPUser("sub-carol", "carol@acme.example", nil)
 	acme.addUser(directory.SourceSCIM, "carol@acme.example", "carol@acme.example")
-	b = w.browser()
-	authURL, _ = w.startSignIn(b, url.Values{"organization": {"evil"}})
-	w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
+	b = e.browser()
+	authURL, _ = e.startSignIn(b, url.Values{"organization": {"evil"}})
+	e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "carol@acme.example")), oidc.ReasonNotProvisioned)
 }
 
 // A new subject cannot take over the account of a former employee who had the same email address.
 func TestAttack28_reusedEmailAddress(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	w.signIn(w.browser(), "alice@acme.example")
+	e.signIn(e.browser(), "alice@acme.example")
 	acme.provider.RemoveUser("sub-alice")
 	acme.addIdPUser("sub-alice-2", "alice@acme.example", nil)
-	b := w.browser()
-	w.wantRefusal(b, w.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
+	b := e.browser()
+	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
 func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
-	w := newTestEnv(t, false)
-	corp := w.addTenant("corp", "corp.example")
+	e := newTestEnv(t, false)
+	corp := e.addTenant("corp", "corp.example")
 	corp.addUser(directory.SourceSCIM, "ann", "b@corp.example")
 	addresses := []string{
 		"a@evil.example,b@corp.example", "x@evil.example@corp.example", "b＠corp.example", "b@corp.example.evil.example",
@@ -459,19 +459,19 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 	}
 	for _, address := range addresses {
 		t.Run(address, func(t *testing.T) {
-			w.t = t
+			e.t = t
 			corp.addIdPUser("sub-x", "login@x.example", map[string]any{
 				"email": address, "email_verified": true, "preferred_username": "nobody",
 			})
-			b := w.browser()
-			authURL, _ := w.startSignIn(b, url.Values{"organization": {"corp"}})
-			w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
+			b := e.browser()
+			authURL, _ := e.startSignIn(b, url.Values{"organization": {"corp"}})
+			e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
 			if address == "b@corp.example\x00" {
 				return // a form may trim it
 			}
 			// If a user types the address into the sign-in form, it may be normalized to the address it resembles. The
 			// login hint must then be the normalized address.
-			authURL, page := w.startSignIn(w.browser(), url.Values{"email": {address}})
+			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {address}})
 			if authURL != "" && mustURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)
 			}
@@ -481,8 +481,8 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 
 // An identity provider cannot sign in as the root user by asserting that user's name or email address.
 func TestAttack32_rootUser(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addUser(directory.SourceRoot, "admin", "root@acme.example")
 	for _, claims := range []map[string]any{
 		{"preferred_username": "admin"},
@@ -491,44 +491,44 @@ func TestAttack32_rootUser(t *testing.T) {
 		{"email": "root@acme.example", "email_verified": true, "preferred_username": "nobody"},
 	} {
 		acme.addIdPUser("sub-x", "login@acme.example", claims)
-		b := w.browser()
-		authURL, _ := w.startSignIn(b, url.Values{"organization": {"acme"}})
-		w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, "login@acme.example")), oidc.ReasonNotProvisioned)
+		b := e.browser()
+		authURL, _ := e.startSignIn(b, url.Values{"organization": {"acme"}})
+		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@acme.example")), oidc.ReasonNotProvisioned)
 	}
 }
 
 func TestAttack33_deactivated(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	neverSignedIn := acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	w.signIn(w.browser(), "alice@acme.example")
+	e.signIn(e.browser(), "alice@acme.example")
 	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
 	acme.propose(&command.ReplaceUser{
 		ID: neverSignedIn, UserFields: newUserFields("bob@acme.example", false, "bob@acme.example"),
 	})
 	for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
-		b := w.browser()
-		w.wantRefusal(b, w.signIn(b, email), oidc.ReasonInactive)
+		b := e.browser()
+		e.wantRefusal(b, e.signIn(b, email), oidc.ReasonInactive)
 	}
 	acme.propose(&command.DeleteUser{ID: id})
-	b := w.browser()
-	w.wantRefusal(b, w.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
-	if o, _ := w.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceSCIM) != 1 {
+	b := e.browser()
+	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonNotProvisioned)
+	if o, _ := e.ledger.FSM.View().Organization(acme.id); o.UserCount(directory.SourceSCIM) != 1 {
 		t.Errorf("got %d users, want 1; the sign-in created a user", o.UserCount(directory.SourceSCIM))
 	}
 }
 
 // A sign-in must not redirect to another site. The full list of malicious URLs is tested in package oidc.
 func TestAttack45_returnTo(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	for _, target := range []string{
 		"//evil.example", "https://evil.example", "/\\evil.example", "javascript:alert(1)", "/a\r\nSet-Cookie: x=y",
 		"/%2fevil.example",
 	} {
-		b := w.browser()
-		done := w.get(b, w.signInUntilCallback(b, "alice@acme.example", target))
+		b := e.browser()
+		done := e.get(b, e.signInUntilCallback(b, "alice@acme.example", target))
 		if done.header.Get("Location") != "/" || len(done.header.Values("Set-Cookie")) > 3 {
 			t.Errorf("%q redirects to %q", target, done.header.Get("Location"))
 		}
@@ -537,29 +537,29 @@ func TestAttack45_returnTo(t *testing.T) {
 
 // A session that an attacker planted before the sign-in must not become the victim's session.
 func TestAttack46_fixation(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
-	mallory := w.browser()
-	w.signIn(mallory, "mallory@acme.example")
-	planted := w.cookies(mallory, "domicile_session")
+	mallory := e.browser()
+	e.signIn(mallory, "mallory@acme.example")
+	planted := e.cookies(mallory, "domicile_session")
 
-	victim := w.browser()
-	victim.SetCookies(w.serverURL(), planted)
-	w.signIn(victim, "alice@acme.example")
-	if got := w.cookies(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
+	victim := e.browser()
+	victim.SetCookies(e.serverURL(), planted)
+	e.signIn(victim, "alice@acme.example")
+	if got := e.cookies(victim, "domicile_session"); len(got) != 1 || got[0].Value == planted[0].Value {
 		t.Error("the planted session was not replaced")
 	}
-	if status, _ := w.session(mallory); status != http.StatusUnauthorized {
+	if status, _ := e.session(mallory); status != http.StatusUnauthorized {
 		t.Errorf("the replaced session returned %d, want 401", status)
 	}
 }
 
 // Text from an identity provider or an owner is always escaped in HTML.
 func TestAttack48_markup(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"name": "<img src=x onerror=alert(1)>"})
 	id := acme.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	evil := newUserFields("alice@acme.example", true, "alice@acme.example")
@@ -568,13 +568,13 @@ func TestAttack48_markup(t *testing.T) {
 	acme.propose(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: `"><script>alert(1)</script>`, Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
 	}})
-	b := w.browser()
-	w.signIn(b, "alice@acme.example")
+	b := e.browser()
+	e.signIn(b, "alice@acme.example")
 	for _, path := range []string{
 		"/", "/login/acme", "/logout", "/login?return_to=%22%3E%3Cscript%3E",
 		"/signin-oidc/%3Cscript%3E?state=%3Cscript%3E&error=%3Cscript%3E",
 	} {
-		page := w.get(b, path)
+		page := e.get(b, path)
 		if strings.Contains(page.body, "<script") || strings.Contains(page.body, "<img") {
 			t.Errorf("%s:\n%s", path, page.body)
 		}
@@ -583,14 +583,14 @@ func TestAttack48_markup(t *testing.T) {
 
 // A HEAD request to the callback must not consume the authorization code.
 func TestAttack_prefetch(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-	if a := w.do(b, http.MethodHead, callback, nil); a.status != http.StatusMethodNotAllowed {
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	if a := e.do(b, http.MethodHead, callback, nil); a.status != http.StatusMethodNotAllowed {
 		t.Errorf("HEAD: %d", a.status)
 	}
-	if done := w.get(b, callback); done.status != http.StatusSeeOther {
+	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("GET afterwards: %d", done.status)
 	}
 }

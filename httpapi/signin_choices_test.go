@@ -19,13 +19,13 @@ import (
 func TestSignIn_supportsFormPost(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestEnv(t, dev)
-			acme := w.addTenant("acme", "acme.example")
+			e := newTestEnv(t, dev)
+			acme := e.addTenant("acme", "acme.example")
 			acme.settings.ResponseMode = directory.ResponseFormPost
 			acme.putConnection(true)
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := w.browser()
-			authURL, page := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			b := e.browser()
+			authURL, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			for _, header := range page.header.Values("Set-Cookie") {
 				transaction := strings.Contains(header, "domicile_tx_")
 				if none := strings.Contains(header, "SameSite=None"); none != (transaction && !dev) {
@@ -36,11 +36,11 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 			if err != nil || resp.StatusCode != http.StatusOK {
 				t.Fatalf("%v after %v", err, trail)
 			}
-			if status, _ := w.session(b); status != http.StatusOK {
+			if status, _ := e.session(b); status != http.StatusOK {
 				t.Errorf("session: %d", status)
 			}
 			acme.configureIdP("", oidctest.ResponseError)
-			authURL, _ = w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+			authURL, _ = e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			if resp, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", password); err != nil ||
 				resp.StatusCode != http.StatusForbidden {
 				t.Errorf("error response by form post: %v, %v", resp.StatusCode, err)
@@ -51,8 +51,8 @@ func TestSignIn_supportsFormPost(t *testing.T) {
 
 // A tile on the identity provider's dashboard can start a sign-in at each of the supported URLs.
 func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	issuer := acme.provider.Issuer()
 	initiatePath := "/login/initiate/" + string(acme.connection)
@@ -68,22 +68,22 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 		},
 		{
 			"posted", http.MethodPost, initiatePath,
-			url.Values{"iss": {issuer}, "target_link_uri": {w.server.URL + "/deep"}}, "/deep",
+			url.Values{"iss": {issuer}, "target_link_uri": {e.server.URL + "/deep"}}, "/deep",
 		},
 		{"by issuer", http.MethodGet, "/login", url.Values{"iss": {issuer}}, "/"},
 		{"by issuer, posted", http.MethodPost, "/login", url.Values{"iss": {issuer}, "login_hint": {"00u1"}}, "/"},
 		{"target on another site", http.MethodGet, initiatePath, url.Values{"target_link_uri": {"https://evil.example/"}}, "/"},
 		{
 			"target with our URL as a prefix", http.MethodGet, initiatePath,
-			url.Values{"target_link_uri": {w.server.URL + ".evil.example/"}}, "/",
+			url.Values{"target_link_uri": {e.server.URL + ".evil.example/"}}, "/",
 		},
-		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "@evil.example/"}}, "/"},
-		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {w.server.URL + "//evil.example/"}}, "/"},
+		{"user info", http.MethodGet, initiatePath, url.Values{"target_link_uri": {e.server.URL + "@evil.example/"}}, "/"},
+		{"two slashes", http.MethodGet, initiatePath, url.Values{"target_link_uri": {e.server.URL + "//evil.example/"}}, "/"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
-			b := w.browser()
-			page := w.initiate(b, test.method, test.target, test.form)
+			e.t = t
+			b := e.browser()
+			page := e.initiate(b, test.method, test.target, test.form)
 			authURL := page.header.Get("Location")
 			if page.status != http.StatusSeeOther || !strings.HasPrefix(authURL, issuer) {
 				t.Fatalf("%d to %q", page.status, authURL)
@@ -91,7 +91,7 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 			if u, _ := url.Parse(authURL); u.Query().Get("login_hint") != test.form.Get("login_hint") {
 				t.Errorf("login_hint in %q", authURL)
 			}
-			done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
+			done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
 			if done.status != http.StatusSeeOther || done.header.Get("Location") != test.wantLocation {
 				t.Errorf("%d to %q", done.status, done.header.Get("Location"))
 			}
@@ -100,21 +100,21 @@ func TestSignIn_canBeInitiatedByIdP(t *testing.T) {
 }
 
 // initiate sends a cross-site request, as a browser does when it comes from the identity provider's site.
-func (w *testEnv) initiate(b *oidctest.Browser, method, target string, form url.Values) reply {
-	w.t.Helper()
+func (e *testEnv) initiate(b *oidctest.Browser, method, target string, form url.Values) reply {
+	e.t.Helper()
 	if method == http.MethodGet && len(form) > 0 {
 		target += "?" + form.Encode()
 		form = nil
 	}
-	return w.do(b, method, target, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
+	return e.do(b, method, target, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
 }
 
 // An unknown issuer, an unknown connection, or an issuer that several connections share leads to the generic sign-in
 // page.
 func TestAttack53_initiated(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
-	other := w.addTenant("other", "other.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
+	other := e.addTenant("other", "other.example")
 	initiatePath := "/login/initiate/" + string(acme.connection)
 	for name, test := range map[string]struct {
 		target string
@@ -128,7 +128,7 @@ func TestAttack53_initiated(t *testing.T) {
 		"markup instead of a connection": {"/login/initiate/%3Cscript%3E", url.Values{"login_hint": {"<script>"}}},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			page := w.initiate(w.browser(), method, test.target, test.form)
+			page := e.initiate(e.browser(), method, test.target, test.form)
 			if page.header.Get("Location") != "" || page.status != http.StatusNotFound && page.status != http.StatusOK ||
 				!strings.Contains(page.body, `action="/login/start"`) || strings.Contains(page.body, "evil") ||
 				strings.Contains(page.body, "<script") {
@@ -143,7 +143,7 @@ func TestAttack53_initiated(t *testing.T) {
 		ID: "second", Issuer: acme.provider.Issuer(), ClientID: "another", Enabled: true, ClientSecret: []byte("sealed"),
 		ConnectionSettings: acme.settings,
 	})
-	if page := w.initiate(w.browser(), http.MethodGet, "/login",
+	if page := e.initiate(e.browser(), http.MethodGet, "/login",
 		url.Values{"iss": {acme.provider.Issuer()}}); page.status != http.StatusNotFound {
 		t.Errorf("issuer shared by two connections: %d", page.status)
 	}
@@ -151,31 +151,31 @@ func TestAttack53_initiated(t *testing.T) {
 
 // A connection can opt in to the shared redirect URI, which contains no connection ID.
 func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.settings.SharedRedirect = true
 	acme.putConnection(true)
 	acme.provider.SetClient(oidctest.Client{
-		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{w.server.URL + "/signin-oidc"},
+		ID: "client-acme", Secret: "client secret of acme", RedirectURIs: []string{e.server.URL + "/signin-oidc"},
 	})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	withID := strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)
 	if withID == callback {
 		t.Fatalf("the callback is %q", callback)
 	}
-	if done := w.get(b, callback); done.status != http.StatusSeeOther {
+	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d\n%s", done.status, done.body)
 	}
-	b = w.browser()
-	callback = w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.wantRefusal(b,
-		w.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
+	b = e.browser()
+	callback = e.signInUntilCallback(b, "alice@acme.example", "/")
+	e.wantRefusal(b,
+		e.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
 		oidc.ReasonOtherConnection)
 	// The error page offers a retry with the same connection, even though the callback URL does not identify it.
 	acme.configureIdP("", oidctest.NonceOther)
-	page := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/"))
+	page := e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/"))
 	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
 		t.Errorf("the page offers no retry:\n%s", page.body)
 	}
@@ -183,25 +183,25 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 
 // The identity provider fetches our public keys and authenticates us without a client secret.
 func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.settings.AuthMethod = directory.AuthPrivateKey
 	acme.putConnection(true)
-	acme.provider.SetClient(oidctest.Client{ID: "client-acme", KeysURL: w.server.URL + "/.well-known/client-keys.json"})
+	acme.provider.SetClient(oidctest.Client{ID: "client-acme", KeysURL: e.server.URL + "/.well-known/client-keys.json"})
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	if page := w.signIn(b, "alice@acme.example"); page.status != http.StatusServiceUnavailable {
+	b := e.browser()
+	if page := e.signIn(b, "alice@acme.example"); page.status != http.StatusServiceUnavailable {
 		t.Errorf("without a key: %d", page.status)
 	}
-	key, err := oidc.NewSigningKey(w.parts.Keyring, testIdentity, time.Now(), directory.KeyClientAssertion, "")
+	key, err := oidc.NewSigningKey(e.parts.Keyring, testIdentity, time.Now(), directory.KeyClientAssertion, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.ledger.MustApply("", &key)
-	if page := w.signIn(b, "alice@acme.example"); page.status != http.StatusSeeOther {
+	e.ledger.MustApply("", &key)
+	if page := e.signIn(b, "alice@acme.example"); page.status != http.StatusSeeOther {
 		t.Errorf("with a key: %d\n%s", page.status, page.body)
 	}
-	keys := w.get(w.browser(), "/.well-known/client-keys.json")
+	keys := e.get(e.browser(), "/.well-known/client-keys.json")
 	if keys.status != http.StatusOK || !strings.HasPrefix(keys.header.Get("Cache-Control"), "public, max-age=") ||
 		keys.header.Get("Content-Type") != "application/jwk-set+json" || strings.Contains(keys.body, `"d"`) ||
 		!strings.Contains(keys.body, key.ID) {
@@ -211,23 +211,23 @@ func TestSignIn_supportsPrivateKeyJWT(t *testing.T) {
 
 // Users can list and end their own sessions. Cross-site requests cannot end them.
 func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
-	b := w.browser()
-	second := w.browser()
-	third := w.browser()
-	bob := w.browser()
+	b := e.browser()
+	second := e.browser()
+	third := e.browser()
+	bob := e.browser()
 	for browser, email := range map[*oidctest.Browser]string{
 		b: "alice@acme.example", second: "alice@acme.example", third: "alice@acme.example", bob: "bob@acme.example",
 	} {
-		w.signIn(browser, email)
+		e.signIn(browser, email)
 	}
 	const path = "/api/v1/session/sessions"
 	list := func(browser *oidctest.Browser) (current string, others []string) {
 		t.Helper()
-		a := w.get(browser, path)
+		a := e.get(browser, path)
 		var doc struct {
 			Sessions []struct {
 				ID, Kind, Address string
@@ -258,7 +258,7 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 		path + "/" + bobSession: http.StatusNotFound, path + "/nothing": http.StatusNotFound,
 		path + "/%00": http.StatusNotFound,
 	} {
-		if a := w.do(b, http.MethodDelete, target, nil, "Sec-Fetch-Site", "same-origin"); a.status != want {
+		if a := e.do(b, http.MethodDelete, target, nil, "Sec-Fetch-Site", "same-origin"); a.status != want {
 			t.Errorf("%s: %d", target, a.status)
 		}
 	}
@@ -266,45 +266,45 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 		for _, header := range [][]string{
 			{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "https://evil.example"},
 		} {
-			if a := w.do(b, http.MethodDelete, target, nil, header...); a.status != http.StatusForbidden {
+			if a := e.do(b, http.MethodDelete, target, nil, header...); a.status != http.StatusForbidden {
 				t.Errorf("%s from %q: %d", target, header, a.status)
 			}
 		}
-		if a := w.do(w.browser(), http.MethodDelete, target, nil); a.status != http.StatusUnauthorized {
+		if a := e.do(e.browser(), http.MethodDelete, target, nil); a.status != http.StatusUnauthorized {
 			t.Errorf("%s without a session: %d", target, a.status)
 		}
 	}
-	if a := w.do(b, http.MethodDelete, path+"/"+others[0], nil); a.status != http.StatusNoContent {
+	if a := e.do(b, http.MethodDelete, path+"/"+others[0], nil); a.status != http.StatusNoContent {
 		t.Errorf("ending one session: %d %s", a.status, a.body)
 	}
-	if a := w.do(b, http.MethodDelete, path, nil); a.status != http.StatusOK || a.body != `{"ended":1}` {
+	if a := e.do(b, http.MethodDelete, path, nil); a.status != http.StatusOK || a.body != `{"ended":1}` {
 		t.Errorf("ending all other sessions: %d %s", a.status, a.body)
 	}
 	for browser, want := range map[*oidctest.Browser]int{
 		b: http.StatusOK, second: http.StatusUnauthorized, third: http.StatusUnauthorized, bob: http.StatusOK,
 	} {
-		if status, _ := w.session(browser); status != want {
+		if status, _ := e.session(browser); status != want {
 			t.Errorf("%d, want %d", status, want)
 		}
 	}
-	if _, doc := w.session(b); doc["kind"] != "sso" {
+	if _, doc := e.session(b); doc["kind"] != "sso" {
 		t.Errorf("%v", doc)
 	}
-	if a := w.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent ||
-		len(w.cookies(b, "domicile_session")) != 0 {
+	if a := e.do(b, http.MethodDelete, path+"/"+current, nil); a.status != http.StatusNoContent ||
+		len(e.cookies(b, "domicile_session")) != 0 {
 		t.Errorf("ending the current session: %d", a.status)
 	}
 }
 
 // If the identity provider rejects the client secret, the page explains the problem in our own words.
 func TestSignIn_explainsRejectedClientSecret(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.TokenClient)
-	b := w.browser()
-	page := w.signIn(b, "alice@acme.example")
-	w.wantRefusal(b, page, oidc.ReasonClientSecret)
+	b := e.browser()
+	page := e.signIn(b, "alice@acme.example")
+	e.wantRefusal(b, page, oidc.ReasonClientSecret)
 	if !strings.Contains(page.body, "administrator must fix single sign-on") {
 		t.Errorf("%s", page.body)
 	}

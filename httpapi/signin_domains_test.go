@@ -14,11 +14,11 @@ import (
 
 // addSubsidiary adds a second connection to the tenant's organization. The connection has its own identity provider and
 // covers only the given domain.
-func (x *tenant) addSubsidiary(domain string) *tenant {
-	w := x.env
-	w.t.Helper()
+func (ten *tenant) addSubsidiary(domain string) *tenant {
+	e := ten.env
+	e.t.Helper()
 	sub := &tenant{
-		env: w, id: x.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
+		env: e, id: ten.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
 	}
 	sub.settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true}
 	sub.startProvider()
@@ -29,8 +29,8 @@ func (x *tenant) addSubsidiary(domain string) *tenant {
 // If an organization has two identity providers, each user is sent to the right one, and neither identity provider can
 // sign in the other's users.
 func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example", "sub.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example", "sub.example")
 	sub := acme.addSubsidiary("sub.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	sub.addProvisionedUser("sub-bob", "bob@sub.example")
@@ -44,19 +44,19 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		{acme.provider, url.Values{"organization": {"acme"}}},
 		{sub.provider, url.Values{"organization": {"acme"}, "email": {"bob@sub.example"}}},
 	} {
-		if authURL, _ := w.startSignIn(w.browser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
+		if authURL, _ := e.startSignIn(e.browser(), test.form); !strings.HasPrefix(authURL, test.provider.Issuer()) {
 			t.Errorf("%v redirects to %s", test.form, authURL)
 		}
 	}
-	page := w.get(w.browser(), "/login/acme?login_hint=bob@sub.example")
+	page := e.get(e.browser(), "/login/acme?login_hint=bob@sub.example")
 	if !strings.Contains(page.body, `<input type="hidden" name="email" value="bob@sub.example">`) {
 		t.Errorf("the organization's sign-in page lost the login hint:\n%s", page.body)
 	}
 
 	for _, email := range []string{"alice@acme.example", "bob@sub.example"} {
-		b := w.browser()
-		w.get(b, w.signInUntilCallback(b, email, "/"))
-		if status, session := w.session(b); status != http.StatusOK {
+		b := e.browser()
+		e.get(b, e.signInUntilCallback(b, email, "/"))
+		if status, session := e.session(b); status != http.StatusOK {
 			t.Errorf("%s: %d %v", email, status, session)
 		}
 	}
@@ -72,11 +72,11 @@ func TestSignIn_separatesConnectionsByDomain(t *testing.T) {
 		{"carol@sub.example", map[string]any{"preferred_username": "alice@acme.example"}, oidc.ReasonNewcomerTaken},
 	} {
 		sub.addIdPUser("sub-of-"+test.email, test.email, test.claims)
-		b := w.browser()
-		authURL := w.initiate(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
-		w.wantRefusal(b, w.get(b, w.authenticateAtIdP(b, authURL, test.email)), test.want)
+		b := e.browser()
+		authURL := e.initiate(b, http.MethodGet, "/login/initiate/"+string(sub.connection), nil).header.Get("Location")
+		e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, test.email)), test.want)
 	}
-	view := w.ledger.FSM.View()
+	view := e.ledger.FSM.View()
 	o, _ := view.Organization(acme.id)
 	for link := range o.LinksOf(guest) {
 		t.Errorf("the invited user was linked to the identity %+v", link)

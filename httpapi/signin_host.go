@@ -23,26 +23,26 @@ const (
 //
 // A proxy that rewrites the Host header would cause a redirect loop, so a browser that returns immediately is served
 // without another redirect.
-func (a *server) requireLoginHost(next handler) handler {
+func (ser *server) requireLoginHost(next handler) handler {
 	return func(c *gin.Context) error {
-		if !a.isOtherHost(c.Request) || hasCookie(c.Request, a.cookieName(hostRedirectCookie)) {
+		if !ser.isOtherHost(c.Request) || hasCookie(c.Request, ser.cookieName(hostRedirectCookie)) {
 			return next(c)
 		}
-		a.setCookie(c, a.cookieName(hostRedirectCookie), "yes", hostRedirectMaxAge)
-		return redirectExternal(c, a.loginOrigin()+c.Request.URL.EscapedPath()+safeQuery(c.Request.URL.Query()))
+		ser.setCookie(c, ser.cookieName(hostRedirectCookie), "yes", hostRedirectMaxAge)
+		return redirectExternal(c, ser.loginOrigin()+c.Request.URL.EscapedPath()+safeQuery(c.Request.URL.Query()))
 	}
 }
 
 // isOtherHost reports whether r is for a host other than that of the sign-in page. It ignores the port, as cookies do.
-func (a *server) isOtherHost(r *http.Request) bool {
-	page, err := url.Parse(a.Region.LoginURL)
+func (ser *server) isOtherHost(r *http.Request) bool {
+	page, err := url.Parse(ser.Region.LoginURL)
 	host := (&url.URL{Host: r.Host}).Hostname()
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())
 }
 
 // redirectToParent handles a GET request for a URL that only accepts forms, which happens when a user opens the URL
 // from the address bar. It redirects to the parent path, which shows the form.
-func (a *server) redirectToParent(c *gin.Context) error {
+func (ser *server) redirectToParent(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
 }

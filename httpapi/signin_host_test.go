@@ -10,7 +10,7 @@ import (
 // A sign-in request to any other of our host names is redirected to the host of the sign-in page, with its path and
 // safe query parameters.
 func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
-	p := newLocalEnv(t)
+	env := newLocalEnv(t)
 	for path, want := range map[string]string{
 		"/login":                           "/login",
 		"/login?return_to=%2Fx":            "/login?return_to=%2Fx",
@@ -22,29 +22,29 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 		"/login/local?organization=acme":   "/login/local?organization=acme",
 		"/login/emergency":                 "/login/emergency",
 	} {
-		b := p.browser()
-		a := p.get(b, p.server.URL+path)
-		if a.status != http.StatusSeeOther || a.header.Get("Location") != p.origin()+want {
+		b := env.browser()
+		a := env.get(b, env.server.URL+path)
+		if a.status != http.StatusSeeOther || a.header.Get("Location") != env.origin()+want {
 			t.Errorf("%s: %d to %q", path, a.status, a.header.Get("Location"))
 		}
-		if a := p.get(b, p.origin()+want); a.status == http.StatusSeeOther {
+		if a := env.get(b, env.origin()+want); a.status == http.StatusSeeOther {
 			t.Errorf("%s: %d to %q", want, a.status, a.header.Get("Location"))
 		}
 	}
 	// Behind a proxy that rewrites the Host header, the redirected request has the wrong host again. It is served
 	// anyway, to avoid a redirect loop.
-	b := p.browser()
+	b := env.browser()
 	headers := map[string]string{"Host": "backend.internal:8443"}
-	first := p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
-	if first.status != http.StatusSeeOther || first.header.Get("Location") != p.origin()+"/login" {
+	first := env.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers)
+	if first.status != http.StatusSeeOther || first.header.Get("Location") != env.origin()+"/login" {
 		t.Errorf("%d to %q", first.status, first.header.Get("Location"))
 	}
-	p.wantPage(p.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work email")
+	env.wantPage(env.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work email")
 }
 
 // A GET request to the target URL of a form redirects to the page that contains the form.
 func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
-	p := newLocalEnv(t)
+	env := newLocalEnv(t)
 	for path, want := range map[string]string{
 		"/login/start?return_to=%2Fx":                       "/login?return_to=%2Fx",
 		"/login/local/mail":                                 "/login/local",
@@ -58,52 +58,52 @@ func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
 		"/account/keys/remove":                              "/account/keys",
 		"/account/keys/codes":                               "/account/keys",
 	} {
-		p.wantRedirect(p.getPage(p.browser(), path), want)
+		env.wantRedirect(env.getPage(env.browser(), path), want)
 	}
 }
 
 // A user who signs in at the identity provider with an account that has no access yet can try another account. The
 // application's request remains pending.
 func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
-	s := newAppEnv(t, false)
-	s.tenant.addIdPUser("eve", "eve@acme.example", nil)
-	b := s.browser()
-	returnTo := s.startPendingRequest(b)
-	authURL, _ := s.startSignIn(b, url.Values{"email": {"eve@acme.example"}, "return_to": {returnTo}})
-	page := s.get(b, s.authenticateAtIdP(b, authURL, "eve@acme.example"))
+	env := newAppEnv(t, false)
+	env.tenant.addIdPUser("eve", "eve@acme.example", nil)
+	b := env.browser()
+	returnTo := env.startPendingRequest(b)
+	authURL, _ := env.startSignIn(b, url.Values{"email": {"eve@acme.example"}, "return_to": {returnTo}})
+	page := env.get(b, env.authenticateAtIdP(b, authURL, "eve@acme.example"))
 	shortReturnTo := hiddenFieldsOfForm(t, page.body, "another").Get("return_to")
 	retryURL := "/login?return_to=" + url.QueryEscape(shortReturnTo)
 	if page.status != http.StatusForbidden || !strings.Contains(page.body, `href="`+retryURL+`"`) ||
 		!strings.Contains(page.body, "Back to the application") {
 		t.Fatalf("%d\n%s", page.status, page.body)
 	}
-	if form := s.get(b, retryURL); !strings.Contains(form.body, `name="return_to" value="`+shortReturnTo+`"`) {
+	if form := env.get(b, retryURL); !strings.Contains(form.body, `name="return_to" value="`+shortReturnTo+`"`) {
 		t.Errorf("%d\n%s", form.status, form.body)
 	}
-	s.startSignInReturningTo(b, shortReturnTo)
+	env.startSignInReturningTo(b, shortReturnTo)
 }
 
 // After a local sign-in, the signed-out page does not mention an identity provider.
 func TestLogout_omitsIdPAfterLocalSignIn(t *testing.T) {
-	p := newLocalEnv(t)
-	b := p.browser()
-	key := p.newAuthenticator()
-	p.enroll(rootEmail, key)
-	p.wantRedirect(p.signInWithPasskey(b, "/login/local", key), "/")
-	resp := p.post(b, "/logout", nil)
-	p.wantRedirect(resp, "/logout?alone")
-	page := p.getPage(b, "/logout?alone")
-	p.wantPage(page, http.StatusOK, "Your session has ended.")
+	env := newLocalEnv(t)
+	b := env.browser()
+	key := env.newAuthenticator()
+	env.enroll(rootEmail, key)
+	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
+	resp := env.post(b, "/logout", nil)
+	env.wantRedirect(resp, "/logout?alone")
+	page := env.getPage(b, "/logout?alone")
+	env.wantPage(page, http.StatusOK, "Your session has ended.")
 	if strings.Contains(page.body, "identity provider") {
 		t.Errorf("%s", page.body)
 	}
-	p.wantPage(p.getPage(p.browser(), "/logout"), http.StatusOK, "identity provider")
+	env.wantPage(env.getPage(env.browser(), "/logout"), http.StatusOK, "identity provider")
 }
 
 // Error pages do not capitalize a parameter name at the start of a sentence.
 func TestPages_preserveParameterNames(t *testing.T) {
-	s := newAppEnv(t, false)
-	a := s.get(s.browser(), s.authorizePath("redirect_uri", "https://evil.example/"))
+	env := newAppEnv(t, false)
+	a := env.get(env.browser(), env.authorizePath("redirect_uri", "https://evil.example/"))
 	if !strings.Contains(a.body, "redirect_uri is not registered") {
 		t.Errorf("%d\n%s", a.status, a.body)
 	}

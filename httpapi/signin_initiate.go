@@ -21,40 +21,40 @@ const (
 // initiateSignIn handles GET and POST for /login/initiate/:connection and /login, where an identity provider initiates
 // a sign-in, for example from its application dashboard. The request is cross-site by design. It starts a normal
 // sign-in in this browser, so unsolicited authorization responses are never accepted.
-func (a *server) initiateSignIn(c *gin.Context) error {
+func (ser *server) initiateSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.Form
-	target, err := a.targetLinkPath(c, form.Get(fieldTarget))
+	target, err := ser.targetLinkPath(c, form.Get(fieldTarget))
 	if err != nil {
-		return a.renderUnavailable(c, c.Request.Method == http.MethodGet)
+		return ser.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
 	request := oidc.StartRequest{
 		Connection: directory.ConnectionID(c.Param("connection")), Issuer: form.Get(fieldIssuer),
 		LoginHint: form.Get(fieldHint), ReturnTo: target, Cookies: c.Request.Cookies(),
 	}
 	if request.Connection == "" && request.Issuer == "" {
-		return a.render(c, http.StatusOK, a.newLoginPage(c, ""))
+		return ser.render(c, http.StatusOK, ser.newLoginPage(c, ""))
 	}
-	return a.beginSignIn(c, request)
+	return ser.beginSignIn(c, request)
 }
 
 // targetLinkPath returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
 // service or to a registered application.
-func (a *server) targetLinkPath(c *gin.Context, target string) (string, error) {
+func (ser *server) targetLinkPath(c *gin.Context, target string) (string, error) {
 	u, err := url.Parse(target)
-	if err != nil || a.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, a.loginOrigin()) {
-		return oidc.SanitizeReturnTo(strings.TrimPrefix(target, a.loginOrigin())), nil
+	if err != nil || ser.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, ser.loginOrigin()) {
+		return oidc.SanitizeReturnTo(strings.TrimPrefix(target, ser.loginOrigin())), nil
 	}
-	target, err = a.safeReturnURL(c, target)
+	target, err = ser.safeReturnURL(c, target)
 	return toReturnPath(target), err
 }
 
 // getClientKeys handles GET /.well-known/client-keys.json. Identity providers use these keys to verify our client
 // assertions.
-func (a *server) getClientKeys(c *gin.Context) error {
-	keys, err := a.SignIn.ClientKeys(c.Request.Context())
+func (ser *server) getClientKeys(c *gin.Context) error {
+	keys, err := ser.SignIn.ClientKeys(c.Request.Context())
 	if err != nil {
 		return err
 	}
@@ -63,12 +63,12 @@ func (a *server) getClientKeys(c *gin.Context) error {
 
 // getClientCertificate handles GET /.well-known/client-certificate.pem. Owners upload this certificate to identity
 // providers that do not support key sets.
-func (a *server) getClientCertificate(c *gin.Context) error {
-	certificate, err := a.SignIn.ClientCertificate(c.Request.Context())
+func (ser *server) getClientCertificate(c *gin.Context) error {
+	certificate, err := ser.SignIn.ClientCertificate(c.Request.Context())
 	if err != nil {
 		return err
 	}
-	c.Writer.Header()["Content-Disposition"] = []string{`attachment; filename="domicile-` + a.Region.ID + `.pem"`}
+	c.Writer.Header()["Content-Disposition"] = []string{`attachment; filename="domicile-` + ser.Region.ID + `.pem"`}
 	return writeCacheable(c, "application/pem-certificate-chain", certificate) // RFC 8555 §9.1
 }
 

@@ -21,12 +21,12 @@ func normalizeEmail(input string) string {
 // resolveSlug returns the slug of the organization that a user identified by its name, slug or sign-in link. If no
 // organization matches, the result is derived from the input alone. If invited is true, organizations without single
 // sign-on also match.
-func (a *server) resolveSlug(c *gin.Context, text string, invited bool) string {
+func (ser *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {
 		return ""
 	}
-	return cmp.Or(a.SignIn.ResolveSlug(c.Request.Context(), extractSlug(text), name, invited), name)
+	return cmp.Or(ser.SignIn.ResolveSlug(c.Request.Context(), extractSlug(text), name, invited), name)
 }
 
 // extractSlug returns the lowercase slug in text, which is either a slug or a complete sign-in link.

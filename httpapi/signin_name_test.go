@@ -10,24 +10,24 @@ import (
 )
 
 // withName sets the organization's name and returns x.
-func (x *tenant) withName(name string) *tenant {
-	x.env.t.Helper()
-	x.updateOrg(func(f *command.OrganizationFields) { f.Name = name })
-	return x
+func (ten *tenant) withName(name string) *tenant {
+	ten.env.t.Helper()
+	ten.updateOrg(func(f *command.OrganizationFields) { f.Name = name })
+	return ten
 }
 
 // Users can enter the organization's name as they know it. An ambiguous name selects no organization and gets the same
 // response as an unknown name.
 func TestSignIn_findsOrganizationByName(t *testing.T) {
-	w := newTestEnv(t, false)
-	zuse := w.addTenant("zuse-ag", "zuse-ag.example").withName("Zuse Apparatebau")
-	cafe := w.addTenant("cafe", "cafe.example").withName("Müller & Söhne, Café/Bar")
-	accents := w.addTenant("sole", "sole.example").withName("Sólé")
-	noAccents := w.addTenant("sole2", "sole2.example").withName("Sole")
-	w.addTenant("twin1", "twin1.example").withName("Twin Works")
-	w.addTenant("twin2", "twin2.example").withName("twin works")
-	w.addTenant("off", "off.example").withName("Zuse  Apparatebau!").putConnection(false)
-	w.addTenant("fake", "fake.example").withName("zuse-ag") // a slug takes precedence over another organization's name
+	e := newTestEnv(t, false)
+	zuse := e.addTenant("zuse-ag", "zuse-ag.example").withName("Zuse Apparatebau")
+	cafe := e.addTenant("cafe", "cafe.example").withName("Müller & Söhne, Café/Bar")
+	accents := e.addTenant("sole", "sole.example").withName("Sólé")
+	noAccents := e.addTenant("sole2", "sole2.example").withName("Sole")
+	e.addTenant("twin1", "twin1.example").withName("Twin Works")
+	e.addTenant("twin2", "twin2.example").withName("twin works")
+	e.addTenant("off", "off.example").withName("Zuse  Apparatebau!").putConnection(false)
+	e.addTenant("fake", "fake.example").withName("zuse-ag") // a slug takes precedence over another organization's name
 	for input, want := range map[string]*tenant{
 		"Zuse Apparatebau": zuse, " zuse apparatebau\u00a0": zuse, "ZUSE-APPARATEBAU": zuse, "zuse-ag": zuse,
 		"https://eu.example/login/zuse-ag": zuse,
@@ -36,14 +36,14 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 		"zuse-ag.example": zuse, "kim@zuse-ag.example": zuse, "sólé": accents, "SOLE": accents, "Sole": accents,
 		"sole2": noAccents,
 	} {
-		if authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL,
+		if authURL, page := e.startSignIn(e.browser(), url.Values{"organization": {input}}); !strings.HasPrefix(authURL,
 			want.provider.Issuer()) {
 			t.Errorf("%q redirects to %q, want the identity provider of %s: %d", input, authURL, want.slug, page.status)
 		}
 	}
-	_, unknown := w.startSignIn(w.browser(), url.Values{"organization": {"Nobody Ltd"}})
+	_, unknown := e.startSignIn(e.browser(), url.Values{"organization": {"Nobody Ltd"}})
 	for _, input := range []string{"Twin Works", "twinworks", "Zuse", "!", "/", "?"} {
-		authURL, page := w.startSignIn(w.browser(), url.Values{"organization": {input}})
+		authURL, page := e.startSignIn(e.browser(), url.Values{"organization": {input}})
 		if authURL != "" || page.status != http.StatusNotFound || page.body != unknown.body ||
 			!strings.Contains(page.body, "exactly one organization") {
 			t.Errorf("%q redirects to %q, %d\n%s", input, authURL, page.status, page.body)
@@ -54,13 +54,13 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 // If the DNS record was created under the wrong name, the domains page shows where it was found and which name to
 // enter.
 func TestDomainsPage_explainsMisplacedRecord(t *testing.T) {
-	o := newAdminEnv(t)
-	e := o.newOrgFixture("acme")
-	created := o.mustDo(http.StatusCreated, adminRequest{
-		method: "POST", path: e.path + "/domains", body: `{"name":"corp.example"}`, session: e.owner,
+	env := newAdminEnv(t)
+	f := env.newOrgFixture("acme")
+	created := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: f.path + "/domains", body: `{"name":"corp.example"}`, session: f.owner,
 	})
-	o.dns.SetTXT("_domicile-challenge.corp.example.corp.example", created["record"].(map[string]any)["value"].(string))
-	page := e.submitAsOwner("/domains", url.Values{"do": {"verify"}, "domain": {"corp.example"}})
+	env.dns.SetTXT("_domicile-challenge.corp.example.corp.example", created["record"].(map[string]any)["value"].(string))
+	page := f.submitAsOwner("/domains", url.Values{"do": {"verify"}, "domain": {"corp.example"}})
 	for _, part := range []string{
 		"The record has the wrong name:", "<code>_domicile-challenge.corp.example.corp.example</code>",
 		`data-copy="_domicile-challenge"`,

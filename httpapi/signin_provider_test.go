@@ -11,7 +11,7 @@ import (
 
 // A malicious or broken discovery document prevents the sign-in from starting, and the document is not cached.
 func TestAttacks_discovery(t *testing.T) {
-	w := newTestEnv(t, false)
+	e := newTestEnv(t, false)
 	for i, test := range []struct {
 		name  string
 		fault oidctest.Fault
@@ -25,13 +25,13 @@ func TestAttacks_discovery(t *testing.T) {
 		{"41 nested", oidctest.DiscoveryNested},
 	} {
 		slug := "tenant" + string(rune('a'+i))
-		w.t = t // keep each provider until the test ends, because a new one on the same port would have the same issuer
-		x := w.addTenant(slug, slug+".example")
+		e.t = t // keep each provider until the test ends, because a new one on the same port would have the same issuer
+		ten := e.addTenant(slug, slug+".example")
 		t.Run(test.name, func(t *testing.T) {
-			w.t = t
-			x.addProvisionedUser("sub-alice", "alice@"+slug+".example")
-			x.configureIdP("", test.fault)
-			authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
+			e.t = t
+			ten.addProvisionedUser("sub-alice", "alice@"+slug+".example")
+			ten.configureIdP("", test.fault)
+			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
 			want := http.StatusForbidden // the provider responds, but the document is invalid
 			if test.fault == oidctest.DiscoveryFails {
 				want = http.StatusServiceUnavailable
@@ -39,9 +39,9 @@ func TestAttacks_discovery(t *testing.T) {
 			if authURL != "" || page.status != want {
 				t.Errorf("want an error page, got %d %q", page.status, authURL)
 			}
-			x.configureIdP("")
-			w.ledger.Advance(5 * time.Second) // wait until the cached failure expires
-			if done := w.signIn(w.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
+			ten.configureIdP("")
+			e.ledger.Advance(5 * time.Second) // wait until the cached failure expires
+			if done := e.signIn(e.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
 				t.Errorf("after the document was fixed: %d", done.status)
 			}
 		})
@@ -50,14 +50,14 @@ func TestAttacks_discovery(t *testing.T) {
 
 // Tokens with unknown key IDs must not cause a fetch of the key set for each token.
 func TestAttack42_unknownKeys(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	w.signIn(w.browser(), "alice@acme.example")
+	e.signIn(e.browser(), "alice@acme.example")
 	acme.provider.ResetRequests()
 	acme.configureIdP("", oidctest.KidUnknown)
 	for range 10 {
-		if done := w.signIn(w.browser(), "alice@acme.example"); done.status == http.StatusSeeOther {
+		if done := e.signIn(e.browser(), "alice@acme.example"); done.status == http.StatusSeeOther {
 			t.Fatal("a token signed with an unknown key was accepted")
 		}
 	}
@@ -68,13 +68,13 @@ func TestAttack42_unknownKeys(t *testing.T) {
 
 // Sign-in keeps working after a key rotation, and for a limited time while the keys cannot be fetched.
 func TestAttack43_keysChangeOrFail(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	wantSignIn := func(when string) {
 		t.Helper()
-		if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
-			t.Errorf("%s: %d %v", when, done.status, w.logs.last("sign-in refused"))
+		if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+			t.Errorf("%s: %d %v", when, done.status, e.logs.last("sign-in refused"))
 		}
 	}
 	wantSignIn("at first")
@@ -83,14 +83,14 @@ func TestAttack43_keysChangeOrFail(t *testing.T) {
 	}
 	wantSignIn("right after a rotation")
 	acme.configureIdP("", oidctest.KeysFail, oidctest.DiscoveryFails)
-	w.ledger.Advance(25 * time.Hour)
+	e.ledger.Advance(25 * time.Hour)
 	wantSignIn("while nothing can be fetched")
-	w.ledger.Advance(73 * time.Hour)
-	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusServiceUnavailable {
+	e.ledger.Advance(73 * time.Hour)
+	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusServiceUnavailable {
 		t.Errorf("with keys cached four days ago: %d", done.status)
 	}
 	acme.configureIdP("")
-	w.ledger.Advance(5 * time.Second) // wait until the cached failure expires
+	e.ledger.Advance(5 * time.Second) // wait until the cached failure expires
 	wantSignIn("when it is back")
 	acme.provider.ResetRequests()
 	wantSignIn("again")

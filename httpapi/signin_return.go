@@ -38,13 +38,13 @@ type returnURL struct {
 }
 
 // shortenReturnURL converts returnTo to a form that is short enough to pass through the identity provider.
-func (a *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
+func (ser *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
 	returnTo = oidc.SanitizeReturnTo(returnTo)
-	if len(returnTo) <= maxShortReturnURL || a.Apps == nil || a.Apps.IsUpgrading(c.Request.Context()) {
+	if len(returnTo) <= maxShortReturnURL || ser.Apps == nil || ser.Apps.IsUpgrading(c.Request.Context()) {
 		return returnURL{short: returnTo}
 	}
 	query := url.Values{}
-	id, demand := a.pendingApplication(c, returnTo)
+	id, demand := ser.pendingApplication(c, returnTo)
 	for name, value := range map[string]string{
 		fieldApp: string(id), "prompt": promptParam(demand), "max_age": maxAgeParam(demand),
 	} {
@@ -75,12 +75,12 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 // pendingApplication returns the application whose authorization request is pending at returnTo, and the request's
 // sign-in requirements. It returns zero values if no request is pending. Tampering with a short return URL gains
 // nothing, because the sign-in is later checked against the sealed request.
-func (a *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
-	if a.Apps == nil {
+func (ser *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
+	if ser.Apps == nil {
 		return "", oidc.AuthRequirements{}
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		id, demand := a.Apps.InspectRequest(a.pendingRequest(c, pending))
+		id, demand := ser.Apps.InspectRequest(ser.pendingRequest(c, pending))
 		return id, oidc.AuthRequirements(demand)
 	}
 	return parseShortReturnURL(returnTo)
@@ -105,11 +105,11 @@ var cookieEscaper = strings.NewReplacer(`"`, "%22", ";", "%3B", ",", "%2C")
 
 // setReturnCookie stores the long return URL in a cookie for the path of short. If long is empty, it deletes the
 // cookie.
-func (a *server) setReturnCookie(c *gin.Context, short, long string) {
+func (ser *server) setReturnCookie(c *gin.Context, short, long string) {
 	path, _, _ := strings.Cut(short, "?")
 	cookie := &http.Cookie{
-		Name: a.returnCookieName(), Value: cookieEscaper.Replace(long), Path: path, MaxAge: int(returnCookieMaxAge.Seconds()),
-		Secure: !a.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Name: ser.returnCookieName(), Value: cookieEscaper.Replace(long), Path: path, MaxAge: int(returnCookieMaxAge.Seconds()),
+		Secure: !ser.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	}
 	if long == "" {
 		cookie.MaxAge = -1
@@ -120,8 +120,8 @@ func (a *server) setReturnCookie(c *gin.Context, short, long string) {
 // returnCookieName returns the name of the return URL cookie. It cannot use the __Host- prefix, which requires the path
 // "/". Another host in the same domain could therefore set the cookie, but would gain nothing that a link to us does
 // not already allow.
-func (a *server) returnCookieName() string {
-	if a.Dev {
+func (ser *server) returnCookieName() string {
+	if ser.Dev {
 		return returnCookie
 	}
 	return "__Secure-" + returnCookie
@@ -129,13 +129,13 @@ func (a *server) returnCookieName() string {
 
 // followReturnURL handles GET /login/back/:id. It redirects to the long return URL in the cookie, or to the application
 // if the cookie is missing.
-func (a *server) followReturnURL(c *gin.Context) error {
-	long := oidc.SanitizeReturnTo(cookieValue(c.Request, a.returnCookieName()))
+func (ser *server) followReturnURL(c *gin.Context) error {
+	long := oidc.SanitizeReturnTo(cookieValue(c.Request, ser.returnCookieName()))
 	if long == "/" {
-		id, _ := a.pendingApplication(c, c.Request.URL.RequestURI())
-		return a.restartApplication(c, id)
+		id, _ := ser.pendingApplication(c, c.Request.URL.RequestURI())
+		return ser.restartApplication(c, id)
 	}
-	a.setReturnCookie(c, c.Request.URL.Path, "")
+	ser.setReturnCookie(c, c.Request.URL.Path, "")
 	if c.Request.URL.Query().Has(fieldAbandon) {
 		if back := abandonURL(long); back != "" {
 			long = back
@@ -158,18 +158,18 @@ func abandonURL(returnTo string) string {
 }
 
 // restartApplication sends the user to the start page of an application after the original request was lost.
-func (a *server) restartApplication(c *gin.Context, id directory.ApplicationID) error {
-	app, err := a.findApplication(c, func(place *apps.Link) bool { return place.Application == id })
+func (ser *server) restartApplication(c *gin.Context, id directory.ApplicationID) error {
+	app, err := ser.findApplication(c, func(place *apps.Link) bool { return place.Application == id })
 	switch {
 	case err != nil:
-		return a.renderUnavailable(c, true)
+		return ser.renderUnavailable(c, true)
 	case app.URL == "":
 		return redirect(c, "/")
 	case app.Registered:
 		return redirectExternal(c, app.URL)
 	}
-	return a.render(c, http.StatusOK, ui.Message{
-		Frame:   a.frame("Continue"),
+	return ser.render(c, http.StatusOK, ui.Message{
+		Frame:   ser.frame("Continue"),
 		Tone:    ui.ToneCalm,
 		Heading: "Continue in the application",
 		Text:    "This sign-in was already completed, or took too long. Start again in the application.",
@@ -179,11 +179,11 @@ func (a *server) restartApplication(c *gin.Context, id directory.ApplicationID) 
 }
 
 // findApplication returns the first application for which match returns true, or the zero value if there is none.
-func (a *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (apps.Link, error) {
-	if a.Apps == nil {
+func (ser *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (apps.Link, error) {
+	if ser.Apps == nil {
 		return apps.Link{}, nil
 	}
-	applications, err := a.Apps.Links(c.Request.Context())
+	applications, err := ser.Apps.Links(c.Request.Context())
 	for i := range applications {
 		if match(&applications[i]) {
 			return applications[i], nil
@@ -194,10 +194,10 @@ func (a *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (a
 
 // redirectAfterSignIn redirects to returnTo. A user without a destination, such as one who came from the identity
 // provider's dashboard, is sent to the default application.
-func (a *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
+func (ser *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
-		if app, err := a.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil && app.URL != "" {
+		if app, err := ser.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil && app.URL != "" {
 			return redirectExternal(c, app.URL)
 		}
 	}
@@ -206,15 +206,15 @@ func (a *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 
 // resumeIfSignedIn skips the sign-in if the browser's session already satisfies the request pending at returnTo, for
 // example because the user signed in from another tab. It reports whether it redirected the browser.
-func (a *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
-	session := a.sessionToken(c.Request)
-	if session == "" || a.Apps == nil {
+func (ser *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
+	session := ser.sessionToken(c.Request)
+	if session == "" || ser.Apps == nil {
 		return false
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		next, err := a.Apps.Resume(c.Request.Context(), session, a.pendingRequest(c, pending))
+		next, err := ser.Apps.Resume(c.Request.Context(), session, ser.pendingRequest(c, pending))
 		return err == nil && next.Location != "" && redirectExternal(c, next.Location) == nil
 	}
-	return strings.HasPrefix(returnTo, apps.PathStart+"?") && a.isSignedIn(c) &&
+	return strings.HasPrefix(returnTo, apps.PathStart+"?") && ser.isSignedIn(c) &&
 		redirect(c, oidc.SanitizeReturnTo(returnTo)) == nil
 }

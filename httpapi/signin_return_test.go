@@ -21,93 +21,93 @@ import (
 // followToExternalURL follows redirects, starting with response a, through our own pages and through the sign-in at the
 // identity provider. It returns the first URL on another site. It also checks that no request has more cookies than
 // nginx accepts.
-func (s *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
-	s.testEnv.t.Helper()
+func (env *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
+	env.testEnv.t.Helper()
 	for range 12 {
 		location := a.header.Get("Location")
 		switch {
 		case a.status != http.StatusSeeOther && a.status != http.StatusFound:
-			s.testEnv.t.Fatalf("want a redirect, got %d\n%s", a.status, a.body)
-		case strings.HasPrefix(location, s.provider.Issuer()):
-			location = s.authenticateAtIdP(b, location, appUserEmail)
-		case !strings.HasPrefix(location, "/") && !strings.HasPrefix(location, s.server.URL):
-			return mustURL(s.testEnv.t, location)
+			env.testEnv.t.Fatalf("want a redirect, got %d\n%s", a.status, a.body)
+		case strings.HasPrefix(location, env.provider.Issuer()):
+			location = env.authenticateAtIdP(b, location, appUserEmail)
+		case !strings.HasPrefix(location, "/") && !strings.HasPrefix(location, env.server.URL):
+			return mustURL(env.testEnv.t, location)
 		}
-		s.checkCookieSize(b, location)
-		a = s.get(b, location)
+		env.checkCookieSize(b, location)
+		a = env.get(b, location)
 	}
-	s.testEnv.t.Fatal("too many redirects")
+	env.testEnv.t.Fatal("too many redirects")
 	return nil
 }
 
 // checkCookieSize checks that the Cookie header that the browser would send to target is smaller than 8 KiB.
-func (s *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
-	s.testEnv.t.Helper()
-	to := s.serverURL().ResolveReference(mustURL(s.testEnv.t, target))
+func (env *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
+	env.testEnv.t.Helper()
+	to := env.serverURL().ResolveReference(mustURL(env.testEnv.t, target))
 	size := len("Cookie: ")
 	for _, cookie := range b.Cookies(to) {
 		size += len(cookie.Name) + len(cookie.Value) + len("=; ")
 	}
 	if size >= 8<<10 {
-		s.testEnv.t.Errorf("%d bytes of cookies are sent to %s", size, to.Path)
+		env.testEnv.t.Errorf("%d bytes of cookies are sent to %s", size, to.Path)
 	}
 }
 
 // wantAppCallback checks that location is the application's callback URL, with a code and the given state.
-func (s *appEnv) wantAppCallback(location *url.URL, state string) {
-	s.testEnv.t.Helper()
+func (env *appEnv) wantAppCallback(location *url.URL, state string) {
+	env.testEnv.t.Helper()
 	if !strings.HasPrefix(location.String(), shopCallback+"?") || location.Query().Get("code") == "" ||
 		location.Query().Get("state") != state {
-		s.testEnv.t.Errorf("want the application's callback with a code, got %s", location)
+		env.testEnv.t.Errorf("want the application's callback with a code, got %s", location)
 	}
 }
 
 // submitSignInForm submits the form of the sign-in page with the test user's email address.
-func (s *appEnv) submitSignInForm(b *oidctest.Browser, returnTo string) reply {
-	s.testEnv.t.Helper()
-	_, page := s.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
+func (env *appEnv) submitSignInForm(b *oidctest.Browser, returnTo string) reply {
+	env.testEnv.t.Helper()
+	_, page := env.startSignIn(b, url.Values{"email": {appUserEmail}, "return_to": {returnTo}})
 	return page
 }
 
 func TestReturnToApp_worksInFourTabsAfterSessionEnded(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.browser()
+	env := newAppEnv(t, false)
+	b := env.browser()
 	var returnURLs [4]string
 	for i := range returnURLs {
-		returnURLs[i] = s.startPendingRequest(b)
+		returnURLs[i] = env.startPendingRequest(b)
 	}
-	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[0])), "the state")
-	calls := s.provider.Count(oidctest.EndpointToken)
+	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnURLs[0])), "the state")
+	calls := env.provider.Count(oidctest.EndpointToken)
 	// submit the form
-	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnURLs[1])), "the state")
+	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnURLs[1])), "the state")
 	// reload the page
-	s.wantAppCallback(s.followToExternalURL(b, s.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state")
-	s.wantAppCallback(s.followToExternalURL(b, s.get(b, returnURLs[3])), "the state")
-	if n := s.provider.Count(oidctest.EndpointToken); n != calls {
+	env.wantAppCallback(env.followToExternalURL(b, env.get(b, "/login?return_to="+url.QueryEscape(returnURLs[2]))), "the state")
+	env.wantAppCallback(env.followToExternalURL(b, env.get(b, returnURLs[3])), "the state")
+	if n := env.provider.Count(oidctest.EndpointToken); n != calls {
 		t.Errorf("a signed-in user was sent to the identity provider %d times", n-calls)
 	}
 	// If the form has another user's address, the session from the other tab is not reused.
-	if authURL, page := s.startSignIn(b, url.Values{
-		"email": {"other@acme.example"}, "return_to": {s.startPendingRequest(s.browser())},
-	}); authURL == "" || !strings.HasPrefix(authURL, s.provider.Issuer()) {
+	if authURL, page := env.startSignIn(b, url.Values{
+		"email": {"other@acme.example"}, "return_to": {env.startPendingRequest(env.browser())},
+	}); authURL == "" || !strings.HasPrefix(authURL, env.provider.Issuer()) {
 		t.Errorf("another address redirects to %q, %d", authURL, page.status)
 	}
 }
 
 func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.browser()
-	returnTo := s.startPendingRequest(b)
-	s.ledger.Advance(14 * time.Hour)
-	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnTo)), "the state")
+	env := newAppEnv(t, false)
+	b := env.browser()
+	returnTo := env.startPendingRequest(b)
+	env.ledger.Advance(14 * time.Hour)
+	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnTo)), "the state")
 }
 
 // setInitiateURI sets the URI at which the application starts a sign-in, and whether it is the default application.
-func (s *appEnv) setInitiateURI(uri string, isDefault bool) {
-	s.testEnv.t.Helper()
-	old, _ := s.ledger.FSM.View().Application(s.app)
-	s.proposeForRegion(&command.PutApplication{
-		ID:            s.app,
+func (env *appEnv) setInitiateURI(uri string, isDefault bool) {
+	env.testEnv.t.Helper()
+	old, _ := env.ledger.FSM.View().Application(env.app)
+	env.proposeForRegion(&command.PutApplication{
+		ID:            env.app,
 		ExpectVersion: old.Version,
 		SecretHash:    old.SecretHash,
 		ApplicationFields: directory.ApplicationFields{
@@ -119,43 +119,43 @@ func (s *appEnv) setInitiateURI(uri string, isDefault bool) {
 // A user who starts from a tile on the identity provider's dashboard ends up in the default application. If there is no
 // default, the user sees a list of all applications.
 func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
-	s := newAppEnv(t, false)
-	tile := "/login/initiate/" + string(s.connection)
-	b := s.browser()
-	if a := s.get(b,
-		s.authenticateAtIdP(b, s.get(b, tile).header.Get("Location"), appUserEmail)); a.header.Get("Location") != "/" {
+	env := newAppEnv(t, false)
+	tile := "/login/initiate/" + string(env.connection)
+	b := env.browser()
+	if a := env.get(b,
+		env.authenticateAtIdP(b, env.get(b, tile).header.Get("Location"), appUserEmail)); a.header.Get("Location") != "/" {
 		t.Errorf("without a default: %d to %q", a.status, a.header.Get("Location"))
 	}
-	if home := s.get(b, "/"); !strings.Contains(home.body, `<a href="https://shop.example/">The &lt;shop&gt;</a>`) {
+	if home := env.get(b, "/"); !strings.Contains(home.body, `<a href="https://shop.example/">The &lt;shop&gt;</a>`) {
 		t.Errorf("no application at /:\n%s", home.body)
 	}
 	const initiateURI = "https://shop.example/login?from=domicile"
-	s.setInitiateURI(initiateURI, true)
-	want := initiateURI + "&iss=" + url.QueryEscape(s.server.URL+"/oidc")
-	for _, path := range []string{tile, "/login?iss=" + url.QueryEscape(s.provider.Issuer())} {
-		b := s.browser()
-		if location := s.followToExternalURL(b, s.get(b, path)); location.String() != want {
+	env.setInitiateURI(initiateURI, true)
+	want := initiateURI + "&iss=" + url.QueryEscape(env.server.URL+"/oidc")
+	for _, path := range []string{tile, "/login?iss=" + url.QueryEscape(env.provider.Issuer())} {
+		b := env.browser()
+		if location := env.followToExternalURL(b, env.get(b, path)); location.String() != want {
 			t.Errorf("%s ends at %s, want %s", path, location, want)
 		}
 	}
-	b = s.browser()
-	if location := s.followToExternalURL(b, s.submitSignInForm(b, "/")); location.String() != want {
+	b = env.browser()
+	if location := env.followToExternalURL(b, env.submitSignInForm(b, "/")); location.String() != want {
 		t.Errorf("the sign-in page ends at %s", location)
 	}
-	if a := s.get(b, s.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
+	if a := env.get(b, env.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
 	// An old request, which the application has probably forgotten, is restarted at the application. A request with a
 	// prompt is completed instead, because otherwise the user would be prompted twice.
-	returnTo := s.startPendingRequest(s.browser())
-	returnToWithPrompt := s.startPendingRequest(s.browser(), "prompt", "select_account")
-	s.ledger.Advance(14 * time.Hour)
-	b = s.browser()
-	if location := s.followToExternalURL(b, s.submitSignInForm(b, returnTo)); location.String() != want {
+	returnTo := env.startPendingRequest(env.browser())
+	returnToWithPrompt := env.startPendingRequest(env.browser(), "prompt", "select_account")
+	env.ledger.Advance(14 * time.Hour)
+	b = env.browser()
+	if location := env.followToExternalURL(b, env.submitSignInForm(b, returnTo)); location.String() != want {
 		t.Errorf("an old request ends at %s", location)
 	}
-	b = s.browser()
-	s.wantAppCallback(s.followToExternalURL(b, s.submitSignInForm(b, returnToWithPrompt)), "the state")
+	b = env.browser()
+	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnToWithPrompt)), "the state")
 }
 
 // The callback URL still leads to the application if the transaction cookie has expired, was already used, or was lost
@@ -163,29 +163,29 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	for name, state := range map[string]string{"short state": "the state", "long state": strings.Repeat("s", 1900)} {
 		t.Run(name, func(t *testing.T) {
-			s := newAppEnv(t, false)
-			b := s.browser()
-			callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b, "state", state))
-			s.ledger.Advance(25 * time.Minute) // the user is slow to complete the second factor
-			s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback)), state)
+			env := newAppEnv(t, false)
+			b := env.browser()
+			callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b, "state", state))
+			env.ledger.Advance(25 * time.Minute) // the user is slow to complete the second factor
+			env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), state)
 
 			// The user clicks Back after signing in. The application already has its response, so the page links to the
 			// application to start over.
-			if a := s.get(b, callback); a.status != http.StatusSeeOther {
+			if a := env.get(b, callback); a.status != http.StatusSeeOther {
 				t.Errorf("back: %d\n%s", a.status, a.body)
-			} else if a = s.get(b, a.header.Get("Location")); !strings.Contains(a.body, `href="https://shop.example/"`) {
+			} else if a = env.get(b, a.header.Get("Location")); !strings.Contains(a.body, `href="https://shop.example/"`) {
 				t.Errorf("back: %d to %s\n%s", a.status, a.header.Get("Location"), a.body)
 			}
 
 			// Weeks later, another browser uses a bookmark of the identity provider's sign-in page.
-			s.ledger.Advance(20 * 24 * time.Hour)
-			b = s.browser()
-			a := s.get(b, callback)
-			if !strings.HasPrefix(a.header.Get("Location"), s.provider.Issuer()) {
+			env.ledger.Advance(20 * 24 * time.Hour)
+			b = env.browser()
+			a := env.get(b, callback)
+			if !strings.HasPrefix(a.header.Get("Location"), env.provider.Issuer()) {
 				t.Fatalf("%d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 			}
-			a = s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))
-			if a = s.get(b, a.header.Get("Location")); !strings.Contains(a.body, `href="https://shop.example/"`) {
+			a = env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))
+			if a = env.get(b, a.header.Get("Location")); !strings.Contains(a.body, `href="https://shop.example/"`) {
 				t.Errorf("a bookmark: %d to %s\n%s", a.status, a.header.Get("Location"), a.body)
 			}
 		})
@@ -196,120 +196,120 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 // application.
 func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 	for _, length := range []int{1000, 2000} {
-		s := newAppEnv(t, false)
-		b := s.browser()
+		env := newAppEnv(t, false)
+		b := env.browser()
 		var callbacks []string
 		for range 5 {
-			returnTo := s.startPendingRequest(b, "state", strings.Repeat("s", length))
-			callbacks = append(callbacks, s.signInUntilCallback(b, appUserEmail, returnTo))
-			s.checkCookieSize(b, "/login")
-			s.checkCookieSize(b, callbacks[0])
+			returnTo := env.startPendingRequest(b, "state", strings.Repeat("s", length))
+			callbacks = append(callbacks, env.signInUntilCallback(b, appUserEmail, returnTo))
+			env.checkCookieSize(b, "/login")
+			env.checkCookieSize(b, callbacks[0])
 		}
 		for _, callback := range callbacks {
-			s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback)), strings.Repeat("s", length))
+			env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), strings.Repeat("s", length))
 		}
 	}
 }
 
 // The application's prompt=login still applies after the sign-in transaction has expired.
 func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
-	s.ledger.Advance(time.Hour)
-	callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b, "prompt", "login"))
-	s.ledger.Advance(11 * time.Minute)
-	retry := s.get(b, callback)
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
+	env.ledger.Advance(time.Hour)
+	callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b, "prompt", "login"))
+	env.ledger.Advance(11 * time.Minute)
+	retry := env.get(b, callback)
 	// The existing session does not satisfy the request, so the browser must be sent to sign in again.
 	location := mustURL(t, retry.header.Get("Location"))
 	for range 3 {
-		if strings.HasPrefix(location.String(), s.provider.Issuer()) || location.Path == "/login" {
+		if strings.HasPrefix(location.String(), env.provider.Issuer()) || location.Path == "/login" {
 			break
 		}
-		location = mustURL(t, s.get(b, location.String()).header.Get("Location"))
+		location = mustURL(t, env.get(b, location.String()).header.Get("Location"))
 	}
 	if location.Path == "/login" {
-		location = mustURL(t, s.submitSignInForm(b, location.Query().Get("return_to")).header.Get("Location"))
+		location = mustURL(t, env.submitSignInForm(b, location.Query().Get("return_to")).header.Get("Location"))
 	}
 	if location.Query().Get("prompt") != "login" {
 		t.Fatalf("the next attempt lacks prompt=login: %s", location)
 	}
-	end := s.followToExternalURL(b, s.get(b, s.authenticateAtIdP(b, location.String(), appUserEmail)))
-	s.wantAppCallback(end, "the state")
-	s.checkRecentAuthTime(end.Query().Get("code"))
+	end := env.followToExternalURL(b, env.get(b, env.authenticateAtIdP(b, location.String(), appUserEmail)))
+	env.wantAppCallback(end, "the state")
+	env.checkRecentAuthTime(end.Query().Get("code"))
 }
 
 // During an upgrade from v0.2, the application's request is stored in a cookie under a short name, which is where v0.2
 // nodes look for it.
 func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
-	s := newAppEnvIn(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
-	b := s.browser()
-	returnTo := s.startPendingRequest(b, "prompt", "login")
-	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(s.cookies(b, "domicile_request_"+name)) != 1 {
-		t.Errorf("return URL = %s, cookies = %v", returnTo, s.cookies(b, ""))
+	env := newAppEnvIn(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
+	b := env.browser()
+	returnTo := env.startPendingRequest(b, "prompt", "login")
+	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 || len(env.cookies(b, "domicile_request_"+name)) != 1 {
+		t.Errorf("return URL = %s, cookies = %v", returnTo, env.cookies(b, ""))
 	}
-	authURL := s.startSignInReturningTo(b, returnTo)
+	authURL := env.startSignInReturningTo(b, returnTo)
 	if authURL.Query().Get("prompt") != "login" {
 		t.Errorf("prompt=login was lost: %s", authURL)
 	}
-	back := s.get(b, s.authenticateAtIdP(b, authURL.String(), appUserEmail))
+	back := env.get(b, env.authenticateAtIdP(b, authURL.String(), appUserEmail))
 	if back.header.Get("Location") != returnTo {
 		t.Errorf("the sign-in redirects to %q", back.header.Get("Location"))
 	}
-	s.wantAppCallback(s.followToExternalURL(b, back), "the state")
+	env.wantAppCallback(env.followToExternalURL(b, back), "the state")
 }
 
 // After a recoverable failure, the sign-in is retried once automatically. It ends with a session, without an error page
 // or a click by the user.
 func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("Keycloak's authentication_expired", func(t *testing.T) {
-		s := newAppEnv(t, false)
-		b := s.browser()
-		callback := mustURL(t, s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b)))
+		env := newAppEnv(t, false)
+		b := env.browser()
+		callback := mustURL(t, env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b)))
 		callback.RawQuery = withOverrides(callback.Query(), "code", "", "error", "temporarily_unavailable",
 			"error_description", "authentication_expired").Encode()
-		s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback.String())), "the state")
+		env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback.String())), "the state")
 	})
 	t.Run("a double click at the provider", func(t *testing.T) {
-		s := newAppEnv(t, false)
-		b := s.browser()
-		callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b))
-		twin := s.cloneBrowser(b) // the first response never reaches the browser
-		if a := s.get(twin, callback); a.status != http.StatusSeeOther {
+		env := newAppEnv(t, false)
+		b := env.browser()
+		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
+		twin := env.cloneBrowser(b) // the first response never reaches the browser
+		if a := env.get(twin, callback); a.status != http.StatusSeeOther {
 			t.Fatalf("first callback: %d", a.status)
 		}
-		s.activeNode.Store(1)
-		s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback)), "the state")
+		env.activeNode.Store(1)
+		env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), "the state")
 	})
 	t.Run("a browser that prefetches", func(t *testing.T) {
-		s := newAppEnv(t, false)
-		b := s.browser()
-		callback := s.signInUntilCallback(b, appUserEmail, s.startPendingRequest(b))
+		env := newAppEnv(t, false)
+		b := env.browser()
+		callback := env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b))
 		for _, purpose := range []string{"prefetch", "prefetch;prerender"} {
-			a := s.do(b, http.MethodGet, callback, nil, "Sec-Purpose", purpose)
+			a := env.do(b, http.MethodGet, callback, nil, "Sec-Purpose", purpose)
 			if a.status != http.StatusTooEarly || len(a.header.Values("Set-Cookie")) != 0 {
 				t.Errorf("%s: %d %v", purpose, a.status, a.header)
 			}
 		}
-		if n := s.provider.Count(oidctest.EndpointToken); n != 0 {
+		if n := env.provider.Count(oidctest.EndpointToken); n != 0 {
 			t.Errorf("%d codes were used", n)
 		}
-		s.wantAppCallback(s.followToExternalURL(b, s.get(b, callback)), "the state")
+		env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), "the state")
 	})
 	t.Run("once only", func(t *testing.T) {
-		s := newAppEnv(t, false)
-		b := s.browser()
+		env := newAppEnv(t, false)
+		b := env.browser()
 		expired := func(callback string) reply {
 			u := mustURL(t, callback)
 			u.RawQuery = withOverrides(u.Query(), "code", "", "error", "temporarily_unavailable", "error_description",
 				"authentication_expired").Encode()
-			return s.get(b, u.String())
+			return env.get(b, u.String())
 		}
-		a := expired(s.signInUntilCallback(b, appUserEmail, "/"))
+		a := expired(env.signInUntilCallback(b, appUserEmail, "/"))
 		if a.status != http.StatusSeeOther {
 			t.Fatalf("first callback: %d", a.status)
 		}
-		a = expired(s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))
-		s.wantRefusal(b, a, oidc.ReasonProviderExpired)
+		a = expired(env.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))
+		env.wantRefusal(b, a, oidc.ReasonProviderExpired)
 		if !strings.Contains(a.body, `action="/login/start"`) {
 			t.Errorf("the page offers no retry:\n%s", a.body)
 		}
@@ -319,18 +319,18 @@ func TestSignIn_retriesSilently(t *testing.T) {
 // A browser that does not store cookies gets an explanation, but only after one automatic retry has ruled out other
 // causes.
 func TestRefusalPage_explainsMissingCookies(t *testing.T) {
-	s := newAppEnv(t, false)
-	callback := s.signInUntilCallback(s.browser(), appUserEmail, s.startPendingRequest(s.browser()))
-	a := s.get(s.browser(), callback)
+	env := newAppEnv(t, false)
+	callback := env.signInUntilCallback(env.browser(), appUserEmail, env.startPendingRequest(env.browser()))
+	a := env.get(env.browser(), callback)
 	if a.status != http.StatusSeeOther {
 		t.Fatalf("first callback: %d", a.status)
 	}
-	a = s.get(s.browser(), s.authenticateAtIdP(s.browser(), a.header.Get("Location"), appUserEmail))
-	s.wantRefusal(s.browser(), a, oidc.ReasonNoCookies)
+	a = env.get(env.browser(), env.authenticateAtIdP(env.browser(), a.header.Get("Location"), appUserEmail))
+	env.wantRefusal(env.browser(), a, oidc.ReasonNoCookies)
 	if !strings.Contains(a.body, "Cookies are required") || !strings.Contains(a.body, "/login") {
 		t.Errorf("%s", a.body)
 	}
-	a = s.do(s.browser(), http.MethodPost, "/login/local/code", url.Values{"code": {"12345678"}})
+	a = env.do(env.browser(), http.MethodPost, "/login/local/code", url.Values{"code": {"12345678"}})
 	if !strings.Contains(a.body, "Cookies are required") {
 		t.Errorf("with an emailed code: %s", a.body)
 	}
@@ -339,25 +339,25 @@ func TestRefusalPage_explainsMissingCookies(t *testing.T) {
 // A user who signed in with the wrong account can choose another one and return to the application. If the identity
 // provider ignores prompt=select_account, the next attempt uses prompt=login.
 func TestRefusalPage_offersAnotherAccount(t *testing.T) {
-	s := newAppEnv(t, false)
-	s.tenant.addIdPUser("private", "private@acme.example", nil)
-	b := s.browser()
-	authURL, _ := s.startSignIn(b, url.Values{"email": {"private@acme.example"}, "return_to": {s.startPendingRequest(b)}})
-	a := s.get(b, s.authenticateAtIdP(b, authURL, "private@acme.example"))
-	s.wantRefusal(b, a, oidc.ReasonNotProvisioned)
+	env := newAppEnv(t, false)
+	env.tenant.addIdPUser("private", "private@acme.example", nil)
+	b := env.browser()
+	authURL, _ := env.startSignIn(b, url.Values{"email": {"private@acme.example"}, "return_to": {env.startPendingRequest(b)}})
+	a := env.get(b, env.authenticateAtIdP(b, authURL, "private@acme.example"))
+	env.wantRefusal(b, a, oidc.ReasonNotProvisioned)
 	for _, prompt := range []string{"select_account", "login"} {
 		form := hiddenFieldsOfForm(t, a.body, "another")
-		a = s.do(b, http.MethodPost, "/login/start", form)
+		a = env.do(b, http.MethodPost, "/login/start", form)
 		if to := mustURL(t, a.header.Get("Location")); to.Query().Get("prompt") != prompt ||
 			to.Query().Get("login_hint") != "" {
 			t.Fatalf("want prompt=%s: %d to %s", prompt, a.status, to)
 		}
 		if prompt == "select_account" {
-			a = s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), "private@acme.example"))
+			a = env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), "private@acme.example"))
 		}
 	}
-	s.wantAppCallback(s.followToExternalURL(b,
-		s.get(b, s.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
+	env.wantAppCallback(env.followToExternalURL(b,
+		env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
 }
 
 // hiddenFieldsOfForm returns the hidden fields of the first form on the page that contains the named field.
@@ -382,16 +382,16 @@ func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
 
 // A user who was never provisioned and a deactivated user see the same message, and its wording is true for both.
 func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
-	s := newAppEnv(t, false)
-	s.tenant.addIdPUser("outsider", "outsider@acme.example", nil)
-	s.deactivateAppUser()
+	env := newAppEnv(t, false)
+	env.tenant.addIdPUser("outsider", "outsider@acme.example", nil)
+	env.deactivateAppUser()
 	var pages []string
 	for email, reason := range map[string]oidc.Reason{
 		appUserEmail: oidc.ReasonInactive, "outsider@acme.example": oidc.ReasonNotProvisioned,
 	} {
-		b := s.browser()
-		a := s.signIn(b, email)
-		s.wantRefusal(b, a, reason)
+		b := env.browser()
+		a := env.signIn(b, email)
+		env.wantRefusal(b, a, reason)
 		text, _, _ := strings.Cut(a.body, "<form")
 		pages = append(pages, text)
 		if strings.Contains(a.body, "assigned") {
@@ -406,48 +406,48 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 // Every sign-in page carries the return URL, even for a long request, so that users without an identity provider also
 // return to the application.
 func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.browser()
-	returnTo := s.startPendingRequest(b, "state", strings.Repeat("s", 1900))
+	env := newAppEnv(t, false)
+	b := env.browser()
+	returnTo := env.startPendingRequest(b, "state", strings.Repeat("s", 1900))
 	hiddenInput := `name="return_to" value="` + returnTo + `"`
-	page := s.get(b, "/login?return_to="+url.QueryEscape(returnTo))
+	page := env.get(b, "/login?return_to="+url.QueryEscape(returnTo))
 	if !strings.Contains(page.body, hiddenInput) || !strings.Contains(page.body, "Back to the application") {
 		t.Errorf("the sign-in page:\n%s", page.body)
 	}
 	for _, path := range []string{"/login/local", "/login/local/code", "/login/emergency", "/login/acme"} {
-		page := s.get(b, path+"?return_to="+url.QueryEscape(returnTo))
+		page := env.get(b, path+"?return_to="+url.QueryEscape(returnTo))
 		if !strings.Contains(page.body, hiddenInput) {
 			t.Errorf("%s loses the return URL:\n%s", path, page.body)
 		}
-		s.checkCookieSize(b, path)
+		env.checkCookieSize(b, path)
 	}
-	if a := s.get(b, returnTo+"&abandon=yes"); mustURL(t, a.header.Get("Location")).Query().Get("error") != "access_denied" {
+	if a := env.get(b, returnTo+"&abandon=yes"); mustURL(t, a.header.Get("Location")).Query().Get("error") != "access_denied" {
 		t.Errorf("returning without signing in: %d to %s", a.status, a.header.Get("Location"))
 	}
 }
 
 // A forged or malformed return URL never leads to another site.
 func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
-	s := newAppEnv(t, false)
-	b := s.newSignedInBrowser(appUserEmail)
+	env := newAppEnv(t, false)
+	b := env.newSignedInBrowser(appUserEmail)
 	for _, path := range []string{
 		"/login/back/x", "/login/back/x?app=nobody", "/login/back/x?app=%3Cscript%3E&max_age=-1",
 		"/login/back/" + strings.Repeat("x", 3000),
 		"/login/back/x?%zz",
 	} {
-		if a := s.get(b, path); a.status != http.StatusSeeOther || a.header.Get("Location") != "/" {
+		if a := env.get(b, path); a.status != http.StatusSeeOther || a.header.Get("Location") != "/" {
 			t.Errorf("%s: %d to %q", path, a.status, a.header.Get("Location"))
 		}
 	}
-	u := s.serverURL().JoinPath("/login/back/x")
+	u := env.serverURL().JoinPath("/login/back/x")
 	for _, planted := range []string{"https://evil.example/", "//evil.example", "/%2fevil.example", ""} {
 		b.SetCookies(u, []*http.Cookie{{Name: "__Secure-domicile_way", Value: planted, Path: "/login/back/x", Secure: true}})
-		if a := s.get(b, "/login/back/x"); a.header.Get("Location") != "/" {
+		if a := env.get(b, "/login/back/x"); a.header.Get("Location") != "/" {
 			t.Errorf("%q redirects to %q", planted, a.header.Get("Location"))
 		}
 	}
 	for _, resume := range []string{"", "x", strings.Repeat("x", 5000)} {
-		if a := s.get(b, apps.PathAuthorize+"?resume="+resume); a.status != http.StatusBadRequest ||
+		if a := env.get(b, apps.PathAuthorize+"?resume="+resume); a.status != http.StatusBadRequest ||
 			!strings.Contains(a.body, `href="/"`) {
 			t.Errorf("%d\n%s", a.status, a.body)
 		}
@@ -457,38 +457,38 @@ func TestReturnToApp_ignoresForgedReturnURLs(t *testing.T) {
 // Typed or pasted addresses in common formats lead to the right identity provider. A mistyped address stays in the
 // form, so that the user can correct it.
 func TestSignIn_acceptsPastedAddresses(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example", "xn--bcher-kva.example")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example", "xn--bcher-kva.example")
 	for _, input := range []string{
 		"alice@bücher.example", "Alice <alice@acme.example>", "mailto:alice@acme.example", "alice@acme.example.",
 		"alice@acme.example,",
 		"alice＠acme.example", " alice@acme.example ",
 	} {
-		authURL, page := w.startSignIn(w.browser(), url.Values{"email": {input}})
+		authURL, page := e.startSignIn(e.browser(), url.Values{"email": {input}})
 		if hint := mustURL(t, authURL).Query().Get("login_hint"); directory.EmailDomain(hint) == "" ||
 			!strings.HasPrefix(hint, "alice@") {
 			t.Errorf("%q: %d to %q", input, page.status, authURL)
 		}
 	}
-	if authURL, _ := w.startSignIn(w.browser(), url.Values{"organization": {w.server.URL + "/login/Acme/"}}); authURL == "" {
+	if authURL, _ := e.startSignIn(e.browser(), url.Values{"organization": {e.server.URL + "/login/Acme/"}}); authURL == "" {
 		t.Error("a sign-in URL entered as the organization's name did not start a sign-in")
 	}
-	_, page := w.startSignIn(w.browser(), url.Values{"email": {`al"ice@acne.example`}})
+	_, page := e.startSignIn(e.browser(), url.Values{"email": {`al"ice@acne.example`}})
 	if page.status != http.StatusNotFound || !strings.Contains(page.body, `value="al&#34;ice@acne.example"`) {
 		t.Errorf("the address is lost: %d\n%s", page.status, page.body)
 	}
-	page = w.do(w.browser(), http.MethodPost, "/login/start", url.Values{
+	page = e.do(e.browser(), http.MethodPost, "/login/start", url.Values{
 		"email": {"alice@acme.example"}, "region": {"eu"}, "return_to": {"/secret"},
 	})
 	if got := page.header.Get("Location"); got != "https://eu.example.com/login?login_hint=alice%40acme.example" {
 		t.Errorf("the redirect to the other region is %q", got)
 	}
-	if page := w.get(w.browser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body,
+	if page := e.get(e.browser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.body,
 		`value="alice@acme.example"`) {
 		t.Errorf("the login hint from another region is lost:\n%s", page.body)
 	}
 	for _, id := range []string{"nowhere", "https://evil.example"} {
-		if a := w.do(w.browser(), http.MethodPost, "/login/start",
+		if a := e.do(e.browser(), http.MethodPost, "/login/start",
 			url.Values{"region": {id}}); a.header.Get("Location") != "/login" {
 			t.Errorf("%s: to %q", id, a.header.Get("Location"))
 		}

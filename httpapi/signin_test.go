@@ -17,15 +17,15 @@ import (
 func TestSignIn_opensSession(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestEnv(t, dev)
-			acme := w.addTenant("acme", "acme.example")
+			e := newTestEnv(t, dev)
+			acme := e.addTenant("acme", "acme.example")
 			id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b := w.browser()
-			done := w.get(b, w.signInUntilCallback(b, "alice@acme.example", "/projects?tab=1"))
+			b := e.browser()
+			done := e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/projects?tab=1"))
 			if done.status != http.StatusSeeOther || done.header.Get("Location") != "/projects?tab=1" {
 				t.Fatalf("callback: %d to %q\n%s", done.status, done.header.Get("Location"), done.body)
 			}
-			status, session := w.session(b)
+			status, session := e.session(b)
 			user, _ := session["user"].(map[string]any)
 			organization, _ := session["organization"].(map[string]any)
 			if status != http.StatusOK || user["id"] != string(id) || user["userName"] != "alice@acme.example" ||
@@ -34,15 +34,15 @@ func TestSignIn_opensSession(t *testing.T) {
 				t.Errorf("session: %d %v", status, session)
 			}
 			expires, err := time.Parse(time.RFC3339, session["expires_at"].(string))
-			if err != nil || expires.Sub(w.ledger.Now()) > 12*time.Hour ||
-				expires.Sub(w.ledger.Now()) < 12*time.Hour-time.Minute {
+			if err != nil || expires.Sub(e.ledger.Now()) > 12*time.Hour ||
+				expires.Sub(e.ledger.Now()) < 12*time.Hour-time.Minute {
 				t.Errorf("expires_at %v: %v", session["expires_at"], err)
 			}
-			if home := w.get(b, "/"); home.status != http.StatusOK ||
+			if home := e.get(b, "/"); home.status != http.StatusOK ||
 				!strings.Contains(home.body, "Person &lt;alice@acme.example&gt;") {
 				t.Errorf("home: %d\n%s", home.status, home.body)
 			}
-			if tx := w.cookies(b, "domicile_tx_"); len(tx) != 0 {
+			if tx := e.cookies(b, "domicile_tx_"); len(tx) != 0 {
 				t.Errorf("transaction cookies are left: %v", tx)
 			}
 		})
@@ -50,26 +50,26 @@ func TestSignIn_opensSession(t *testing.T) {
 }
 
 func TestSignIn_startAndFinishOnDifferentNodes(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.activeNode.Store(1)
-	if done := w.get(b, callback); done.status != http.StatusSeeOther {
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	e.activeNode.Store(1)
+	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Fatalf("callback on the other node: %d\n%s", done.status, done.body)
 	}
-	w.activeNode.Store(0)
-	if status, _ := w.session(b); status != http.StatusOK {
+	e.activeNode.Store(0)
+	if status, _ := e.session(b); status != http.StatusOK {
 		t.Errorf("session on the first node: %d", status)
 	}
 }
 
 func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	authURL, page := w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-	done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example"))
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	authURL, page := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+	done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example"))
 	seen, ages := 0, make(map[string][]int)
 	for _, header := range append(page.header.Values("Set-Cookie"), done.header.Values("Set-Cookie")...) {
 		c, err := http.ParseSetCookie(header)
@@ -107,7 +107,7 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 	if strings.Contains(page.body, "<script") || strings.Contains(page.body, "style=") {
 		t.Errorf("inline script or style:\n%s", page.body)
 	}
-	remembered := w.cookies(b, "domicile_region")
+	remembered := e.cookies(b, "domicile_region")
 	if len(remembered) != 1 || remembered[0].Value != testIdentity.Region {
 		t.Errorf("region cookie %v", remembered)
 	}
@@ -118,34 +118,34 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 	for name, dev := range map[string]bool{"https": false, "dev": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newTestEnv(t, dev)
-			acme := w.addTenant("acme", "acme.example")
+			e := newTestEnv(t, dev)
+			acme := e.addTenant("acme", "acme.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
-			b, late := w.browser(), w.browser()
-			callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-			late.SetCookies(w.serverURL(), w.cookies(b, "domicile_tx_")) // simulates a reload before the first response arrives
-			if done := w.get(b, callback); done.status != http.StatusSeeOther {
+			b, late := e.browser(), e.browser()
+			callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+			late.SetCookies(e.serverURL(), e.cookies(b, "domicile_tx_")) // simulates a reload before the first response arrives
+			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Fatalf("callback: %d", done.status)
 			}
-			session := w.cookies(b, "domicile_session")[0].Value
-			w.activeNode.Store(1)
-			if page := w.get(b, callback); page.status != http.StatusSeeOther || page.header.Get("Location") != "/" {
+			session := e.cookies(b, "domicile_session")[0].Value
+			e.activeNode.Store(1)
+			if page := e.get(b, callback); page.status != http.StatusSeeOther || page.header.Get("Location") != "/" {
 				t.Errorf("with a session: %d to %q\n%s", page.status, page.header.Get("Location"), page.body)
 			}
-			page := w.get(late, callback)
-			if left := w.cookies(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
+			page := e.get(late, callback)
+			if left := e.cookies(late, "domicile_tx_"); !startsNewAttempt(page) || len(left) != 1 {
 				t.Errorf("without a session: %d to %q, with cookies %v", page.status, page.header.Get("Location"), left)
 			}
-			if status, _ := w.session(b); status != http.StatusOK || w.cookies(b, "domicile_session")[0].Value != session {
+			if status, _ := e.session(b); status != http.StatusOK || e.cookies(b, "domicile_session")[0].Value != session {
 				t.Errorf("the original session returned %d, or was replaced", status)
 			}
-			if status, _ := w.session(late); status != http.StatusUnauthorized {
+			if status, _ := e.session(late); status != http.StatusUnauthorized {
 				t.Errorf("the second browser has a session: %d", status)
 			}
 			if n := acme.provider.Count(oidctest.EndpointToken); n != 1 {
 				t.Errorf("%d codes were sent to the provider", n)
 			}
-			if page := w.get(w.browser(), callback); !startsNewAttempt(page) {
+			if page := e.get(e.browser(), callback); !startsNewAttempt(page) {
 				t.Errorf("another browser was not redirected to a new sign-in:\n%s", page.body)
 			}
 		})
@@ -153,73 +153,73 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 }
 
 func TestSignIn_parallelTabs(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	first := w.signInUntilCallback(b, "alice@acme.example", "/first")
-	second := w.signInUntilCallback(b, "alice@acme.example", "/second")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	first := e.signInUntilCallback(b, "alice@acme.example", "/first")
+	second := e.signInUntilCallback(b, "alice@acme.example", "/second")
 	for target, callback := range map[string]string{"/first": first, "/second": second} {
-		if done := w.get(b, callback); done.header.Get("Location") != target {
+		if done := e.get(b, callback); done.header.Get("Location") != target {
 			t.Errorf("%d to %q, want %q", done.status, done.header.Get("Location"), target)
 		}
 	}
 	for range 9 {
-		w.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
-		w.ledger.Advance(time.Second)
+		e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
+		e.ledger.Advance(time.Second)
 	}
-	if n := len(w.cookies(b, "domicile_tx_")); n != 5 {
+	if n := len(e.cookies(b, "domicile_tx_")); n != 5 {
 		t.Errorf("%d transactions are kept", n)
 	}
 }
 
 func TestSignIn_organizationLink(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	page := w.get(b, "/login/acme")
+	b := e.browser()
+	page := e.get(b, "/login/acme")
 	if page.status != http.StatusOK || !strings.Contains(page.body, "Org acme") ||
 		!strings.Contains(page.body, `href="https://eu.example.com/login/acme"`) {
 		t.Errorf("%d\n%s", page.status, page.body)
 	}
-	authURL, _ := w.startSignIn(b, url.Values{"organization": {"Acme"}})
+	authURL, _ := e.startSignIn(b, url.Values{"organization": {"Acme"}})
 	if authURL == "" {
 		t.Fatal("the organization's link does not start a sign-in")
 	}
-	if done := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example")); done.status != http.StatusSeeOther {
+	if done := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example")); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d", done.status)
 	}
-	if page := w.get(b, "/login/nobody"); page.status != http.StatusNotFound || strings.Contains(page.body, "nobody") {
+	if page := e.get(b, "/login/nobody"); page.status != http.StatusNotFound || strings.Contains(page.body, "nobody") {
 		t.Errorf("unknown organization: %d\n%s", page.status, page.body)
 	}
 	acme.putConnection(false)
-	if page := w.get(b, "/login/acme"); page.status != http.StatusNotFound {
+	if page := e.get(b, "/login/acme"); page.status != http.StatusNotFound {
 		t.Errorf("organization without a connection: %d", page.status)
 	}
 }
 
 // If an organization's plan does not include sign-in, new sign-ins cannot start, and those in progress cannot finish.
 func TestSignIn_requiresPlanWithSignIn(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 	plans := command.SettingsFields{Plans: []directory.Plan{{Name: "free"}}, DefaultPlan: "free"}
-	w.ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
-	w.wantRefusal(b, w.get(b, callback), oidc.ReasonPlan)
-	if authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
+	e.ledger.MustApply("", &command.PutSettings{SettingsFields: plans})
+	e.wantRefusal(b, e.get(b, callback), oidc.ReasonPlan)
+	if authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@acme.example"}}); authURL != "" ||
 		page.status != http.StatusForbidden || !strings.Contains(page.body, "plan") {
 		t.Errorf("start: %d %q\n%s", page.status, authURL, page.body)
 	}
-	if page := w.get(w.browser(), "/login/acme"); page.status != http.StatusNotFound {
+	if page := e.get(e.browser(), "/login/acme"); page.status != http.StatusNotFound {
 		t.Errorf("the organization's link: %d", page.status)
 	}
 }
 
 // The sign-in page offers the other regions and keeps return_to, but does not reflect an email parameter from the URL.
 func TestSignIn_offersOtherRegions(t *testing.T) {
-	w := newTestEnv(t, false)
-	page := w.get(w.browser(), "/login?return_to=/secret&email=alice@acme.example")
+	e := newTestEnv(t, false)
+	page := e.get(e.browser(), "/login?return_to=/secret&email=alice@acme.example")
 	if !strings.Contains(page.body, `name="region" value="eu"`) || strings.Contains(page.body, "alice") {
 		t.Errorf("page:\n%s", page.body)
 	}
@@ -230,17 +230,17 @@ func TestSignIn_offersOtherRegions(t *testing.T) {
 
 // Home realm discovery must not reveal which users exist.
 func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	known, first := w.startSignIn(w.browser(), url.Values{"email": {"alice@acme.example"}})
-	unknown, second := w.startSignIn(w.browser(), url.Values{"email": {"nobody@acme.example"}})
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	known, first := e.startSignIn(e.browser(), url.Values{"email": {"alice@acme.example"}})
+	unknown, second := e.startSignIn(e.browser(), url.Values{"email": {"nobody@acme.example"}})
 	if known == "" || unknown == "" || first.status != second.status {
 		t.Errorf("%d %q and %d %q", first.status, known, second.status, unknown)
 	}
 	if hint, err := url.Parse(known); err != nil || hint.Query().Get("login_hint") != "alice@acme.example" {
 		t.Errorf("no login_hint in %q", known)
 	}
-	if authURL, page := w.startSignIn(w.browser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
+	if authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@elsewhere.example"}}); authURL != "" ||
 		page.status != http.StatusNotFound ||
 		!strings.Contains(page.body, `value="alice@elsewhere.example"`) {
 		t.Errorf("unknown domain: %d %q\n%s", page.status, authURL, page.body)
@@ -248,11 +248,11 @@ func TestSignIn_doesNotRevealWhichUsersExist(t *testing.T) {
 }
 
 func TestSignIn_fetchesMissingClaimsFromUserinfo(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.configureIdP("", oidctest.ThinToken)
-	if done := w.signIn(w.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
+	if done := e.signIn(e.browser(), "alice@acme.example"); done.status != http.StatusSeeOther {
 		t.Fatalf("callback: %d\n%s", done.status, done.body)
 	}
 	if acme.provider.Count(oidctest.EndpointUserinfo) != 1 {
@@ -261,100 +261,100 @@ func TestSignIn_fetchesMissingClaimsFromUserinfo(t *testing.T) {
 }
 
 func TestDeactivation_endsSessionsAtOnce(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	w.signIn(b, "alice@acme.example")
+	b := e.browser()
+	e.signIn(b, "alice@acme.example")
 	acme.propose(&command.ReplaceUser{ID: id, UserFields: newUserFields("alice@acme.example", false, "alice@acme.example")})
-	for node := range w.nodes {
-		w.activeNode.Store(int64(node))
-		if status, _ := w.session(b); status != http.StatusUnauthorized {
+	for node := range e.nodes {
+		e.activeNode.Store(int64(node))
+		if status, _ := e.session(b); status != http.StatusUnauthorized {
 			t.Errorf("node %d returned %d, want 401", node, status)
 		}
 	}
-	if home := w.get(b, "/"); home.status != http.StatusSeeOther || home.header.Get("Location") != "/login" {
+	if home := e.get(b, "/"); home.status != http.StatusSeeOther || home.header.Get("Location") != "/login" {
 		t.Errorf("home: %d", home.status)
 	}
 }
 
 func TestSession_expires(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	w.signIn(b, "alice@acme.example")
-	w.ledger.Advance(12*time.Hour + time.Second)
-	if status, _ := w.session(b); status != http.StatusUnauthorized {
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	e.signIn(b, "alice@acme.example")
+	e.ledger.Advance(12*time.Hour + time.Second)
+	if status, _ := e.session(b); status != http.StatusUnauthorized {
 		t.Errorf("after 12 hours: %d", status)
 	}
 }
 
 // A node that is cut off cannot check sessions. It responds with 503, never 401, and does not delete the cookie.
 func TestSession_returns503WhenNodeIsCutOff(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	w.signIn(b, "alice@acme.example")
-	late := w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.ledger.SetUnavailable(true)
-	api := w.get(b, "/api/v1/session")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	e.signIn(b, "alice@acme.example")
+	late := e.signInUntilCallback(b, "alice@acme.example", "/")
+	e.ledger.SetUnavailable(true)
+	api := e.get(b, "/api/v1/session")
 	if api.status != http.StatusServiceUnavailable || api.header.Get("Retry-After") == "" ||
 		api.header.Get("Content-Type") != "application/problem+json" {
 		t.Errorf("session: %d %v", api.status, api.header)
 	}
-	if home := w.get(b, "/"); home.status != http.StatusServiceUnavailable || home.header.Get("Refresh") == "" {
+	if home := e.get(b, "/"); home.status != http.StatusServiceUnavailable || home.header.Get("Refresh") == "" {
 		t.Errorf("home: %d %v", home.status, home.header)
 	}
 	for _, a := range []reply{
-		w.get(b, late),
-		w.do(b, http.MethodPost, "/logout", nil),
-		w.do(b, http.MethodPost, "/login/start", url.Values{"email": {"alice@acme.example"}}),
+		e.get(b, late),
+		e.do(b, http.MethodPost, "/logout", nil),
+		e.do(b, http.MethodPost, "/login/start", url.Values{"email": {"alice@acme.example"}}),
 	} {
 		if a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
 			t.Errorf("%d %v", a.status, a.header)
 		}
 	}
-	w.ledger.SetUnavailable(false)
-	if status, _ := w.session(b); status != http.StatusOK {
+	e.ledger.SetUnavailable(false)
+	if status, _ := e.session(b); status != http.StatusOK {
 		t.Errorf("after reconnecting: %d", status)
 	}
-	if done := w.get(b, late); done.status != http.StatusSeeOther {
+	if done := e.get(b, late); done.status != http.StatusSeeOther {
 		t.Errorf("retrying the callback: %d", done.status)
 	}
 }
 
 func TestLogout_endsSession(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	w.signIn(b, "alice@acme.example")
-	stolen := w.browser()
-	stolen.SetCookies(w.serverURL(), w.cookies(b, "domicile_session"))
-	if page := w.get(b, "/logout"); page.status != http.StatusOK || !strings.Contains(page.body, `action="/logout"`) {
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	e.signIn(b, "alice@acme.example")
+	stolen := e.browser()
+	stolen.SetCookies(e.serverURL(), e.cookies(b, "domicile_session"))
+	if page := e.get(b, "/logout"); page.status != http.StatusOK || !strings.Contains(page.body, `action="/logout"`) {
 		t.Errorf("confirmation page: %d\n%s", page.status, page.body)
 	}
-	if status, _ := w.session(b); status != http.StatusOK {
+	if status, _ := e.session(b); status != http.StatusOK {
 		t.Fatal("a GET request ended the session")
 	}
-	if a := w.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther {
+	if a := e.do(b, http.MethodPost, "/logout", nil); a.status != http.StatusSeeOther {
 		t.Fatalf("logout: %d", a.status)
 	}
-	if page := w.get(b, "/logout"); !strings.Contains(page.body, "You are signed out") {
+	if page := e.get(b, "/logout"); !strings.Contains(page.body, "You are signed out") {
 		t.Errorf("afterwards:\n%s", page.body)
 	}
-	if len(w.cookies(b, "domicile_session")) != 0 {
+	if len(e.cookies(b, "domicile_session")) != 0 {
 		t.Error("the session cookie was not deleted")
 	}
-	if status, _ := w.session(stolen); status != http.StatusUnauthorized {
+	if status, _ := e.session(stolen); status != http.StatusUnauthorized {
 		t.Errorf("a copy of the cookie returned %d, want 401", status)
 	}
 }
 
 func TestForms_rejectCrossSitePosts(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
-	b := w.browser()
-	w.signIn(b, "alice@acme.example")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	b := e.browser()
+	e.signIn(b, "alice@acme.example")
 	for _, path := range []string{"/logout", "/login/start"} {
 		for _, header := range [][]string{
 			{"Sec-Fetch-Site", "cross-site"},
@@ -362,34 +362,34 @@ func TestForms_rejectCrossSitePosts(t *testing.T) {
 			{"Sec-Fetch-Site", "", "Origin", "https://evil.example"},
 			{"Sec-Fetch-Site", "", "Origin", "null"},
 		} {
-			a := w.do(b, http.MethodPost, path, url.Values{"email": {"alice@acme.example"}}, header...)
+			a := e.do(b, http.MethodPost, path, url.Values{"email": {"alice@acme.example"}}, header...)
 			if a.status != http.StatusForbidden || len(a.header.Values("Set-Cookie")) != 0 {
 				t.Errorf("%s with %q: %d", path, header, a.status)
 			}
 		}
 	}
-	if status, _ := w.session(b); status != http.StatusOK {
+	if status, _ := e.session(b); status != http.StatusOK {
 		t.Error("a cross-site form ended the session")
 	}
 }
 
 func TestSignIn_logsNoPersonalData(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.addIdPUser("sub-mallory", "mallory@acme.example", nil)
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "alice@acme.example", "/")
-	w.get(b, callback)
-	w.get(b, callback)
-	w.signIn(w.browser(), "mallory@acme.example")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "alice@acme.example", "/")
+	e.get(b, callback)
+	e.get(b, callback)
+	e.signIn(e.browser(), "mallory@acme.example")
 	acme.configureIdP("", oidctest.TokenError)
-	w.signIn(w.browser(), "alice@acme.example")
+	e.signIn(e.browser(), "alice@acme.example")
 	u, err := url.Parse(callback)
 	if err != nil {
 		t.Fatal(err)
 	}
-	logs := w.logs.String()
+	logs := e.logs.String()
 	for _, secret := range []string{
 		"alice", "mallory", "acme.example", "client secret", u.Query().Get("code"), u.Query().Get("state"), "dom_us_",
 		"call +1",
@@ -405,26 +405,26 @@ func TestSignIn_logsNoPersonalData(t *testing.T) {
 
 // A user who is provisioned just before the callback arrives can sign in.
 func TestSignIn_acceptsUserProvisionedDuringSignIn(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addIdPUser("sub-bob", "bob@acme.example", nil)
-	b := w.browser()
-	callback := w.signInUntilCallback(b, "bob@acme.example", "/")
+	b := e.browser()
+	callback := e.signInUntilCallback(b, "bob@acme.example", "/")
 	acme.addUser(directory.SourceSCIM, "bob@acme.example", "bob@acme.example")
-	if done := w.get(b, callback); done.status != http.StatusSeeOther {
+	if done := e.get(b, callback); done.status != http.StatusSeeOther {
 		t.Errorf("callback: %d", done.status)
 	}
 }
 
 func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
-	w := newTestEnv(t, false)
-	w.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
+	e := newTestEnv(t, false)
+	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	var group sync.WaitGroup
 	for range 8 {
-		b := w.browser()
-		callback := w.signInUntilCallback(b, "alice@acme.example", "/")
+		b := e.browser()
+		callback := e.signInUntilCallback(b, "alice@acme.example", "/")
 		group.Go(func() {
-			if done := w.get(b, callback); done.status != http.StatusSeeOther {
+			if done := e.get(b, callback); done.status != http.StatusSeeOther {
 				t.Errorf("callback: %d", done.status)
 			}
 		})
@@ -434,9 +434,9 @@ func TestSignIn_concurrentCallbacksSucceed(t *testing.T) {
 
 // An application may pass a login hint. The hint only prefills the form, and only if it is an email address.
 func TestLoginHint_prefillsOnlyEmailAddresses(t *testing.T) {
-	w := newTestEnv(t, false)
+	e := newTestEnv(t, false)
 	for hint, want := range map[string]bool{"ada@acme.example": true, "<b>ada</b>": false, "ada": false} {
-		page := w.get(w.browser(), w.server.URL+"/login?login_hint="+url.QueryEscape(hint))
+		page := e.get(e.browser(), e.server.URL+"/login?login_hint="+url.QueryEscape(hint))
 		if got := strings.Contains(page.body, `value="ada@acme.example"`); got != want || strings.Contains(page.body, "<b>") {
 			t.Errorf("hint %q: shown %t, want %t", hint, got, want)
 		}

@@ -14,8 +14,8 @@ import (
 // A user who entered through a console link or a setup link can run a test sign-in, as an owner can. The identity
 // provider sends the browser back to the organization under test, and no session is opened.
 func TestTestSignIn_worksForLinkHolders(t *testing.T) {
-	w := newTestEnv(t, false)
-	acme := w.addTenant("acme", "acme.example")
+	e := newTestEnv(t, false)
+	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
 	acme.propose(&command.PutConnectionRequest{
 		ID: "request-1", Connection: acme.connection,
@@ -24,7 +24,7 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 			Domains: []string{"acme.example"},
 		},
 	})
-	service := w.nodes[0].services().Console
+	service := e.nodes[0].services().Console
 	operator := api.Call{Caller: api.Caller{Actor: "operator", Authority: api.Operator}}
 	region, err := api.Run(t.Context(), service, api.Do.CreateConsoleLink, operator, api.None{})
 	if err != nil {
@@ -36,21 +36,21 @@ func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 		t.Fatal(err)
 	}
 	for who, link := range map[string]api.Secret{"the operator": region.URL, "a guest": guest.URL} {
-		b := w.browser()
+		b := e.browser()
 		address, _ := url.Parse(string(link))
-		if a := w.do(b, http.MethodPost, address.Path, nil); a.status != http.StatusSeeOther {
+		if a := e.do(b, http.MethodPost, address.Path, nil); a.status != http.StatusSeeOther {
 			t.Fatalf("%s opens the link: %d\n%s", who, a.status, a.body)
 		}
-		started := w.do(b, http.MethodPost, "/console/acme/requests/request-1", url.Values{"do": {"test"}})
+		started := e.do(b, http.MethodPost, "/console/acme/requests/request-1", url.Values{"do": {"test"}})
 		authURL := started.header.Get("Location")
 		if authURL == "" {
 			t.Fatalf("%s: %d\n%s", who, started.status, started.body)
 		}
-		if a := w.get(b, w.authenticateAtIdP(b, authURL, "alice@acme.example")); a.status != http.StatusOK ||
+		if a := e.get(b, e.authenticateAtIdP(b, authURL, "alice@acme.example")); a.status != http.StatusOK ||
 			!strings.Contains(a.body, "sub-alice") {
 			t.Errorf("%s sees %d\n%s", who, a.status, a.body)
 		}
-		if status, _ := w.session(b); status != http.StatusUnauthorized {
+		if status, _ := e.session(b); status != http.StatusUnauthorized {
 			t.Errorf("%s is signed in: %d", who, status)
 		}
 	}

@@ -24,9 +24,9 @@ type serverSpan struct {
 }
 
 // newServerSpan returns the span name and attributes for a route. A route without a method represents unmatched paths.
-func (a *server) newServerSpan(r route) serverSpan {
+func (ser *server) newServerSpan(r route) serverSpan {
 	scheme := "http"
-	if a.secure {
+	if ser.secure {
 		scheme = "https"
 	}
 	if r.method == "" {

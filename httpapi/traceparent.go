@@ -13,18 +13,18 @@ import (
 
 // startSpan starts the span of a request. It continues the trace of a trusted caller. For other callers it only links
 // to their trace, so that they cannot choose trace IDs or force sampling.
-func (a *server) startSpan(
+func (ser *server) startSpan(
 	ctx context.Context, name string, r *http.Request, event *telemetry.Event,
 ) (context.Context, trace.Span) {
-	parent := a.Tracing.Parent(r.Header)
+	parent := ser.Tracing.Parent(r.Header)
 	switch {
 	case !parent.IsValid():
-		return a.tracer.Start(ctx, name, serverSpanOptions...)
-	case a.trustsTrace(r):
+		return ser.tracer.Start(ctx, name, serverSpanOptions...)
+	case ser.trustsTrace(r):
 		event.SetRequestID(telemetry.NewRequestID())
-		return a.tracer.Start(a.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
+		return ser.tracer.Start(ser.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
 	default:
-		return a.tracer.Start(ctx, name,
+		return ser.tracer.Start(ctx, name,
 			append(slices.Clip(serverSpanOptions), trace.WithLinks(trace.Link{SpanContext: parent}))...)
 	}
 }
@@ -32,8 +32,8 @@ func (a *server) startSpan(
 // trustsTrace reports whether a trusted proxy generated the traceparent header. The operator must enable this
 // explicitly, because most proxies forward the client's header. The client address that a proxy reports is not
 // considered, because the proxy may omit it or forward a forged one.
-func (a *server) trustsTrace(r *http.Request) bool {
+func (ser *server) trustsTrace(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
-	return err == nil && a.TrustForwardedTraces &&
-		slices.ContainsFunc(a.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) })
+	return err == nil && ser.TrustForwardedTraces &&
+		slices.ContainsFunc(ser.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) })
 }

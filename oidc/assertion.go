@@ -54,7 +54,7 @@ func NewSigningKey(
 	if err != nil {
 		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
 	}
-	sealed, err := keyring.Seal(SigningKeyPlace(identity, public.KeyID), private)
+	sealed, err := keyring.Seal(SigningKeyScope(identity, public.KeyID), private)
 	if err != nil {
 		return command.PutSigningKey{}, fmt.Errorf("new signing key: %w", err)
 	}
@@ -78,8 +78,8 @@ func addCertificate(public *jose.JSONWebKey, signer crypto.Signer, region string
 	return nil
 }
 
-// SigningKeyPlace returns the seal.Scope that binds an encrypted private signing key to its ledger row.
-func SigningKeyPlace(identity state.Identity, id string) seal.Scope {
+// SigningKeyScope returns the seal.Scope that binds an encrypted private signing key to its ledger row.
+func SigningKeyScope(identity state.Identity, id string) seal.Scope {
 	return directory.SigningKeyRow(id).SealContext(identity.Region, identity.Cluster, "")
 }
 
@@ -191,7 +191,7 @@ func (s *Service) signClientAssertion(
 // sign signs payload with one of the region's keys and returns a compact JWS. The header identifies the key by its ID
 // or, for a certificate, by its thumbprint.
 func (s *Service) sign(key *directory.SigningKey, payload []byte) (string, error) {
-	private, err := s.deps.Keyring.Open(SigningKeyPlace(s.deps.Identity, key.ID), key.Private)
+	private, err := s.deps.Keyring.Open(SigningKeyScope(s.deps.Identity, key.ID), key.Private)
 	if err != nil {
 		return "", err
 	}

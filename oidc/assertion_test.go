@@ -114,12 +114,12 @@ func TestNewSigningKey_sealsPrivateKey(t *testing.T) {
 	if err != nil || key.Use != directory.KeyIDToken || key.Expect != "before" || strings.Contains(key.Public, `"d"`) {
 		t.Fatalf("%+v, %v", key, err)
 	}
-	if _, err := ring.Open(SigningKeyPlace(testIdentity(), key.ID), key.Private); err != nil {
+	if _, err := ring.Open(SigningKeyScope(testIdentity(), key.ID), key.Private); err != nil {
 		t.Error(err)
 	}
 	otherCluster := testIdentity()
 	otherCluster.Cluster = "cluster-2"
-	if _, err := ring.Open(SigningKeyPlace(otherCluster, key.ID), key.Private); err == nil {
+	if _, err := ring.Open(SigningKeyScope(otherCluster, key.ID), key.Private); err == nil {
 		t.Error("the key can be decrypted in another cluster")
 	}
 }

@@ -34,7 +34,7 @@ func (s *Service) clientCredentials(
 		if i > 0 && len(sealed) == 0 {
 			break
 		}
-		secret, err := s.deps.Keyring.Open(SecretPlace(s.deps.Identity, connection.Organization, connection.ID), sealed)
+		secret, err := s.deps.Keyring.Open(ClientSecretScope(s.deps.Identity, connection.Organization, connection.ID), sealed)
 		if err != nil {
 			return nil, refuse(ReasonInternal, err)
 		}
@@ -82,8 +82,8 @@ func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Conn
 	return newest, all
 }
 
-// SecretPlace returns the seal.Scope that binds an encrypted client secret to its connection.
-func SecretPlace(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Scope {
+// ClientSecretScope returns the seal.Scope that binds an encrypted client secret to its connection.
+func ClientSecretScope(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Scope {
 	return connection.SecretRow().SealContext(identity.Region, identity.Cluster, organization)
 }
 

@@ -114,7 +114,7 @@ func (f *flow) putConnection(secret, previous string) {
 
 func (f *flow) sealSecret(secret string) seal.Sealed {
 	f.t.Helper()
-	sealed, err := f.ring.Seal(SecretPlace(testIdentity(), acme, connection), seal.NewSecret(secret))
+	sealed, err := f.ring.Seal(ClientSecretScope(testIdentity(), acme, connection), seal.NewSecret(secret))
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -259,7 +259,7 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 	}
 	session, _ := f.FSM.View().Session(seal.HashToken(result.SessionToken.Reveal()))
 	if session.ProviderSID == "" || session.Context != "phrh" || strings.Join(session.Methods, " ") != "pwd" ||
-		session.Authed == 0 || session.Subject != "sub-alice" || session.Agent != "Firefox on Linux" ||
+		session.AuthTime == 0 || session.Subject != "sub-alice" || session.Agent != "Firefox on Linux" ||
 		session.Address != "192.0.2.7" {
 		t.Errorf("session = %+v", session)
 	}

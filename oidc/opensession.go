@@ -57,7 +57,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	cmd.ProviderSID = id.sid
 	cmd.Context = id.context
 	cmd.Algorithm = id.signed.algorithm
-	cmd.Authed = directory.Time(time.Unix(id.authTime, 0).UnixMicro())
+	cmd.AuthTime = directory.Time(time.Unix(id.authTime, 0).UnixMicro())
 	if p.level >= command.ThirdLevel {
 		cmd.Measures = id.measures
 	}

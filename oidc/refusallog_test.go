@@ -188,7 +188,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 }
 
 // A node's buffer has a size limit, and rows above it are reported as dropped.
-func TestRefusalBuffer_bounded(t *testing.T) {
+func TestRefusalBuffer_dropsRowsAboveLimit(t *testing.T) {
 	buffer := newRefusalBuffer()
 	add := func(log, reason int) string {
 		key := logKey{organization: directory.OrganizationID(fmt.Sprint(log))}

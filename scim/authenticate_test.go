@@ -13,60 +13,60 @@ import (
 )
 
 func TestAuthenticate(t *testing.T) {
-	w := newTestEnv(t)
-	other, otherToken := w.createOrganization(t, directory.ProfileStrict)
+	env := newTestEnv(t)
+	other, otherToken := env.createOrganization(t, directory.ProfileStrict)
 	otherRegion, _ := seal.MintToken("dom_eu_")
 	unknownRegion, _ := seal.MintToken("dom_moon_")
 	unknown, _ := seal.MintToken("dom_us_")
 	expiring, hash := seal.MintToken("dom_us_")
-	w.ledger.MustApply(w.org, &command.CreateToken{Tokens: []command.NewToken{{
+	env.ledger.MustApply(env.org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: "expiring", Hash: directory.Hash(hash), Name: "n", Hint: "h",
 		Expires: directory.Time(time.Now().Add(time.Hour).UnixMicro()),
 	}}})
 	access, accessHash := seal.MintToken("dom_us_")
 	refresh, refreshHash := seal.MintToken("dom_us_")
-	w.ledger.MustApply(w.org, &command.CreateSCIMClient{ID: "client", Name: "Okta"})
-	w.ledger.MustApply(w.org, &command.CreateToken{Tokens: []command.NewToken{
+	env.ledger.MustApply(env.org, &command.CreateSCIMClient{ID: "client", Name: "Okta"})
+	env.ledger.MustApply(env.org, &command.CreateToken{Tokens: []command.NewToken{
 		{ID: "access", Hash: directory.Hash(accessHash), Kind: directory.TokenAccess, Client: "client"},
 		{ID: "refresh", Hash: directory.Hash(refreshHash), Kind: directory.TokenRefresh, Client: "client"},
 	}})
 
 	for _, header := range []string{
-		"Bearer " + access.Reveal(), "Bearer " + w.token, "bearer  " + w.token + " ",
+		"Bearer " + access.Reveal(), "Bearer " + env.token, "bearer  " + env.token + " ",
 		"Bearer " + expiring.Reveal(),
-		"Bearer Bearer " + w.token, "Bearer bearer: <" + w.token + ">", `Bearer "` + w.token + `"`,
+		"Bearer Bearer " + env.token, "Bearer bearer: <" + env.token + ">", `Bearer "` + env.token + `"`,
 	} {
-		actor, err := w.Authenticate(t.Context(), w.org, scim.Caller{Authorization: header})
-		if err != nil || actor.Organization != w.org || actor.Profile != directory.ProfileInterop || actor.Token == "" {
+		actor, err := env.Authenticate(t.Context(), env.org, scim.Caller{Authorization: header})
+		if err != nil || actor.Organization != env.org || actor.Profile != directory.ProfileInterop || actor.Token == "" {
 			t.Errorf("%.10s…: %+v, %v", header, actor, err)
 		}
 	}
-	if actor, err := w.Authenticate(t.Context(), other, bearerCaller(otherToken)); err != nil ||
+	if actor, err := env.Authenticate(t.Context(), other, bearerCaller(otherToken)); err != nil ||
 		actor.Profile != directory.ProfileStrict {
 		t.Errorf("the other organization: %+v, %v", actor, err)
 	}
 
-	w.ledger.Advance(time.Hour + time.Second)
+	env.ledger.Advance(time.Hour + time.Second)
 	var genericDetail string
 	for name, c := range map[string]struct {
 		org        directory.OrganizationID
 		header     string
 		wantDetail string // substring of the detail; empty for the generic detail
 	}{
-		"no header":             {w.org, "", "Authorization"},
-		"basic":                 {w.org, "Basic dGVzdDp0ZXN0", "Authorization"},
-		"empty":                 {w.org, "Bearer ", "Authorization"},
-		"nonsense":              {w.org, "Bearer nonsense", ""},
-		"never issued":          {w.org, "Bearer " + unknown.Reveal(), ""},
-		"another organization":  {w.org, "Bearer " + otherToken, ""},
-		"unknown organization":  {"nowhere", "Bearer " + w.token, ""},
-		"expired":               {w.org, "Bearer " + expiring.Reveal(), ""},
-		"refresh token":         {w.org, "Bearer " + refresh.Reveal(), ""},
-		"unknown region":        {w.org, "Bearer " + unknownRegion.Reveal(), ""},
-		"another region":        {w.org, "Bearer " + otherRegion.Reveal(), "https://eu.example.com/scim/v2/"},
-		"another region's name": {w.org, "Bearer " + otherRegion.Reveal(), "European Union"},
+		"no header":             {env.org, "", "Authorization"},
+		"basic":                 {env.org, "Basic dGVzdDp0ZXN0", "Authorization"},
+		"empty":                 {env.org, "Bearer ", "Authorization"},
+		"nonsense":              {env.org, "Bearer nonsense", ""},
+		"never issued":          {env.org, "Bearer " + unknown.Reveal(), ""},
+		"another organization":  {env.org, "Bearer " + otherToken, ""},
+		"unknown organization":  {"nowhere", "Bearer " + env.token, ""},
+		"expired":               {env.org, "Bearer " + expiring.Reveal(), ""},
+		"refresh token":         {env.org, "Bearer " + refresh.Reveal(), ""},
+		"unknown region":        {env.org, "Bearer " + unknownRegion.Reveal(), ""},
+		"another region":        {env.org, "Bearer " + otherRegion.Reveal(), "https://eu.example.com/scim/v2/"},
+		"another region's name": {env.org, "Bearer " + otherRegion.Reveal(), "European Union"},
 	} {
-		actor, err := w.Authenticate(t.Context(), c.org, scim.Caller{Authorization: c.header})
+		actor, err := env.Authenticate(t.Context(), c.org, scim.Caller{Authorization: c.header})
 		scimErr := scim.ToError(err)
 		if err == nil || actor != (scim.Actor{}) || scimErr.Status != 401 || !strings.HasPrefix(scimErr.Challenge, "Bearer") {
 			t.Errorf("%s: %+v, %+v", name, actor, scimErr)
@@ -86,8 +86,8 @@ func TestAuthenticate(t *testing.T) {
 		}
 	}
 
-	w.ledger.SetUnavailable(true)
-	if _, err := w.Authenticate(t.Context(), w.org, bearerCaller(w.token)); scim.ToError(err).Status != 503 {
+	env.ledger.SetUnavailable(true)
+	if _, err := env.Authenticate(t.Context(), env.org, bearerCaller(env.token)); scim.ToError(err).Status != 503 {
 		t.Errorf("a node that is cut off returned %v, want 503 so that identity providers keep retrying", err)
 	}
 }
@@ -95,8 +95,8 @@ func TestAuthenticate(t *testing.T) {
 // TestAuthenticate_explainsWhySCIMIsUnavailable checks that a caller with a valid token learns why SCIM is unavailable
 // for its organization, and that other callers do not.
 func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
-	w := newTestEnv(t)
-	w.ledger.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{
+	env := newTestEnv(t)
+	env.ledger.MustApply("", &command.PutSettings{SettingsFields: command.SettingsFields{
 		Plans: []directory.Plan{{Name: "free", SignIn: true}, {Name: "pro", SignIn: true, SCIM: true}}, DefaultPlan: "pro",
 	}})
 	for _, c := range []struct {
@@ -112,11 +112,11 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMRequested }, 404, 0, "it is requested"},
 		{func(f *command.OrganizationFields) { f.SCIM = directory.SCIMApproved }, 404, 0, "it is approved"},
 	} {
-		org, token := w.createOrganizationWith(t, func(f *command.OrganizationFields) {
+		org, token := env.createOrganizationWith(t, func(f *command.OrganizationFields) {
 			f.Profile = directory.ProfileStrict
 			c.change(f)
 		})
-		_, err := w.Authenticate(t.Context(), org, bearerCaller(token))
+		_, err := env.Authenticate(t.Context(), org, bearerCaller(token))
 		if c.status == 0 {
 			if err != nil {
 				t.Error(err)
@@ -127,7 +127,7 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 		if scimErr.RetryAfter != c.retry || !strings.Contains(scimErr.Detail, c.detail) {
 			t.Errorf("%+v", scimErr)
 		}
-		if _, err := w.Authenticate(t.Context(), org, bearerCaller(w.token)); scim.ToError(err).Status != 401 {
+		if _, err := env.Authenticate(t.Context(), org, bearerCaller(env.token)); scim.ToError(err).Status != 401 {
 			t.Errorf("another organization's token got %v, want 401", err)
 		}
 	}
@@ -136,8 +136,8 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 // TestAuthenticate_recordsTokenUse checks that the time and IP address are recorded for an accepted token, but not for
 // a rejected one, and that the client name is taken from the User-Agent.
 func TestAuthenticate_recordsTokenUse(t *testing.T) {
-	w := newTestEnv(t)
-	w.Recorder = synclog.NewRecorder(w.ledger, w.Now, nil)
+	env := newTestEnv(t)
+	env.Recorder = synclog.NewRecorder(env.ledger, env.Now, nil)
 	for _, c := range []struct{ agent, client string }{
 		{"Okta SCIM Client 1.0.0", "Okta SCIM Client 1.0.0"},
 		{"python-requests/2.31 (Linux; x64)", "python-requests/2.31"},
@@ -145,16 +145,16 @@ func TestAuthenticate_recordsTokenUse(t *testing.T) {
 		{"bad\xff", ""},
 		{strings.Repeat("x", 200), strings.Repeat("x", 80)},
 	} {
-		actor, err := w.Authenticate(t.Context(), w.org, scim.Caller{
-			Authorization: "Bearer " + w.token, UserAgent: c.agent, RequestID: "r1", IP: "192.0.2.7",
+		actor, err := env.Authenticate(t.Context(), env.org, scim.Caller{
+			Authorization: "Bearer " + env.token, UserAgent: c.agent, RequestID: "r1", IP: "192.0.2.7",
 		})
 		if err != nil || actor.Client != c.client || actor.RequestID != "r1" {
 			t.Errorf("%q gives %+v, %v", c.agent, actor, err)
 		}
 	}
-	_, _ = w.Authenticate(t.Context(), w.org, scim.Caller{Authorization: "Bearer nonsense", IP: "192.0.2.8"})
-	w.Recorder.Flush(t.Context())
-	token, _ := w.currentOrganization().Token(w.actor.Token)
+	_, _ = env.Authenticate(t.Context(), env.org, scim.Caller{Authorization: "Bearer nonsense", IP: "192.0.2.8"})
+	env.Recorder.Flush(t.Context())
+	token, _ := env.currentOrganization().Token(env.actor.Token)
 	if token.LastIP != "192.0.2.7" || token.LastUsed == 0 {
 		t.Errorf("the token was used at %d from %q", token.LastUsed, token.LastIP)
 	}

@@ -18,12 +18,12 @@ import (
 // TestBulk_createsUnrelatedUsersConcurrently checks that unrelated new users are proposed concurrently, and that the
 // first of two users with the same name wins.
 func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	const users = 20
 	var arrived atomic.Int32
 	all, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	w.ledger.BeforeApply(func(command.Command) error {
+	env.ledger.BeforeApply(func(command.Command) error {
 		if arrived.Add(1) == users {
 			cancel()
 		}
@@ -39,20 +39,20 @@ func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 		want = append(want, "201")
 	}
 	operations, want = append(operations, bulkPost("Users", "again", userJSON("U7"))), append(want, "409")
-	a := w.sendBulk(t, operations...)
-	if got := a.statuses(); !slices.Equal(got, want) {
+	br := env.sendBulk(t, operations...)
+	if got := br.statuses(); !slices.Equal(got, want) {
 		t.Errorf("statuses %v", got)
 	}
-	for i, o := range a.Operations[:users] {
-		if id := w.userID(t, fmt.Sprint("u", i)); !strings.HasSuffix(o.Location, id) {
+	for i, o := range br.Operations[:users] {
+		if id := env.userID(t, fmt.Sprint("u", i)); !strings.HasSuffix(o.Location, id) {
 			t.Errorf("u%d is %s, its result is at %s", i, id, o.Location)
 		}
 	}
 }
 
-func (w *testEnv) userID(t *testing.T, name string) string {
+func (env *testEnv) userID(t *testing.T, name string) string {
 	t.Helper()
-	u, ok := w.currentOrganization().UserByName(name)
+	u, ok := env.currentOrganization().UserByName(name)
 	if !ok {
 		t.Fatalf("user %s not found", name)
 	}
@@ -100,12 +100,12 @@ func TestBulk_matchesSequentialExecution(t *testing.T) {
 const existingUserCount = 8
 
 // createExistingUsers creates the users that the random operations change, and returns their IDs by name.
-func (w *testEnv) createExistingUsers(t *testing.T) map[string]string {
+func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
 	t.Helper()
 	ids := make(map[string]string)
 	for i := range existingUserCount {
 		name := fmt.Sprint("old", i)
-		ids[name] = w.create(t, scim.Users,
+		ids[name] = env.create(t, scim.Users,
 			fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":"x%d"}`, userURN, name, i%3))
 	}
 	return ids
@@ -155,8 +155,8 @@ func randomOperations(rng *rand.Rand) []operationFunc {
 
 // describeUsers lists the users, without the values that differ between environments, followed by the order in which a
 // lookup by external ID returns them.
-func (w *testEnv) describeUsers() (list []string) {
-	o := w.currentOrganization()
+func (env *testEnv) describeUsers() (list []string) {
+	o := env.currentOrganization()
 	for u := range o.AllUsers() {
 		list = append(list, fmt.Sprintf("%s %s %t %s", u.UserName, u.ExternalID, u.Active, u.Attributes))
 	}
@@ -172,13 +172,13 @@ func (w *testEnv) describeUsers() (list []string) {
 // TestBulk_propagatesPanicToCaller checks that a panic in an operation reaches the request's goroutine, so that it ends
 // the request and does not crash the node.
 func TestBulk_propagatesPanicToCaller(t *testing.T) {
-	w := newTestEnv(t)
-	w.ledger.BeforeApply(func(command.Command) error { panic("broken") })
+	env := newTestEnv(t)
+	env.ledger.BeforeApply(func(command.Command) error { panic("broken") })
 	defer func() {
 		if recovered := recover(); recovered != "broken" {
 			t.Errorf("recovered %v", recovered)
 		}
 	}()
-	w.sendBulk(t, bulkPost("Users", "a", userJSON("a")), bulkPost("Users", "b", userJSON("b")))
+	env.sendBulk(t, bulkPost("Users", "a", userJSON("a")), bulkPost("Users", "b", userJSON("b")))
 	t.Error("the request did not panic")
 }

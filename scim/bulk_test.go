@@ -18,31 +18,31 @@ type bulkResponse struct {
 	}
 }
 
-func (w *testEnv) sendBulk(t *testing.T, operations ...string) bulkResponse {
+func (env *testEnv) sendBulk(t *testing.T, operations ...string) bulkResponse {
 	t.Helper()
-	return w.sendBulkWithErrorLimit(t, 0, operations...)
+	return env.sendBulkWithErrorLimit(t, 0, operations...)
 }
 
-func (w *testEnv) sendBulkWithErrorLimit(t *testing.T, failOnErrors int, operations ...string) (a bulkResponse) {
+func (env *testEnv) sendBulkWithErrorLimit(t *testing.T, failOnErrors int, operations ...string) (br bulkResponse) {
 	t.Helper()
 	body := fmt.Sprintf(`{"schemas":[%q],"failOnErrors":%d,"Operations":[%s]}`, scim.BulkRequestURN, failOnErrors,
 		strings.Join(operations, ","))
-	r, err := w.Bulk(t.Context(), w.actor, []byte(body))
+	r, err := env.Bulk(t.Context(), env.actor, []byte(body))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := json.Unmarshal(r.Body, &a); err != nil {
+	if err := json.Unmarshal(r.Body, &br); err != nil {
 		t.Fatalf("%v in %s", err, r.Body)
 	}
-	return a
+	return br
 }
 
 func bulkPost(kind, bulkID, data string) string {
 	return fmt.Sprintf(`{"method":"POST","path":"/%s","bulkId":%q,"data":%s}`, kind, bulkID, data)
 }
 
-func (a bulkResponse) statuses() (list []string) {
-	for _, o := range a.Operations {
+func (br bulkResponse) statuses() (list []string) {
+	for _, o := range br.Operations {
 		list = append(list, o.Status)
 	}
 	return list
@@ -50,34 +50,34 @@ func (a bulkResponse) statuses() (list []string) {
 
 // TestBulk_resolvesForwardAndCircularReferences covers RFC 7644 §3.7.1.
 func TestBulk_resolvesForwardAndCircularReferences(t *testing.T) {
-	w := newTestEnv(t)
-	a := w.sendBulk(t,
+	env := newTestEnv(t)
+	br := env.sendBulk(t,
 		bulkPost("Groups", "A", groupJSON("A", "bulkId:B", "bulkId:u")),
 		bulkPost("Groups", "B", groupJSON("B", "bulkId:A")),
 		`{"method":"PATCH","path":"/Users/bulkId:u","data":{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"add","path":"title","value":"T"}]}}`,
 		bulkPost("Users", "u", userJSON("u")),
 	)
-	if got := a.statuses(); !slices.Equal(got, []string{"201", "201", "200", "201"}) {
-		t.Fatalf("statuses %v: %+v", got, a)
+	if got := br.statuses(); !slices.Equal(got, []string{"201", "201", "200", "201"}) {
+		t.Fatalf("statuses %v: %+v", got, br)
 	}
-	groupA := w.groupID(t, "A")
-	groupB := w.groupID(t, "B")
-	userID := a.Operations[3].Location[len(a.Operations[3].Location)-36:]
-	if page := w.get(t, scim.Groups, groupA); len(page.Members) != 2 || page.Meta.Version != a.Operations[0].Version {
-		t.Errorf("A is %+v, its result has version %s", page, a.Operations[0].Version)
+	groupA := env.groupID(t, "A")
+	groupB := env.groupID(t, "B")
+	userID := br.Operations[3].Location[len(br.Operations[3].Location)-36:]
+	if page := env.get(t, scim.Groups, groupA); len(page.Members) != 2 || page.Meta.Version != br.Operations[0].Version {
+		t.Errorf("A is %+v, its result has version %s", page, br.Operations[0].Version)
 	}
-	if page := w.get(t, scim.Groups, groupB); len(page.Members) != 1 || page.Members[0].Value != groupA {
+	if page := env.get(t, scim.Groups, groupB); len(page.Members) != 1 || page.Members[0].Value != groupA {
 		t.Errorf("B is %+v", page)
 	}
-	if page := w.get(t, scim.Users, userID); page.Title != "T" || len(page.Groups) != 2 {
+	if page := env.get(t, scim.Users, userID); page.Title != "T" || len(page.Groups) != 2 {
 		t.Errorf("the user is %+v", page)
 	}
 }
 
 func TestBulk_reportsErrorsPerOperation(t *testing.T) {
-	w := newTestEnv(t)
-	w.create(t, scim.Users, userJSON("taken"))
-	a := w.sendBulk(t,
+	env := newTestEnv(t)
+	env.create(t, scim.Users, userJSON("taken"))
+	br := env.sendBulk(t,
 		bulkPost("Groups", "g", groupJSON("g", "bulkId:bad")),
 		bulkPost("Users", "bad", userJSON("TAKEN")),
 		bulkPost("Users", "good", userJSON("good")),
@@ -90,25 +90,25 @@ func TestBulk_reportsErrorsPerOperation(t *testing.T) {
 		`{"method":"PUT","path":"/Users/nobody","data":[]}`,
 	)
 	want := []string{"409", "409", "201", "409", "400", "400", "404", "405", "404", "400"}
-	if got := a.statuses(); !slices.Equal(got, want) {
+	if got := br.statuses(); !slices.Equal(got, want) {
 		t.Errorf("statuses %v, want %v", got, want)
 	}
-	for i, o := range a.Operations {
+	for i, o := range br.Operations {
 		if failed := o.Status != "201"; failed != (o.Response != nil) || failed && o.Method == "POST" && o.Location != "" {
 			t.Errorf("operation %d: %+v", i, o)
 		}
 	}
-	if n := w.currentOrganization().GroupCount(directory.SourceSCIM); n != 0 {
+	if n := env.currentOrganization().GroupCount(directory.SourceSCIM); n != 0 {
 		t.Errorf("%d groups", n)
 	}
-	if got := w.sendBulkWithErrorLimit(t, 2, bulkPost("Users", "1", userJSON("TAKEN")),
+	if got := env.sendBulkWithErrorLimit(t, 2, bulkPost("Users", "1", userJSON("TAKEN")),
 		bulkPost("Users", "2", userJSON("taken")), bulkPost("Users", "3", userJSON("z"))); len(got.Operations) != 2 {
 		t.Errorf("processing continued after two failures: %+v", got)
 	}
 }
 
 func TestBulk_rejectsInvalidRequests(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	many := slices.Repeat([]string{`{"method":"DELETE","path":"/Users/1"}`}, scim.MaxBulkOperations+1)
 	for name, c := range map[string]struct {
 		body   string
@@ -129,7 +129,7 @@ func TestBulk_rejectsInvalidRequests(t *testing.T) {
 			fmt.Sprintf(`{"schemas":[%q],"failOnErrors":"many","Operations":[{}]}`, scim.BulkRequestURN), 400, "failOnErrors",
 		},
 	} {
-		_, err := w.Bulk(t.Context(), w.actor, []byte(c.body))
+		_, err := env.Bulk(t.Context(), env.actor, []byte(c.body))
 		if err == nil || scim.ToError(err).Status != c.status || !strings.Contains(scim.ToError(err).Detail, c.detail) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -13,14 +13,14 @@ import (
 const unknownPath = `{"op":"replace","path":"noSuchAttribute[","value":"x"}`
 
 func TestSyncLog_marksFailedDeactivations(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	anna := w.create(t, scim.Users, userJSON("anna"))
-	left := w.create(t, scim.Users, userJSON("left"))
+	env := newTestEnvWithRecorder(t)
+	anna := env.create(t, scim.Users, userJSON("anna"))
+	left := env.create(t, scim.Users, userJSON("left"))
 	const deactivate = `{"op":"replace","path":"active","value":false}`
-	w.patch(t, scim.Users, left, deactivate)
+	env.patch(t, scim.Users, left, deactivate)
 	check := func(request string, want bool) {
 		t.Helper()
-		rows := w.syncRows(t)
+		rows := env.syncRows(t)
 		row := rows[len(rows)-1]
 		if !row.Failed() || row.FailedDeactivation() != want || want && (row.Name != "anna" || string(row.ID) != anna) {
 			t.Errorf("%s: %+v, want a failed deactivation: %v", request, row, want)
@@ -39,36 +39,36 @@ func TestSyncLog_marksFailedDeactivations(t *testing.T) {
 		{anna, `{"op":"add","path":"` + userURN + `:active","value":[{"value":"false"}]}`, true},
 		{"nobody", deactivate, false},
 	} {
-		_, _ = w.tryPatch(scim.Users, c.id, c.operation+","+unknownPath, scim.Conditions{})
+		_, _ = env.tryPatch(scim.Users, c.id, c.operation+","+unknownPath, scim.Conditions{})
 		check(c.operation, c.want)
 	}
-	_, _ = w.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN),
+	_, _ = env.replace(scim.Users, anna, fmt.Sprintf(`{"schemas":[%q],"userName":"left","active":false}`, userURN),
 		scim.Conditions{})
 	check("PUT with a duplicate name", true)
-	_, _ = w.replace(scim.Users, anna, userJSON("left"), scim.Conditions{})
+	_, _ = env.replace(scim.Users, anna, userJSON("left"), scim.Conditions{})
 	check("PUT without active", false)
-	_, _ = w.Delete(t.Context(), w.actor, scim.Users, anna, scim.Conditions{IfMatch: `W/"999"`})
+	_, _ = env.Delete(t.Context(), env.actor, scim.Users, anna, scim.Conditions{IfMatch: `W/"999"`})
 	check("DELETE with a stale version", true)
-	w.sendBulk(t,
+	env.sendBulk(t,
 		fmt.Sprintf(`{"method":"PATCH","path":"/Users/%s","data":{"Operations":[%s,%s]}}`, anna, deactivate, unknownPath))
-	if rows := w.syncRows(t); rows[len(rows)-1].Method != directory.SyncPatch {
+	if rows := env.syncRows(t); rows[len(rows)-1].Method != directory.SyncPatch {
 		t.Errorf("the last entry is not from the bulk request: %+v", rows[len(rows)-1])
 	}
 	check("Bulk", true)
 }
 
 func TestSyncLog_keepsFailedDeactivationInABurst(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	w.ledger.Stop(time.Now())
-	anna := w.create(t, scim.Users, userJSON("anna"))
+	env := newTestEnvWithRecorder(t)
+	env.ledger.Stop(time.Now())
+	anna := env.create(t, scim.Users, userJSON("anna"))
 	for i := range 100 {
 		operations := unknownPath
 		if i == 50 {
 			operations += `,{"op":"replace","path":"active","value":false}`
 		}
-		_, _ = w.tryPatch(scim.Users, anna, operations, scim.Conditions{})
+		_, _ = env.tryPatch(scim.Users, anna, operations, scim.Conditions{})
 	}
-	if !slices.ContainsFunc(w.syncRows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
+	if !slices.ContainsFunc(env.syncRows(t), func(row directory.SyncRow) bool { return row.FailedDeactivation() }) {
 		t.Error("the failed deactivation was counted, but has no entry of its own")
 	}
 }

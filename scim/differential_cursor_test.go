@@ -25,27 +25,27 @@ func FuzzWalk(f *testing.F) {
 }
 
 func checkCursorPagination(t *testing.T, seed uint64) {
-	w := newRandomEnv(t, seed, 24, 3)
-	kinds := [][]scim.Kind{{scim.Users}, {scim.Users}, {scim.Groups}, {scim.Users, scim.Groups}}[w.IntN(4)]
-	q := scim.Query{HasCursor: true, HasCount: true, Count: 1 + w.IntN(6)}
-	if w.IntN(2) == 0 {
-		q.Filter = w.choose("meta.created pr", `displayName pr or externalId pr`, `not (id eq "x")`)
+	env := newRandomEnv(t, seed, 24, 3)
+	kinds := [][]scim.Kind{{scim.Users}, {scim.Users}, {scim.Groups}, {scim.Users, scim.Groups}}[env.IntN(4)]
+	q := scim.Query{HasCursor: true, HasCount: true, Count: 1 + env.IntN(6)}
+	if env.IntN(2) == 0 {
+		q.Filter = env.choose("meta.created pr", `displayName pr or externalId pr`, `not (id eq "x")`)
 		q.HasFilter = true
 	}
-	if w.IntN(3) > 0 {
-		q.SortBy, q.SortOrder = w.choose("displayName", "externalId", "meta.created", "id"), w.choose("", "descending")
+	if env.IntN(3) > 0 {
+		q.SortBy, q.SortOrder = env.choose("displayName", "externalId", "meta.created", "id"), env.choose("", "descending")
 		if kinds[0] == scim.Users && len(kinds) == 1 {
-			q.SortBy = w.choose("userName", "emails", "emails.value", "title", "active", "name.familyName",
+			q.SortBy = env.choose("userName", "emails", "emails.value", "title", "active", "name.familyName",
 				schema.EnterpriseURN+":department")
 		}
 	}
-	before := w.queryIDs(t, kinds, q)
+	before := env.queryIDs(t, kinds, q)
 	changed, seen := map[string]bool{}, []string{}
 	for page := 0; ; page++ {
 		if page > 200 {
 			t.Fatalf("seed %d: %+v never ends", seed, q)
 		}
-		r, err := w.runQuery(kinds, q)
+		r, err := env.runQuery(kinds, q)
 		if err != nil {
 			t.Fatalf("seed %d: %+v: %v", seed, q, err)
 		}
@@ -55,8 +55,8 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 		if q.Cursor = body.NextCursor; q.Cursor == "" {
 			break
 		}
-		for range w.IntN(3) {
-			changed[w.changeRandomResource(t)] = true
+		for range env.IntN(3) {
+			changed[env.changeRandomResource(t)] = true
 		}
 	}
 	unchanged := slices.DeleteFunc(before, func(id string) bool { return changed[id] })
@@ -70,10 +70,10 @@ func checkCursorPagination(t *testing.T, seed uint64) {
 }
 
 // queryIDs runs a query as a single page, and returns the IDs in response order.
-func (w *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (list []string) {
+func (env *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (list []string) {
 	t.Helper()
 	q.HasCursor, q.Count = false, scim.MaxPage
-	r, err := w.runQuery(kinds, q)
+	r, err := env.runQuery(kinds, q)
 	if err != nil {
 		t.Fatalf("%+v: %v", q, err)
 	}
@@ -84,24 +84,24 @@ func (w *randomEnv) queryIDs(t testing.TB, kinds []scim.Kind, q scim.Query) (lis
 }
 
 // changeRandomResource creates, deletes or changes a random resource, and returns its ID.
-func (w *randomEnv) changeRandomResource(t testing.TB) string {
+func (env *randomEnv) changeRandomResource(t testing.TB) string {
 	t.Helper()
-	kind := scim.Kind(w.IntN(2))
-	list := w.allResources(t, kind)
-	if len(list) == 0 || w.IntN(3) == 0 {
-		return w.create(t, scim.Users, w.randomUser(1000+int(w.Uint32())))
+	kind := scim.Kind(env.IntN(2))
+	list := env.allResources(t, kind)
+	if len(list) == 0 || env.IntN(3) == 0 {
+		return env.create(t, scim.Users, env.randomUser(1000+int(env.Uint32())))
 	}
-	id := schema.String(list[w.IntN(len(list))], "id")
-	if w.IntN(2) == 0 {
-		if _, err := w.Delete(context.Background(), w.actor, kind, id, scim.Conditions{}); err != nil {
+	id := schema.String(list[env.IntN(len(list))], "id")
+	if env.IntN(2) == 0 {
+		if _, err := env.Delete(context.Background(), env.actor, kind, id, scim.Conditions{}); err != nil {
 			t.Fatal(err)
 		}
 		return id
 	}
 	name := map[scim.Kind]string{scim.Users: "title", scim.Groups: "externalId"}[kind]
-	r := w.patch(t, kind, id,
+	r := env.patch(t, kind, id,
 		fmt.Sprintf(`{"op":"replace","path":%q,"value":%q},{"op":"replace","path":"displayName","value":"%s.%d"}`,
-			name, w.randomWord(), w.randomWord(), w.Uint32()))
+			name, env.randomWord(), env.randomWord(), env.Uint32()))
 	r.Release()
 	return id
 }

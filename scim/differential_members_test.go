@@ -28,22 +28,22 @@ func FuzzMembership(f *testing.F) {
 }
 
 func checkMembership(t *testing.T, seed uint64) {
-	w := newRandomEnv(t, seed, 6, 0)
+	env := newRandomEnv(t, seed, 6, 0)
 	model, users := membershipModel{}, map[string]bool{}
-	for _, u := range w.allResources(t, scim.Users) {
+	for _, u := range env.allResources(t, scim.Users) {
 		users[u["id"].(string)] = true
 	}
 	for step := range 40 {
-		action := w.applyRandomChange(t, model, users)
+		action := env.applyRandomChange(t, model, users)
 		for id, want := range model {
-			if got := w.memberSet(t, id); !maps.Equal(got, want) {
+			if got := env.memberSet(t, id); !maps.Equal(got, want) {
 				t.Fatalf("seed %d, step %d: %s: group %s has %v, want %v", seed, step, action, id, got, want)
 			}
 		}
 		for id := range users {
 			direct, indirect := model.groupsOf(id)
 			got := map[string]map[string]bool{"direct": {}, "indirect": {}}
-			for _, g := range w.get(t, scim.Users, id).Groups {
+			for _, g := range env.get(t, scim.Users, id).Groups {
 				got[g.Type][g.Value] = true
 			}
 			if !maps.Equal(got["direct"], direct) || !maps.Equal(got["indirect"], indirect) {
@@ -54,10 +54,10 @@ func checkMembership(t *testing.T, seed uint64) {
 	}
 }
 
-func (w *randomEnv) memberSet(t testing.TB, group string) map[string]bool {
+func (env *randomEnv) memberSet(t testing.TB, group string) map[string]bool {
 	t.Helper()
 	set := map[string]bool{}
-	for _, m := range w.get(t, scim.Groups, group).Members {
+	for _, m := range env.get(t, scim.Groups, group).Members {
 		set[m.Value] = true
 	}
 	return set
@@ -65,11 +65,11 @@ func (w *randomEnv) memberSet(t testing.TB, group string) map[string]bool {
 
 // groupsOf returns the groups that a member belongs to directly, and those that it only belongs to through other
 // groups.
-func (c membershipModel) groupsOf(member string) (direct, indirect map[string]bool) {
+func (m membershipModel) groupsOf(member string) (direct, indirect map[string]bool) {
 	direct, indirect = map[string]bool{}, map[string]bool{}
 	queue := []string{member}
 	for i := 0; i < len(queue); i++ {
-		for id, members := range c {
+		for id, members := range m {
 			if !members[queue[i]] || direct[id] || indirect[id] {
 				continue
 			}
@@ -85,25 +85,25 @@ func (c membershipModel) groupsOf(member string) (direct, indirect map[string]bo
 }
 
 // applyRandomChange applies one random change to both the model and the engine, and returns its description.
-func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users map[string]bool) string {
+func (env *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users map[string]bool) string {
 	t.Helper()
 	groups := slices.Sorted(maps.Keys(model))
 	candidates := slices.Sorted(maps.Keys(users))
 	candidates = append(candidates, groups...)
-	if len(groups) == 0 || len(groups) < 4 && w.IntN(6) == 0 {
-		members := w.pickSome(candidates)
-		id := w.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", w.Uint32()), members...))
+	if len(groups) == 0 || len(groups) < 4 && env.IntN(6) == 0 {
+		members := env.pickSome(candidates)
+		id := env.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", env.Uint32()), members...))
 		model[id] = setOf(members)
 		return "create"
 	}
-	id := w.choose(groups...)
-	if w.IntN(12) == 0 {
-		return w.deleteResource(t, model, users, w.choose(candidates...))
+	id := env.choose(groups...)
+	if env.IntN(12) == 0 {
+		return env.deleteResource(t, model, users, env.choose(candidates...))
 	}
 	candidates = slices.DeleteFunc(candidates, func(other string) bool { return other == id }) // a group cannot contain itself
-	if w.IntN(12) == 0 {
-		members := w.pickSome(candidates)
-		r, err := w.Replace(context.Background(), w.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)),
+	if env.IntN(12) == 0 {
+		members := env.pickSome(candidates)
+		r, err := env.Replace(context.Background(), env.actor, scim.Groups, id, []byte(groupJSON("g."+id, members...)),
 			scim.Query{}, scim.Conditions{})
 		if err != nil {
 			t.Fatal(err)
@@ -113,18 +113,18 @@ func (w *randomEnv) applyRandomChange(t testing.TB, model membershipModel, users
 		return "put"
 	}
 	var operations []string
-	for range 1 + w.IntN(4) {
-		operations = append(operations, w.randomMembersOp(model[id], candidates))
+	for range 1 + env.IntN(4) {
+		operations = append(operations, env.randomMembersOp(model[id], candidates))
 	}
 	text := strings.Join(operations, ",")
-	r := w.patch(t, scim.Groups, id, text)
+	r := env.patch(t, scim.Groups, id, text)
 	r.Release()
 	return text
 }
 
-func (w *randomEnv) pickSome(candidates []string) (some []string) {
-	for range w.IntN(4) {
-		some = append(some, w.choose(candidates...))
+func (env *randomEnv) pickSome(candidates []string) (some []string) {
+	for range env.IntN(4) {
+		some = append(some, env.choose(candidates...))
 	}
 	return some
 }
@@ -138,7 +138,7 @@ func setOf(ids []string) map[string]bool {
 }
 
 // deleteResource deletes a user or group from both the engine and the model, including its memberships.
-func (w *randomEnv) deleteResource(t testing.TB, model membershipModel, users map[string]bool, id string) string {
+func (env *randomEnv) deleteResource(t testing.TB, model membershipModel, users map[string]bool, id string) string {
 	t.Helper()
 	kind := scim.Groups
 	if users[id] {
@@ -147,7 +147,7 @@ func (w *randomEnv) deleteResource(t testing.TB, model membershipModel, users ma
 	if len(users) == 2 && kind == scim.Users {
 		return "nothing"
 	}
-	if _, err := w.Delete(context.Background(), w.actor, kind, id, scim.Conditions{}); err != nil {
+	if _, err := env.Delete(context.Background(), env.actor, kind, id, scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	delete(users, id)
@@ -160,13 +160,13 @@ func (w *randomEnv) deleteResource(t testing.TB, model membershipModel, users ma
 
 // randomMembersOp applies a random PATCH operation to a set of members, and returns it as JSON in a form that real
 // clients use.
-func (w *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
-	a, b := w.choose(candidates...), w.choose(candidates...)
+func (env *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
+	a, b := env.choose(candidates...), env.choose(candidates...)
 	list := fmt.Sprintf(`[{"$ref":null,"value":%q},{"value":%q}]`, a, b)
-	switch w.IntN(9) {
+	switch env.IntN(9) {
 	case 0, 1, 2:
 		members[a], members[b] = true, true
-		return w.choose(`{"op":"Add","path":"members","value":`+list+`}`, `{"op":"add","value":{"members":`+list+`}}`)
+		return env.choose(`{"op":"Add","path":"members","value":`+list+`}`, `{"op":"add","value":{"members":`+list+`}}`)
 	case 3:
 		delete(members, a)
 		delete(members, b)
@@ -181,7 +181,7 @@ func (w *randomEnv) randomMembersOp(members map[string]bool, candidates []string
 	case 6:
 		clear(members)
 		members[a], members[b] = true, true
-		return w.choose(`{"op":"replace","path":"members","value":`+list+`}`, `{"op":"Replace","value":{"members":`+list+`}}`)
+		return env.choose(`{"op":"replace","path":"members","value":`+list+`}`, `{"op":"Replace","value":{"members":`+list+`}}`)
 	case 7:
 		maps.DeleteFunc(members, func(id string, _ bool) bool { return id != a })
 		return fmt.Sprintf(`{"op":"remove","path":"members[not (value eq \"%s\")]"}`, a)

@@ -23,17 +23,17 @@ type randomEnv struct {
 
 func newRandomEnv(t testing.TB, seed uint64, users, groups int) *randomEnv {
 	t.Helper()
-	w := &randomEnv{
+	env := &randomEnv{
 		testEnv: newTestEnv(t), Rand: rand.New(rand.NewPCG(seed, 2)),
 		types: map[scim.Kind]*schema.ResourceType{scim.Users: schema.User(), scim.Groups: schema.Group()},
 	}
 	for i := range users {
-		w.create(t, scim.Users, w.randomUser(i))
+		env.create(t, scim.Users, env.randomUser(i))
 	}
 	for i := range groups {
-		w.create(t, scim.Groups, w.randomGroup(t, i))
+		env.create(t, scim.Groups, env.randomGroup(t, i))
 	}
-	return w
+	return env
 }
 
 // sampleWords is the small vocabulary for random strings. Some of the words differ only in case, width or Unicode
@@ -42,61 +42,61 @@ var sampleWords = []string{
 	"jo", "Jo", "JOAN", "joanna", "Straße", "STRASSE", "ｊｏ", "é", "e\u0301", "É", "ﬁn", "a b", "z", "Ω", "ω",
 }
 
-func (w *randomEnv) randomWord() string { return sampleWords[w.IntN(len(sampleWords))] }
+func (env *randomEnv) randomWord() string { return sampleWords[env.IntN(len(sampleWords))] }
 
-func (w *randomEnv) choose(from ...string) string { return from[w.IntN(len(from))] }
+func (env *randomEnv) choose(from ...string) string { return from[env.IntN(len(from))] }
 
 // randomUser returns the JSON of a random user. Its userName is unique even after case folding.
-func (w *randomEnv) randomUser(i int) string {
-	o := schema.Object{"userName": fmt.Sprintf("%s.%d", w.randomWord(), i), "active": w.IntN(4) > 0}
+func (env *randomEnv) randomUser(i int) string {
+	o := schema.Object{"userName": fmt.Sprintf("%s.%d", env.randomWord(), i), "active": env.IntN(4) > 0}
 	for name, odds := range map[string]int{"externalId": 2, "displayName": 2, "title": 3, "nickName": 4} {
-		if w.IntN(odds) == 0 {
-			o[name] = w.randomWord()
+		if env.IntN(odds) == 0 {
+			o[name] = env.randomWord()
 		}
 	}
-	if w.IntN(2) == 0 {
-		o["name"] = schema.Object{"familyName": w.randomWord(), "givenName": w.randomWord()}
+	if env.IntN(2) == 0 {
+		o["name"] = schema.Object{"familyName": env.randomWord(), "givenName": env.randomWord()}
 	}
 	for _, name := range []string{"emails", "phoneNumbers"} {
-		list, primary := []any{}, w.IntN(4)
-		for i := range w.IntN(4) {
+		list, primary := []any{}, env.IntN(4)
+		for i := range env.IntN(4) {
 			list = append(list, schema.Object{
-				"value": w.randomWord() + w.choose("@x", "@X", ""), "type": w.choose("work", "home", "Other"),
+				"value": env.randomWord() + env.choose("@x", "@X", ""), "type": env.choose("work", "home", "Other"),
 				"primary": i == primary,
 			})
 		}
 		o[name] = list
 	}
-	if w.IntN(3) == 0 {
-		o[schema.EnterpriseURN] = schema.Object{"department": w.randomWord(), "manager": schema.Object{"value": w.randomWord()}}
+	if env.IntN(3) == 0 {
+		o[schema.EnterpriseURN] = schema.Object{"department": env.randomWord(), "manager": schema.Object{"value": env.randomWord()}}
 	}
 	o["schemas"] = []any{schema.UserURN}
-	return string(schema.Marshal(w.types[scim.Users], o))
+	return string(schema.Marshal(env.types[scim.Users], o))
 }
 
 // randomGroup returns the JSON of a random group, whose members may include other groups.
-func (w *randomEnv) randomGroup(t testing.TB, i int) string {
+func (env *randomEnv) randomGroup(t testing.TB, i int) string {
 	t.Helper()
-	o := schema.Object{"schemas": []any{schema.GroupURN}, "displayName": fmt.Sprintf("%s.%d", w.randomWord(), i)}
-	if w.IntN(2) == 0 {
-		o["externalId"] = w.randomWord()
+	o := schema.Object{"schemas": []any{schema.GroupURN}, "displayName": fmt.Sprintf("%s.%d", env.randomWord(), i)}
+	if env.IntN(2) == 0 {
+		o["externalId"] = env.randomWord()
 	}
 	members := []any{}
 	for _, kind := range []scim.Kind{scim.Users, scim.Groups} {
-		for _, r := range w.allResources(t, kind) {
-			if w.IntN(6) == 0 {
+		for _, r := range env.allResources(t, kind) {
+			if env.IntN(6) == 0 {
 				members = append(members, schema.Object{"value": r["id"]})
 			}
 		}
 	}
 	o["members"] = members
-	return string(schema.Marshal(w.types[scim.Groups], o))
+	return string(schema.Marshal(env.types[scim.Groups], o))
 }
 
 // allResources returns the full representation of every resource of a type, in creation order.
-func (w *randomEnv) allResources(t testing.TB, kind scim.Kind) []schema.Object {
+func (env *randomEnv) allResources(t testing.TB, kind scim.Kind) []schema.Object {
 	t.Helper()
-	r, err := w.List(context.Background(), w.actor, kind, scim.Query{HasCount: true, Count: scim.MaxPage})
+	r, err := env.List(context.Background(), env.actor, kind, scim.Query{HasCount: true, Count: scim.MaxPage})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,9 +119,9 @@ func decodeResources(t testing.TB, r scim.Response) []schema.Object {
 
 // randomComparison returns a random comparison that is usually valid for its attribute. Many of the comparisons can use
 // an index.
-func (w *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
+func (env *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 	t.Helper()
-	op := w.choose("eq", "eq", "eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "pr")
+	op := env.choose("eq", "eq", "eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le", "pr")
 	indexed := map[scim.Kind][]string{
 		scim.Users:  {"id", "userName", "externalId", "emails.value", "groups.value", "emails", "USERNAME"},
 		scim.Groups: {"id", "displayName", "externalId", "members.value", "members"},
@@ -138,63 +138,63 @@ func (w *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 			"members.display", "members.type", "meta.created", "meta.location", schema.GroupURN + ":displayName", "meta",
 		},
 	}[kind]
-	name := w.choose(indexed...)
-	if w.IntN(3) == 0 {
-		name = w.choose(others...)
+	name := env.choose(indexed...)
+	if env.IntN(3) == 0 {
+		name = env.choose(others...)
 	}
 	if op == "pr" {
 		return name + " pr"
 	}
-	return name + " " + op + " " + string(schema.AppendString(nil, w.randomOperand(t, name)))
+	return name + " " + op + " " + string(schema.AppendString(nil, env.randomOperand(t, name)))
 }
 
 // randomOperand returns a value to compare the attribute with, often one that an existing resource has.
-func (w *randomEnv) randomOperand(t testing.TB, name string) string {
+func (env *randomEnv) randomOperand(t testing.TB, name string) string {
 	t.Helper()
 	existingValue := func(kind scim.Kind, path string) string {
-		list := w.allResources(t, kind)
+		list := env.allResources(t, kind)
 		if len(list) == 0 {
 			return "none"
 		}
-		return schema.String(list[w.IntN(len(list))], path)
+		return schema.String(list[env.IntN(len(list))], path)
 	}
 	switch {
-	case name == "id" || strings.HasPrefix(name, "members") && w.IntN(3) > 0 || name == "groups.value":
+	case name == "id" || strings.HasPrefix(name, "members") && env.IntN(3) > 0 || name == "groups.value":
 		kind := scim.Users
-		if name == "groups.value" || w.IntN(4) == 0 {
+		if name == "groups.value" || env.IntN(4) == 0 {
 			kind = scim.Groups
 		}
-		return w.choose(existingValue(kind, "id"), existingValue(kind, "id"),
+		return env.choose(existingValue(kind, "id"), existingValue(kind, "id"),
 			strings.ToUpper(existingValue(kind, "id")), "nobody")
 	case strings.HasPrefix(name, "meta."):
 		return existingValue(scim.Users, name)
-	case strings.EqualFold(name, "userName") && w.IntN(2) == 0:
-		return w.choose(strings.ToUpper(existingValue(scim.Users, "userName")), existingValue(scim.Users, "userName"))
-	case name == "displayName" && w.IntN(2) == 0:
+	case strings.EqualFold(name, "userName") && env.IntN(2) == 0:
+		return env.choose(strings.ToUpper(existingValue(scim.Users, "userName")), existingValue(scim.Users, "userName"))
+	case name == "displayName" && env.IntN(2) == 0:
 		return strings.ToLower(existingValue(scim.Groups, "displayName"))
 	case strings.HasPrefix(name, "emails"):
-		return w.randomWord() + w.choose("@x", "@X", "")
+		return env.randomWord() + env.choose("@x", "@X", "")
 	}
-	return w.randomWord()
+	return env.randomWord()
 }
 
 // randomFilter returns a random filter expression, nested at most depth levels deep.
-func (w *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) string {
+func (env *randomEnv) randomFilter(t testing.TB, kind scim.Kind, depth int) string {
 	t.Helper()
-	switch n := w.IntN(10); {
+	switch n := env.IntN(10); {
 	case depth > 0 && n < 4:
-		return w.randomFilter(t, kind, depth-1) + w.choose(" and ", " and ", " or ") + w.randomFilter(t, kind, depth-1)
+		return env.randomFilter(t, kind, depth-1) + env.choose(" and ", " and ", " or ") + env.randomFilter(t, kind, depth-1)
 	case depth > 0 && n == 4:
-		return "not (" + w.randomFilter(t, kind, depth-1) + ")"
+		return "not (" + env.randomFilter(t, kind, depth-1) + ")"
 	case depth > 0 && n == 5:
-		return "(" + w.randomFilter(t, kind, depth-1) + ")"
+		return "(" + env.randomFilter(t, kind, depth-1) + ")"
 	case n == 6 && kind == scim.Users:
-		return fmt.Sprintf("emails[type eq %q and value %s %q]", w.choose("work", "HOME"), w.choose("eq", "eq", "sw"),
-			w.randomWord()+w.choose("@x", ""))
+		return fmt.Sprintf("emails[type eq %q and value %s %q]", env.choose("work", "HOME"), env.choose("eq", "eq", "sw"),
+			env.randomWord()+env.choose("@x", ""))
 	case n == 7 && kind == scim.Groups:
-		return fmt.Sprintf("members[value eq %q%s]", w.randomOperand(t, "id"), w.choose("", ` and type eq "User"`))
+		return fmt.Sprintf("members[value eq %q%s]", env.randomOperand(t, "id"), env.choose("", ` and type eq "User"`))
 	}
-	return w.randomComparison(t, kind)
+	return env.randomComparison(t, kind)
 }
 
 // TestList_matchesFullScan checks that filtering and sorting with indexes gives the same results as examining every
@@ -211,23 +211,23 @@ func FuzzEvaluation(f *testing.F) {
 }
 
 func checkAgainstFullScan(t *testing.T, seed uint64) {
-	w := newRandomEnv(t, seed, 25, 8)
+	env := newRandomEnv(t, seed, 25, 8)
 	for range 40 {
-		kinds := []scim.Kind{scim.Users, scim.Groups}[w.IntN(2):][:1]
-		if w.IntN(6) == 0 {
+		kinds := []scim.Kind{scim.Users, scim.Groups}[env.IntN(2):][:1]
+		if env.IntN(6) == 0 {
 			kinds = []scim.Kind{scim.Users, scim.Groups}
 		}
-		text := w.randomFilter(t, kinds[w.IntN(len(kinds))], 2)
+		text := env.randomFilter(t, kinds[env.IntN(len(kinds))], 2)
 		sortBy, sortOrder := "", ""
-		if w.IntN(2) == 0 {
-			sortBy, sortOrder = w.choose("userName", "displayName", "emails", "title", "meta.created", "active",
-				"externalId", "name.familyName", "id"), w.choose("ascending", "descending", "")
+		if env.IntN(2) == 0 {
+			sortBy, sortOrder = env.choose("userName", "displayName", "emails", "title", "meta.created", "active",
+				"externalId", "name.familyName", "id"), env.choose("ascending", "descending", "")
 		}
 		where := fmt.Sprintf("seed %d: %v: %s, sortBy %s %s", seed, kinds, text, sortBy, sortOrder)
-		want, wantErr := w.naiveList(t, kinds, text, sortBy, sortOrder)
-		got, err := w.listAllPages(t, kinds, scim.Query{
+		want, wantErr := env.naiveList(t, kinds, text, sortBy, sortOrder)
+		got, err := env.listAllPages(t, kinds, scim.Query{
 			Filter: text, HasFilter: true, SortBy: sortBy, SortOrder: sortOrder,
-		}, 1+w.IntN(9), len(want))
+		}, 1+env.IntN(9), len(want))
 		if (err != nil) != (wantErr != nil) || err != nil && scim.ToError(err).ScimType != scim.ToError(wantErr).ScimType {
 			t.Fatalf("%s: got %v, want %v", where, err, wantErr)
 		}
@@ -238,12 +238,12 @@ func checkAgainstFullScan(t *testing.T, seed uint64) {
 }
 
 // listAllPages runs a query page by page, and returns the IDs in response order.
-func (w *randomEnv) listAllPages(t testing.TB, kinds []scim.Kind, q scim.Query, count, total int) (ids []string, err error) {
+func (env *randomEnv) listAllPages(t testing.TB, kinds []scim.Kind, q scim.Query, count, total int) (ids []string, err error) {
 	t.Helper()
 	q.HasCount, q.Count = true, count
 	for start := 1; ; start += count {
 		q.StartIndex = start
-		r, err := w.runQuery(kinds, q)
+		r, err := env.runQuery(kinds, q)
 		if err != nil {
 			return nil, err
 		}
@@ -260,20 +260,20 @@ func (w *randomEnv) listAllPages(t testing.TB, kinds []scim.Kind, q scim.Query, 
 	}
 }
 
-func (w *randomEnv) runQuery(kinds []scim.Kind, q scim.Query) (scim.Response, error) {
+func (env *randomEnv) runQuery(kinds []scim.Kind, q scim.Query) (scim.Response, error) {
 	if len(kinds) > 1 {
-		return w.ListAll(context.Background(), w.actor, q)
+		return env.ListAll(context.Background(), env.actor, q)
 	}
-	return w.List(context.Background(), w.actor, kinds[0], q)
+	return env.List(context.Background(), env.actor, kinds[0], q)
 }
 
 // naiveList is the reference implementation of a query. It examines every resource, and sorts the matches as specified
 // in RFC 7644 §3.4.2.3.
-func (w *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string) (ids []string, queryErr error) {
+func (env *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string) (ids []string, queryErr error) {
 	t.Helper()
 	types := make([]*schema.ResourceType, len(kinds))
 	for i, kind := range kinds {
-		types[i] = w.types[kind]
+		types[i] = env.types[kind]
 	}
 	nodes, _, err := filter.ParseRoot(types, text, schema.Interop())
 	if err != nil {
@@ -288,7 +288,7 @@ func (w *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sor
 	for i, kind := range kinds {
 		ref, ok := types[i].Find(sortBy)
 		known = known || ok
-		for _, o := range w.allResources(t, kind) {
+		for _, o := range env.allResources(t, kind) {
 			if !filter.Match(nodes[i], o) {
 				continue
 			}
@@ -372,45 +372,45 @@ var trickyFragments = []string{
 	"İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½",
 }
 
-func (w *randomEnv) randomTrickyString(minFragments int) string {
-	text := w.choose("", " ")
-	for range minFragments + w.IntN(3) {
-		text += w.choose(trickyFragments...)
+func (env *randomEnv) randomTrickyString(minFragments int) string {
+	text := env.choose("", " ")
+	for range minFragments + env.IntN(3) {
+		text += env.choose(trickyFragments...)
 	}
-	return text + w.choose("", " ")
+	return text + env.choose("", " ")
 }
 
 // TestList_substringFiltersMatchFullScan checks that substring filters on names and email addresses, which use the
 // ledger's search index, give the same results as examining every resource.
 func TestList_substringFiltersMatchFullScan(t *testing.T) {
-	w := newRandomEnv(t, 1, 0, 0)
+	env := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {
 		o := schema.Object{
-			"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(w.randomTrickyString(0), i, w.randomTrickyString(0)),
+			"schemas": []any{schema.UserURN}, "userName": fmt.Sprint(env.randomTrickyString(0), i, env.randomTrickyString(0)),
 		}
 		if i%3 > 0 {
-			o["displayName"] = w.randomTrickyString(1)
+			o["displayName"] = env.randomTrickyString(1)
 		}
 		if i%4 > 0 {
-			o["name"] = schema.Object{"formatted": w.randomTrickyString(1)}
+			o["name"] = schema.Object{"formatted": env.randomTrickyString(1)}
 		}
 		if i%5 > 0 {
 			o["emails"] = []any{
-				schema.Object{"value": w.randomTrickyString(1)}, schema.Object{"value": w.randomTrickyString(1) + "@x"},
+				schema.Object{"value": env.randomTrickyString(1)}, schema.Object{"value": env.randomTrickyString(1) + "@x"},
 			}
 		}
-		o[schema.EnterpriseURN] = schema.Object{"manager": schema.Object{"value": "m", "displayName": w.randomTrickyString(1)}}
-		w.create(t, scim.Users, string(schema.Marshal(w.types[scim.Users], o)))
+		o[schema.EnterpriseURN] = schema.Object{"manager": schema.Object{"value": "m", "displayName": env.randomTrickyString(1)}}
+		env.create(t, scim.Users, string(schema.Marshal(env.types[scim.Users], o)))
 	}
-	all, found := w.allResources(t, scim.Users), 0
+	all, found := env.allResources(t, scim.Users), 0
 	for range 800 {
-		text := fmt.Sprintf("%s %s %s", w.choose("displayName", "userName", "emails.value", "emails"),
-			w.choose("co", "sw", "ew"),
-			schema.AppendString(nil, w.randomTrickyString(1)))
-		if w.IntN(4) == 0 {
-			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, w.choose(trickyFragments...)))
+		text := fmt.Sprintf("%s %s %s", env.choose("displayName", "userName", "emails.value", "emails"),
+			env.choose("co", "sw", "ew"),
+			schema.AppendString(nil, env.randomTrickyString(1)))
+		if env.IntN(4) == 0 {
+			text += fmt.Sprintf(" and displayName co %s", schema.AppendString(nil, env.choose(trickyFragments...)))
 		}
-		n, _, err := filter.Parse(w.types[scim.Users], text, schema.Interop())
+		n, _, err := filter.Parse(env.types[scim.Users], text, schema.Interop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -420,7 +420,7 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 				want = append(want, schema.String(o, "id"))
 			}
 		}
-		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage,
+		got, err := env.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, scim.MaxPage,
 			len(want))
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: got %d, want %d (%v)", text, len(got), len(want), err)
@@ -435,8 +435,8 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 // TestList_substringFiltersHandleWhitespace checks that filters on whitespace still work, although the ledger's search
 // index trims names and replaces newlines with spaces.
 func TestList_substringFiltersHandleWhitespace(t *testing.T) {
-	w := newRandomEnv(t, 1, 100, 0)
-	id := w.create(t, scim.Users,
+	env := newRandomEnv(t, 1, 100, 0)
+	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"rare@x","displayName":" Zoë\n Quist "}`, schema.UserURN))
 	for text, want := range map[string]int{
 		`displayName co "quist "`: 1, `displayName sw " zoe\u0308"`: 1, `displayName co "Ë\n q"`: 1,
@@ -445,7 +445,7 @@ func TestList_substringFiltersHandleWhitespace(t *testing.T) {
 		`userName ew "RARE@x"`:                            1,
 		`userName ew "rare@x" and displayName co "quist"`: 1, `not (displayName co "quist") and userName co "rare"`: 0,
 	} {
-		got, err := w.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, 10, want)
+		got, err := env.listAllPages(t, []scim.Kind{scim.Users}, scim.Query{Filter: text, HasFilter: true}, 10, want)
 		if err != nil || len(got) != want || want > 0 && got[0] != id {
 			t.Errorf("%s: %v, %v", text, got, err)
 		}

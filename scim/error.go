@@ -47,21 +47,21 @@ type Error struct {
 }
 
 // Error returns the status and the detail.
-func (f *Error) Error() string { return strconv.Itoa(f.Status) + ": " + f.Detail }
+func (e *Error) Error() string { return strconv.Itoa(e.Status) + ": " + e.Detail }
 
 // Body returns the JSON body of the error response.
-func (f *Error) Body() []byte { return f.appendJSON(make([]byte, 0, 160+len(f.Detail))) }
+func (e *Error) Body() []byte { return e.appendJSON(make([]byte, 0, 160+len(e.Detail))) }
 
-func (f *Error) appendJSON(out []byte) []byte {
+func (e *Error) appendJSON(out []byte) []byte {
 	out = append(out, `{"schemas":["`+ErrorURN+`"],"status":"`...)
-	out = strconv.AppendInt(out, int64(f.Status), 10)
+	out = strconv.AppendInt(out, int64(e.Status), 10)
 	out = append(out, '"')
-	if f.ScimType != "" {
+	if e.ScimType != "" {
 		out = append(out, `,"scimType":`...)
-		out = schema.AppendString(out, f.ScimType)
+		out = schema.AppendString(out, e.ScimType)
 	}
 	out = append(out, `,"detail":`...)
-	out = schema.AppendString(out, f.Detail)
+	out = schema.AppendString(out, e.Detail)
 	return append(out, '}')
 }
 

@@ -29,7 +29,7 @@ func TestToError(t *testing.T) {
 			scim.Error{Status: 400, ScimType: "noTarget", Detail: "n"},
 		},
 		"limit": {
-			&patch.LimitError{What: "operations", Limit: 7},
+			&patch.LimitError{Items: "operations", Limit: 7},
 			scim.Error{Status: 413, Detail: "a PATCH request can contain at most 7 operations"},
 		},
 		"invalid": {

@@ -78,14 +78,14 @@ func (t *resourceTypes) redactDetail(text string) string {
 const maxRedactBytes = 2 * directory.MaxSyncDocument
 
 // decodeForLog returns the body as a JSON value, or nil if it is empty, invalid or too large for the sync log.
-func (c requestBody) decodeForLog() any {
-	if c.decoded {
-		return c.value
+func (r requestBody) decodeForLog() any {
+	if r.decoded {
+		return r.value
 	}
-	if len(c.raw) == 0 || len(c.raw) > maxRedactBytes {
+	if len(r.raw) == 0 || len(r.raw) > maxRedactBytes {
 		return nil
 	}
-	v, err := schema.DecodeJSON(c.raw)
+	v, err := schema.DecodeJSON(r.raw)
 	if err != nil {
 		return nil
 	}

@@ -35,7 +35,7 @@ func FuzzQuery(f *testing.F) {
 		}
 	}
 	f.Add("sortBy=emails&sortOrder=descending&count=3&cursor=&attributes=emails.value,id")
-	w := newRandomEnv(f, 1, 12, 4)
+	env := newRandomEnv(f, 1, 12, 4)
 	f.Fuzz(func(t *testing.T, raw string) {
 		defer scimtest.LimitCPUTime(t, raw)()
 		q, err := scim.ParseQuery(raw)
@@ -44,7 +44,7 @@ func FuzzQuery(f *testing.F) {
 			return
 		}
 		for _, kinds := range [][]scim.Kind{{scim.Users}, {scim.Groups}, {scim.Users, scim.Groups}} {
-			w.checkQuery(t, raw, kinds, q)
+			env.checkQuery(t, raw, kinds, q)
 		}
 	})
 }
@@ -55,10 +55,10 @@ func FuzzSearch(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Add([]byte(`{"filter":"userName pr","sortBy":"title","startIndex":2,"count":"3","attributes":["emails.value"],"cursor":null}`))
-	w := newRandomEnv(f, 1, 12, 4)
+	env := newRandomEnv(f, 1, 12, 4)
 	f.Fuzz(func(t *testing.T, body []byte) {
 		defer scimtest.LimitCPUTime(t, string(body))()
-		r, err := w.Search(context.Background(), w.actor, scim.Users, body)
+		r, err := env.Search(context.Background(), env.actor, scim.Users, body)
 		if err != nil {
 			requireClientError(t, string(body), err)
 			return
@@ -67,9 +67,9 @@ func FuzzSearch(f *testing.F) {
 	})
 }
 
-func (w *randomEnv) checkQuery(t *testing.T, raw string, kinds []scim.Kind, q scim.Query) {
+func (env *randomEnv) checkQuery(t *testing.T, raw string, kinds []scim.Kind, q scim.Query) {
 	t.Helper()
-	r, err := w.runQuery(kinds, q)
+	r, err := env.runQuery(kinds, q)
 	if err != nil {
 		requireClientError(t, raw, err)
 		return
@@ -97,9 +97,9 @@ func checkPage(t *testing.T, raw string, r scim.Response) {
 
 // FuzzCursor checks that a cursor is only accepted if the service issued it for the same query.
 func FuzzCursor(f *testing.F) {
-	w := newRandomEnv(f, 1, 6, 0)
+	env := newRandomEnv(f, 1, 6, 0)
 	query := scim.Query{HasCursor: true, HasCount: true, Count: 2, SortBy: "title"}
-	r, err := w.List(context.Background(), w.actor, scim.Users, query)
+	r, err := env.List(context.Background(), env.actor, scim.Users, query)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func FuzzCursor(f *testing.F) {
 		}
 		q := query
 		q.Cursor = string(tampered)
-		r, err := w.List(context.Background(), w.actor, scim.Users, q)
+		r, err := env.List(context.Background(), env.actor, scim.Users, q)
 		if err == nil {
 			r.Release()
 		}
@@ -132,12 +132,12 @@ func FuzzCursor(f *testing.F) {
 			}
 			return
 		}
-		w.checkCursorBoundToQuery(t, q)
+		env.checkCursorBoundToQuery(t, q)
 	})
 }
 
 // checkCursorBoundToQuery checks that a valid cursor is rejected for other queries.
-func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
+func (env *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 	t.Helper()
 	if q.Cursor == "" {
 		return
@@ -150,17 +150,17 @@ func (w *randomEnv) checkCursorBoundToQuery(t *testing.T, q scim.Query) {
 	} {
 		changed := q
 		change(&changed)
-		if _, err := w.List(context.Background(), w.actor, scim.Users, changed); err == nil ||
+		if _, err := env.List(context.Background(), env.actor, scim.Users, changed); err == nil ||
 			scim.ToError(err).ScimType != schema.InvalidCursor {
 			t.Fatalf("with another %s: %v", name, err)
 		}
 	}
-	if _, err := w.List(context.Background(), w.actor, scim.Groups, q); err == nil {
+	if _, err := env.List(context.Background(), env.actor, scim.Groups, q); err == nil {
 		t.Fatal("a cursor for users was accepted for groups")
 	}
 	count := q
 	count.Count++
-	if _, err := w.List(context.Background(), w.actor, scim.Users, count); err == nil ||
+	if _, err := env.List(context.Background(), env.actor, scim.Users, count); err == nil ||
 		scim.ToError(err).ScimType != schema.InvalidCount {
 		t.Fatalf("with another count: %v", err)
 	}
@@ -193,11 +193,11 @@ func FuzzBulk(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		defer scimtest.LimitCPUTime(t, string(body))()
-		w := newRandomEnv(t, 1, 2, 1)
-		before := w.ledger.FSM.View().Seq()
-		r, err := w.Bulk(context.Background(), w.actor, body)
+		env := newRandomEnv(t, 1, 2, 1)
+		before := env.ledger.FSM.View().Seq()
+		r, err := env.Bulk(context.Background(), env.actor, body)
 		if err != nil {
-			if requireClientError(t, string(body), err); w.ledger.FSM.View().Seq() != before {
+			if requireClientError(t, string(body), err); env.ledger.FSM.View().Seq() != before {
 				t.Fatalf("%q was rejected, but changed the ledger: %v", body, err)
 			}
 			return
@@ -212,14 +212,14 @@ func checkBulkResponse(t *testing.T, body []byte, r scim.Response) {
 	if err := json.Unmarshal(trimBOM(body), &req); err != nil {
 		t.Fatalf("%q was accepted: %v", body, err)
 	}
-	var a bulkResponse
-	if err := json.Unmarshal(r.Body, &a); err != nil {
+	var br bulkResponse
+	if err := json.Unmarshal(r.Body, &br); err != nil {
 		t.Fatalf("%v in %s", err, r.Body)
 	}
-	if req.FailOnErrors == nil && len(a.Operations) != len(req.Operations) || len(a.Operations) > len(req.Operations) {
-		t.Fatalf("%q: %d results for %d operations", body, len(a.Operations), len(req.Operations))
+	if req.FailOnErrors == nil && len(br.Operations) != len(req.Operations) || len(br.Operations) > len(req.Operations) {
+		t.Fatalf("%q: %d results for %d operations", body, len(br.Operations), len(req.Operations))
 	}
-	for _, result := range a.Operations {
+	for _, result := range br.Operations {
 		status, err := strconv.Atoi(result.Status)
 		failed := status >= 400 && status < 500 || status == 501
 		if err != nil || !failed && status != 200 && status != 201 && status != 204 || failed != (result.Response != nil) {
@@ -246,10 +246,10 @@ func trimBOM(body []byte) []byte {
 // TestHostile checks that the engine quickly rejects hostile filters and JSON, and accepts filters that only look
 // hostile.
 func TestHostile(t *testing.T) {
-	w := newRandomEnv(t, 1, 30, 3)
+	env := newRandomEnv(t, 1, 30, 3)
 	for _, in := range scimtest.HostileFilters() {
 		done := scimtest.LimitCPUTime(t, in.Name)
-		if r, err := w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: in.Text, HasFilter: true}); err == nil {
+		if r, err := env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: in.Text, HasFilter: true}); err == nil {
 			t.Errorf("filter, %s: %.200s", in.Name, r.Body)
 		} else {
 			requireClientError(t, in.Name, err)
@@ -258,14 +258,14 @@ func TestHostile(t *testing.T) {
 	}
 	for _, in := range scimtest.ExtremeFilters() {
 		done := scimtest.LimitCPUTime(t, in.Name)
-		if _, err := w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: in.Text, HasFilter: true}); err != nil {
+		if _, err := env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: in.Text, HasFilter: true}); err != nil {
 			t.Errorf("filter, %s: %v", in.Name, err)
 		}
 		done()
 	}
 	for _, in := range scimtest.HostileJSON() {
 		done := scimtest.LimitCPUTime(t, in.Name)
-		if _, err := w.Bulk(t.Context(), w.actor, []byte(in.Text)); err == nil {
+		if _, err := env.Bulk(t.Context(), env.actor, []byte(in.Text)); err == nil {
 			t.Errorf("bulk, %s: accepted", in.Name)
 		} else {
 			requireClientError(t, in.Name, err)

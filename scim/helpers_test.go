@@ -30,37 +30,37 @@ type testEnv struct {
 
 func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	w := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
-	w.Engine = scim.New(scim.Deps{
-		Proposer: w.ledger, Viewer: w.ledger, Try: fsm.DryRun, Region: regions[0], Regions: regions,
-		Cursors: seal.GenerateKeyring().Box("scim cursor", "us", "test"), NewID: seal.NewID, Now: w.ledger.Now,
+	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
+	env.Engine = scim.New(scim.Deps{
+		Proposer: env.ledger, Viewer: env.ledger, Try: fsm.DryRun, Region: regions[0], Regions: regions,
+		Cursors: seal.GenerateKeyring().Box("scim cursor", "us", "test"), NewID: seal.NewID, Now: env.ledger.Now,
 	})
-	w.org, w.token = w.createOrganization(t, directory.ProfileInterop)
+	env.org, env.token = env.createOrganization(t, directory.ProfileInterop)
 	var err error
-	w.actor, err = w.Authenticate(t.Context(), w.org, bearerCaller(w.token))
+	env.actor, err = env.Authenticate(t.Context(), env.org, bearerCaller(env.token))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return w
+	return env
 }
 
 // createOrganization creates an organization, and returns its ID and a SCIM token for it.
-func (w *testEnv) createOrganization(t testing.TB, profile directory.Profile) (directory.OrganizationID, string) {
+func (env *testEnv) createOrganization(t testing.TB, profile directory.Profile) (directory.OrganizationID, string) {
 	t.Helper()
-	return w.createOrganizationWith(t, func(f *command.OrganizationFields) { f.Profile = profile })
+	return env.createOrganizationWith(t, func(f *command.OrganizationFields) { f.Profile = profile })
 }
 
 // createOrganizationWith is like createOrganization, but lets the caller change the organization's fields.
-func (w *testEnv) createOrganizationWith(
+func (env *testEnv) createOrganizationWith(
 	t testing.TB, change func(*command.OrganizationFields),
 ) (directory.OrganizationID, string) {
 	t.Helper()
 	org := directory.OrganizationID(seal.NewID())
 	fields := command.OrganizationFields{Slug: "o-" + string(org[:8]), Name: "Organization", SCIM: directory.SCIMActive}
 	change(&fields)
-	w.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: fields})
+	env.ledger.MustApply(org, &command.CreateOrganization{OrganizationFields: fields})
 	secret, hash := seal.MintToken("dom_us_")
-	w.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
+	env.ledger.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(seal.NewID()), Hash: directory.Hash(hash), Name: "test", Hint: "test",
 	}}})
 	return org, secret.Reveal()
@@ -69,16 +69,16 @@ func (w *testEnv) createOrganizationWith(
 func bearerCaller(token string) scim.Caller { return scim.Caller{Authorization: "Bearer " + token} }
 
 // currentOrganization returns the organization from the ledger's latest view.
-func (w *testEnv) currentOrganization() *state.Organization {
-	o, _ := w.ledger.FSM.View().Organization(w.org)
+func (env *testEnv) currentOrganization() *state.Organization {
+	o, _ := env.ledger.FSM.View().Organization(env.org)
 	return o
 }
 
 // createHiddenUser creates a user that the identity provider did not provision.
-func (w *testEnv) createHiddenUser(t testing.TB, source directory.Source, userName string) directory.ResourceID {
+func (env *testEnv) createHiddenUser(t testing.TB, source directory.Source, userName string) directory.ResourceID {
 	t.Helper()
 	id := directory.ResourceID(seal.NewID())
-	w.ledger.MustApply(w.org, &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
+	env.ledger.MustApply(env.org, &command.CreateUser{ID: id, Source: source, UserFields: command.UserFields{
 		Active: true, UserName: userName, UserNameKey: directory.Fold(userName),
 		Attributes: `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"` + userName + `","active":true}`,
 	}})
@@ -86,16 +86,16 @@ func (w *testEnv) createHiddenUser(t testing.TB, source directory.Source, userNa
 }
 
 // acceptInvitation accepts an invitation by registering a passkey for the invited user.
-func (w *testEnv) acceptInvitation(address string) {
-	w.ledger.MustApply(w.org, &command.PutPasskey{
+func (env *testEnv) acceptInvitation(address string) {
+	env.ledger.MustApply(env.org, &command.PutPasskey{
 		Email: address, Handle: address, Passkey: directory.Passkey{ID: address, PublicKey: "key"},
 	})
 }
 
 // memberIDs returns the sorted IDs of a group's members.
-func (w *testEnv) memberIDs(t testing.TB, group string) []string {
+func (env *testEnv) memberIDs(t testing.TB, group string) []string {
 	t.Helper()
-	o := w.currentOrganization()
+	o := env.currentOrganization()
 	g, ok := o.Group(directory.ResourceID(group))
 	if !ok {
 		t.Fatalf("group %s not found", group)
@@ -115,9 +115,9 @@ const (
 )
 
 // create creates a resource and returns its ID.
-func (w *testEnv) create(t testing.TB, kind scim.Kind, body string) string {
+func (env *testEnv) create(t testing.TB, kind scim.Kind, body string) string {
 	t.Helper()
-	r, err := w.Create(context.Background(), w.actor, kind, []byte(body), scim.Query{})
+	r, err := env.Create(context.Background(), env.actor, kind, []byte(body), scim.Query{})
 	if err != nil {
 		t.Fatalf("create %s: %v", body[:min(len(body), 200)], err)
 	}
@@ -126,16 +126,16 @@ func (w *testEnv) create(t testing.TB, kind scim.Kind, body string) string {
 }
 
 // patch sends a PATCH with the given comma-separated operations, and fails the test on an error.
-func (w *testEnv) patch(t testing.TB, kind scim.Kind, id, operations string) scim.Response {
+func (env *testEnv) patch(t testing.TB, kind scim.Kind, id, operations string) scim.Response {
 	t.Helper()
-	r, err := w.tryPatch(kind, id, operations, scim.Conditions{})
+	r, err := env.tryPatch(kind, id, operations, scim.Conditions{})
 	if err != nil {
 		t.Fatalf("patch %s: %v", operations, err)
 	}
 	return r
 }
 
-func (w *testEnv) tryPatch(kind scim.Kind, id, operations string, c scim.Conditions) (scim.Response, error) {
+func (env *testEnv) tryPatch(kind scim.Kind, id, operations string, c scim.Conditions) (scim.Response, error) {
 	body := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
-	return w.Patch(context.Background(), w.actor, kind, id, []byte(body), scim.Query{}, c)
+	return env.Patch(context.Background(), env.actor, kind, id, []byte(body), scim.Query{}, c)
 }

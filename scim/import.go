@@ -12,8 +12,8 @@ import (
 
 // ReadUser parses a user exported from another service as if it were the body of a POST, using the organization's
 // schemas. leftOut lists the attributes that no schema defines. An invalid resource causes an error of KindInvalid.
-func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, leftOut []string, err error) {
-	t, user, leftOut, err := e.parseImported(o, Users, resource)
+func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error) {
+	t, user, ignored, err := e.parseImported(o, Users, resource)
 	if err != nil {
 		return fields, nil, err
 	}
@@ -21,17 +21,17 @@ func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields comman
 		user["active"] = true
 	}
 	fields, err = t.userFields(user)
-	return fields, leftOut, err
+	return fields, ignored, err
 }
 
 // ReadGroup is like ReadUser, but parses a group. It ignores the members.
-func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, leftOut []string, err error) {
-	t, group, leftOut, err := e.parseImported(o, Groups, resource)
+func (e *Engine) ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error) {
+	t, group, ignored, err := e.parseImported(o, Groups, resource)
 	if err != nil {
 		return fields, nil, err
 	}
 	fields, err = t.groupFields(group)
-	return fields, leftOut, err
+	return fields, ignored, err
 }
 
 func (e *Engine) parseImported(

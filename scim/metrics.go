@@ -46,8 +46,8 @@ func (m *Metrics) countOperation(kind Kind, operation string, r *Response, err e
 		resource = "Any"
 	}
 	m.operations.WithLabelValues(resource, operation, outcomeLabel(r, err)).Inc()
-	for _, c := range r.Quirks {
-		m.quirks.WithLabelValues(c.Name()).Inc()
+	for _, u := range r.Quirks {
+		m.quirks.WithLabelValues(u.Name()).Inc()
 	}
 }
 

@@ -11,15 +11,15 @@ import (
 
 // TestMetrics checks the counter values, and that labels contain only constants and no user data.
 func TestMetrics(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	registry := prometheus.NewRegistry()
-	w.Engine.Metrics = scim.NewMetrics(registry)
-	id := w.create(t, scim.Users, userJSON("somebody"))
-	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"x"}`)
-	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"x"}`)
-	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Somebody")), scim.Query{})
+	env.Engine.Metrics = scim.NewMetrics(registry)
+	id := env.create(t, scim.Users, userJSON("somebody"))
+	env.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"x"}`)
+	env.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"x"}`)
+	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Somebody")), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
-	w.list(t, scim.Users, filterQuery(`title eq "x"`))
+	env.list(t, scim.Users, filterQuery(`title eq "x"`))
 
 	families, err := registry.Gather()
 	if err != nil {

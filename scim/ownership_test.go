@@ -13,36 +13,36 @@ import (
 // that it did not provision. It only learns that the name is taken.
 func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	for _, source := range []directory.Source{directory.SourceInvited, directory.SourceRoot} {
-		w := newTestEnv(t)
-		hidden := w.createHiddenUser(t, source, "owner@example.com")
+		env := newTestEnv(t)
+		hidden := env.createHiddenUser(t, source, "owner@example.com")
 		if source == directory.SourceInvited {
-			w.acceptInvitation("owner@example.com")
+			env.acceptInvitation("owner@example.com")
 		}
-		before, _ := w.currentOrganization().User(hidden)
-		provisioned := w.create(t, scim.Users, userJSON("mine"))
-		g := w.create(t, scim.Groups, groupJSON("g", provisioned))
-		w.ledger.MustApply(w.org, &command.UpdateGroup{
+		before, _ := env.currentOrganization().User(hidden)
+		provisioned := env.create(t, scim.Users, userJSON("mine"))
+		g := env.create(t, scim.Groups, groupJSON("g", provisioned))
+		env.ledger.MustApply(env.org, &command.UpdateGroup{
 			ID: directory.ResourceID(g), Mode: command.MembersDelta, Add: []directory.ResourceID{hidden},
 		})
 
-		_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Owner@Example.com")), scim.Query{})
+		_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Owner@Example.com")), scim.Query{})
 		if scimErr := wantError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail,
 			"not provisioned through SCIM") || !strings.Contains(scimErr.Detail, "domicile user convert ") ||
 			strings.Contains(scimErr.Detail, string(hidden)) {
 			t.Errorf("the detail is %q", scimErr.Detail)
 		}
-		_, err = w.tryPatch(scim.Users, provisioned, `{"op":"replace","path":"userName","value":"owner@example.com"}`,
+		_, err = env.tryPatch(scim.Users, provisioned, `{"op":"replace","path":"userName","value":"owner@example.com"}`,
 			scim.Conditions{})
 		wantError(t, err, 409, "uniqueness")
-		_, err = w.Get(t.Context(), w.actor, scim.Users, string(hidden), scim.Query{}, scim.Conditions{})
+		_, err = env.Get(t.Context(), env.actor, scim.Users, string(hidden), scim.Query{}, scim.Conditions{})
 		wantError(t, err, 404, "")
-		_, err = w.replace(scim.Users, string(hidden), userJSON("taken over"), scim.Conditions{})
+		_, err = env.replace(scim.Users, string(hidden), userJSON("taken over"), scim.Conditions{})
 		wantError(t, err, 404, "")
-		_, err = w.tryPatch(scim.Users, string(hidden), `{"op":"replace","path":"active","value":false}`, scim.Conditions{})
+		_, err = env.tryPatch(scim.Users, string(hidden), `{"op":"replace","path":"active","value":false}`, scim.Conditions{})
 		wantError(t, err, 404, "")
-		_, err = w.Delete(t.Context(), w.actor, scim.Users, string(hidden), scim.Conditions{})
+		_, err = env.Delete(t.Context(), env.actor, scim.Users, string(hidden), scim.Conditions{})
 		wantError(t, err, 404, "")
-		_, err = w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+string(hidden)+`"}]}`,
+		_, err = env.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+string(hidden)+`"}]}`,
 			scim.Conditions{})
 		wantError(t, err, 400, "invalidValue")
 		for _, operations := range []string{
@@ -51,18 +51,18 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 			`{"op":"replace","path":"members","value":[]}`,
 			`{"op":"remove","path":"members"}`,
 		} {
-			w.patch(t, scim.Groups, g, operations)
+			env.patch(t, scim.Groups, g, operations)
 		}
-		if _, err = w.replace(scim.Groups, g, groupJSON("g"), scim.Conditions{}); err != nil {
+		if _, err = env.replace(scim.Groups, g, groupJSON("g"), scim.Conditions{}); err != nil {
 			t.Error(err)
 		}
-		if remaining := w.memberIDs(t, g); len(remaining) != 1 || remaining[0] != string(hidden) {
+		if remaining := env.memberIDs(t, g); len(remaining) != 1 || remaining[0] != string(hidden) {
 			t.Errorf("remaining members are %v, want only the hidden user", remaining)
 		}
-		if seen := w.get(t, scim.Groups, g); len(seen.Members) != 0 {
+		if seen := env.get(t, scim.Groups, g); len(seen.Members) != 0 {
 			t.Errorf("visible members are %v, want none", seen.Members)
 		}
-		after, ok := w.currentOrganization().User(hidden)
+		after, ok := env.currentOrganization().User(hidden)
 		if !ok || after.Version != before.Version {
 			t.Errorf("the hidden user was changed to %+v", after)
 		}
@@ -72,16 +72,16 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 // TestOwnership_replacesPendingInvitation checks that a provisioned user automatically replaces an invited user who
 // never accepted, and inherits that user's teams.
 func TestOwnership_replacesPendingInvitation(t *testing.T) {
-	w := newTestEnv(t)
-	hidden := w.createHiddenUser(t, directory.SourceInvited, "ann@example.com")
-	w.ledger.MustApply(w.org, &command.PutTeam{
+	env := newTestEnv(t)
+	hidden := env.createHiddenUser(t, directory.SourceInvited, "ann@example.com")
+	env.ledger.MustApply(env.org, &command.PutTeam{
 		ID: "payments", TeamFields: directory.TeamFields{Name: "Payments"}, NameKey: "payments",
 	})
-	w.ledger.MustApply(w.org, &command.ChangeGrants{
+	env.ledger.MustApply(env.org, &command.ChangeGrants{
 		Put: []command.Grant{{User: hidden, Team: "payments", Role: directory.RoleAdministrator}},
 	})
-	ann := w.create(t, scim.Users, `{"schemas":["`+userURN+`"],"userName":"ann","emails":[{"value":"Ann@Example.com"}]}`)
-	o := w.currentOrganization()
+	ann := env.create(t, scim.Users, `{"schemas":["`+userURN+`"],"userName":"ann","emails":[{"value":"Ann@Example.com"}]}`)
+	o := env.currentOrganization()
 	provisioned, _ := o.User(directory.ResourceID(ann))
 	if teams := o.Access(provisioned, 0).Teams; len(teams) != 1 || teams[0].Role != directory.RoleAdministrator {
 		t.Errorf("the provisioned user's teams are %+v", teams)
@@ -89,7 +89,7 @@ func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	if _, ok := o.User(hidden); ok {
 		t.Error("the invited user still exists")
 	}
-	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Ann")), scim.Query{})
+	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Ann")), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
 }
 
@@ -97,33 +97,33 @@ func TestOwnership_replacesPendingInvitation(t *testing.T) {
 // deleted user, and can reuse the name.
 func TestOwnership_hidesDeletedUsers(t *testing.T) {
 	for _, policy := range []directory.DeletePolicy{directory.PolicyDelete, directory.PolicyDeactivate} {
-		w := newTestEnv(t)
-		org, token := w.createOrganizationWith(t, func(f *command.OrganizationFields) { f.DeletePolicy = policy })
-		w.org = org
+		env := newTestEnv(t)
+		org, token := env.createOrganizationWith(t, func(f *command.OrganizationFields) { f.DeletePolicy = policy })
+		env.org = org
 		var err error
-		if w.actor, err = w.Authenticate(t.Context(), org, bearerCaller(token)); err != nil {
+		if env.actor, err = env.Authenticate(t.Context(), org, bearerCaller(token)); err != nil {
 			t.Fatal(err)
 		}
-		id := w.create(t, scim.Users, userJSON("anna"))
-		g := w.create(t, scim.Groups, groupJSON("g", id))
-		r, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
+		id := env.create(t, scim.Users, userJSON("anna"))
+		g := env.create(t, scim.Groups, groupJSON("g", id))
+		r, err := env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
 		if err != nil || r.Status != 204 {
 			t.Fatalf("%s: %d, %v", policy, r.Status, err)
 		}
-		_, err = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
+		_, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
 		wantError(t, err, 404, "")
-		_, err = w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
+		_, err = env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
 		wantError(t, err, 404, "")
-		if page := w.list(t, scim.Users, filterQuery(`userName eq "anna"`)); page.TotalResults != 0 {
+		if page := env.list(t, scim.Users, filterQuery(`userName eq "anna"`)); page.TotalResults != 0 {
 			t.Errorf("%s: the deleted user is still listed", policy)
 		}
-		if seen := w.get(t, scim.Groups, g); len(seen.Members) != 0 {
+		if seen := env.get(t, scim.Groups, g); len(seen.Members) != 0 {
 			t.Errorf("%s: the deleted user is still a member", policy)
 		}
-		if newID := w.create(t, scim.Users, userJSON("Anna")); newID == id {
+		if newID := env.create(t, scim.Users, userJSON("Anna")); newID == id {
 			t.Errorf("%s: the ID was reused", policy)
 		}
-		if _, ok := w.currentOrganization().DeletedUser(directory.ResourceID(id)); !ok {
+		if _, ok := env.currentOrganization().DeletedUser(directory.ResourceID(id)); !ok {
 			t.Errorf("%s: the ledger has no record of the deleted user", policy)
 		}
 	}

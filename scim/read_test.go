@@ -47,22 +47,22 @@ func decodeBody(t testing.TB, r scim.Response) (a responseBody) {
 }
 
 // list runs a query, and fails the test on an error.
-func (w *testEnv) list(t testing.TB, kind scim.Kind, raw string) responseBody {
+func (env *testEnv) list(t testing.TB, kind scim.Kind, raw string) responseBody {
 	t.Helper()
 	q, err := scim.ParseQuery(raw)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := w.List(t.Context(), w.actor, kind, q)
+	r, err := env.List(t.Context(), env.actor, kind, q)
 	if err != nil {
 		t.Fatalf("%s: %v", raw, err)
 	}
 	return decodeBody(t, r)
 }
 
-func (w *testEnv) get(t testing.TB, kind scim.Kind, id string) responseBody {
+func (env *testEnv) get(t testing.TB, kind scim.Kind, id string) responseBody {
 	t.Helper()
-	r, err := w.Get(t.Context(), w.actor, kind, id, scim.Query{}, scim.Conditions{})
+	r, err := env.Get(t.Context(), env.actor, kind, id, scim.Query{}, scim.Conditions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,17 +93,17 @@ func resourceIDs(page responseBody) (list []string) {
 // TestUnprovisionedUsers_areHidden checks that users who were not provisioned are not listed, counted or accessible,
 // regardless of their position among the other users.
 func TestUnprovisionedUsers_areHidden(t *testing.T) {
-	w := newTestEnv(t)
-	root := w.createHiddenUser(t, directory.SourceRoot, "root")
+	env := newTestEnv(t)
+	root := env.createHiddenUser(t, directory.SourceRoot, "root")
 	var visible []string
 	for i := range 10 {
-		visible = append(visible, w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
+		visible = append(visible, env.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
 		if i == 3 || i == 4 || i == 9 {
-			w.createHiddenUser(t, directory.SourceInvited, fmt.Sprintf("guest%d", i))
+			env.createHiddenUser(t, directory.SourceInvited, fmt.Sprintf("guest%d", i))
 		}
 	}
 	for start := 1; start <= 11; start++ {
-		page := w.list(t, scim.Users, fmt.Sprintf("startIndex=%d&count=3", start))
+		page := env.list(t, scim.Users, fmt.Sprintf("startIndex=%d&count=3", start))
 		if want := visible[min(start-1, 10):min(start+2, 10)]; page.TotalResults != 10 ||
 			!slices.Equal(resourceIDs(page), want) {
 			t.Errorf("startIndex %d gives %v of %d, want %v", start, resourceIDs(page), page.TotalResults, want)
@@ -113,12 +113,12 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 		filterQuery(`userName eq "root"`), filterQuery(`userName eq "GUEST3"`), filterQuery(`id eq "` + string(root) + `"`),
 		filterQuery(`userName sw "guest"`), filterQuery(`userName co "oo"`), "sortBy=userName&startIndex=11",
 	} {
-		if page := w.list(t, scim.Users, raw); len(page.Resources) != 0 {
+		if page := env.list(t, scim.Users, raw); len(page.Resources) != 0 {
 			t.Errorf("%s shows %v", raw, resourceIDs(page))
 		}
 	}
 	for _, order := range []string{"ascending", "descending"} {
-		page := w.list(t, scim.Users, "sortBy=userName&count=4&startIndex=2&sortOrder="+order)
+		page := env.list(t, scim.Users, "sortBy=userName&count=4&startIndex=2&sortOrder="+order)
 		want := slices.Clone(visible)
 		if order == "descending" {
 			slices.Reverse(want)
@@ -128,21 +128,21 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 		}
 	}
 	id := string(root)
-	_, getErr := w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
-	_, putErr := w.Replace(t.Context(), w.actor, scim.Users, id, []byte(userJSON("x")), scim.Query{}, scim.Conditions{})
-	_, deleteErr := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
+	_, getErr := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
+	_, putErr := env.Replace(t.Context(), env.actor, scim.Users, id, []byte(userJSON("x")), scim.Query{}, scim.Conditions{})
+	_, deleteErr := env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
 	for _, err := range []error{getErr, putErr, deleteErr} {
 		if err == nil || scim.ToError(err).Status != 404 {
 			t.Errorf("request for the root user: got %v, want 404", err)
 		}
 	}
-	if members := w.memberIDs(t, w.create(t, scim.Groups, groupJSON("g", visible[0], id))); !slices.Equal(members,
+	if members := env.memberIDs(t, env.create(t, scim.Groups, groupJSON("g", visible[0], id))); !slices.Equal(members,
 		visible[:1]) {
 		t.Errorf("the root user became a member: %v", members)
 	}
-	_, err := w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("h", id)), scim.Query{})
+	_, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("h", id)), scim.Query{})
 	wantError(t, err, 400, "invalidValue")
-	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("ROOT")), scim.Query{})
+	_, err = env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("ROOT")), scim.Query{})
 	if scimErr := scim.ToError(err); scimErr.Status != 409 || strings.Contains(scimErr.Detail, id) ||
 		!strings.Contains(scimErr.Detail, "not provisioned") {
 		t.Errorf("duplicate name: got %+v", scimErr)
@@ -151,18 +151,18 @@ func TestUnprovisionedUsers_areHidden(t *testing.T) {
 
 // TestFilters checks that the fast path, parsed filters and scans find the same resources.
 func TestFilters(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	body := func(name, external, email string, active bool) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":%q,"externalId":%q,"active":%t,"title":"T %s","emails":[{"value":%q,"type":"work"}]}`,
 			userURN, name, external, active, name, email)
 	}
-	a := w.create(t, scim.Users, body("Anna", "E1", "anna@example.com", true))
-	b := w.create(t, scim.Users, body("bert", "e1", "Bert@Example.com", false))
-	c := w.create(t, scim.Users, body("Čeněk", "e1", "c@example.com", true))
-	g := w.create(t, scim.Groups, groupJSON("Outer"))
-	h := w.create(t, scim.Groups, groupJSON("Inner", a, b))
-	w.create(t, scim.Groups, groupJSON("Empty"))
-	w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+h+`"},{"value":"`+c+`"}]}`)
+	a := env.create(t, scim.Users, body("Anna", "E1", "anna@example.com", true))
+	b := env.create(t, scim.Users, body("bert", "e1", "Bert@Example.com", false))
+	c := env.create(t, scim.Users, body("Čeněk", "e1", "c@example.com", true))
+	g := env.create(t, scim.Groups, groupJSON("Outer"))
+	h := env.create(t, scim.Groups, groupJSON("Inner", a, b))
+	env.create(t, scim.Groups, groupJSON("Empty"))
+	env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+h+`"},{"value":"`+c+`"}]}`)
 
 	for text, want := range map[string][]string{
 		`userName eq "ANNA"`:                                               {a},
@@ -194,7 +194,7 @@ func TestFilters(t *testing.T) {
 		`urn:ietf:params:scim:schemas:core:2.0:User:userName eq "bert"`:    {b},
 		`urn:ietf:params:scim:schemas:core:2.0:User:userName eq "nobody "`: {},
 	} {
-		page := w.list(t, scim.Users, filterQuery(text))
+		page := env.list(t, scim.Users, filterQuery(text))
 		if got := append([]string{}, resourceIDs(page)...); !slices.Equal(got, want) || page.TotalResults != len(want) {
 			t.Errorf("%s gives %v, want %v", text, got, want)
 		}
@@ -205,7 +205,7 @@ func TestFilters(t *testing.T) {
 		if strings.Contains(text, "groups") || strings.Contains(text, "urn:") {
 			continue
 		}
-		r, err := w.ListAll(t.Context(), w.actor, all)
+		r, err := env.ListAll(t.Context(), env.actor, all)
 		if err != nil {
 			t.Errorf("%s on the root: %v", text, err)
 			continue
@@ -224,26 +224,26 @@ func TestFilters(t *testing.T) {
 		`id eq "` + g + `" and members eq "` + a + `"`:                {},
 		`members eq "` + a + `" and members eq "` + b + `"`:           {h},
 		`members eq "` + a + `" and members eq "` + c + `"`:           {},
-		`displayName sw "e" or members.display eq "Čeněk"`:            {g, w.groupID(t, "Empty")},
+		`displayName sw "e" or members.display eq "Čeněk"`:            {g, env.groupID(t, "Empty")},
 		`members eq "nobody"`:                                         {},
-		`displayName sw "" and not (members pr)`:                      {w.groupID(t, "Empty")},
+		`displayName sw "" and not (members pr)`:                      {env.groupID(t, "Empty")},
 		`displayName eq "Outer" and members.value co "` + h[:9] + `"`: {g},
 	} {
-		page := w.list(t, scim.Groups, filterQuery(text))
+		page := env.list(t, scim.Groups, filterQuery(text))
 		if got := append([]string{}, resourceIDs(page)...); !slices.Equal(got, want) || page.TotalResults != len(want) {
 			t.Errorf("%s gives %v, want %v", text, got, want)
 		}
 	}
-	anna := w.get(t, scim.Users, a)
+	anna := env.get(t, scim.Users, a)
 	if len(anna.Groups) != 2 || anna.Groups[0].Value != h || anna.Groups[0].Type != "direct" ||
-		anna.Groups[1].Value != g || anna.Groups[1].Type != "indirect" || anna.Groups[1].Ref != w.Base(w.org)+"/Groups/"+g {
+		anna.Groups[1].Value != g || anna.Groups[1].Type != "indirect" || anna.Groups[1].Ref != env.Base(env.org)+"/Groups/"+g {
 		t.Errorf("the groups of a user are %+v", anna.Groups)
 	}
 }
 
-func (w *testEnv) groupID(t testing.TB, name string) string {
+func (env *testEnv) groupID(t testing.TB, name string) string {
 	t.Helper()
-	return resourceIDs(w.list(t, scim.Groups, filterQuery(`displayName eq "`+name+`"`)))[0]
+	return resourceIDs(env.list(t, scim.Groups, filterQuery(`displayName eq "`+name+`"`)))[0]
 }
 
 // TestCursors_surviveDeletions checks that cursor pagination returns every resource exactly once, even if resources are
@@ -253,24 +253,24 @@ func TestCursors_surviveDeletions(t *testing.T) {
 		"", "&sortBy=userName", "&sortBy=title&sortOrder=descending", "&" + filterQuery("active eq true"),
 	} {
 		t.Run(order, func(t *testing.T) {
-			w := newTestEnv(t)
+			env := newTestEnv(t)
 			var all []string
 			for i := range 20 {
 				body := fmt.Sprintf(`{"schemas":[%q],"userName":"u%02d"`, userURN, (i*7)%20)
 				if i%4 != 0 {
 					body += fmt.Sprintf(`,"title":"t%d"`, i%3)
 				}
-				all = append(all, w.create(t, scim.Users, body+"}"))
+				all = append(all, env.create(t, scim.Users, body+"}"))
 			}
 			seen, next := []string{}, ""
 			for page := 0; ; page++ {
-				a := w.list(t, scim.Users, "count=3&cursor="+next+order)
+				a := env.list(t, scim.Users, "count=3&cursor="+next+order)
 				seen = append(seen, resourceIDs(a)...)
 				if next = a.NextCursor; next == "" {
 					break
 				}
 				last := seen[len(seen)-1] // delete the resource that the cursor points to
-				if _, err := w.Delete(t.Context(), w.actor, scim.Users, last, scim.Conditions{}); err != nil {
+				if _, err := env.Delete(t.Context(), env.actor, scim.Users, last, scim.Conditions{}); err != nil {
 					t.Fatal(err)
 				}
 				if page > 20 {
@@ -287,16 +287,16 @@ func TestCursors_surviveDeletions(t *testing.T) {
 }
 
 func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	for i := range 5 {
-		w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i)))
+		env.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i)))
 	}
-	next := w.list(t, scim.Users, "cursor=&count=2").NextCursor
+	next := env.list(t, scim.Users, "cursor=&count=2").NextCursor
 	secret, hash := seal.MintToken("dom_us_")
-	w.ledger.MustApply(w.org, &command.CreateToken{
+	env.ledger.MustApply(env.org, &command.CreateToken{
 		Tokens: []command.NewToken{{ID: "second", Hash: directory.Hash(hash), Name: "n", Hint: "h"}},
 	})
-	second, err := w.Authenticate(t.Context(), w.org, bearerCaller(secret.Reveal()))
+	second, err := env.Authenticate(t.Context(), env.org, bearerCaller(secret.Reveal()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -305,7 +305,7 @@ func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = w.List(t.Context(), actor, kind, q)
+		_, err = env.List(t.Context(), actor, kind, q)
 		if err == nil {
 			return ""
 		}
@@ -317,21 +317,21 @@ func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
 		raw   string
 		want  string
 	}{
-		"unchanged":      {w.actor, scim.Users, "count=2&cursor=" + next, ""},
+		"unchanged":      {env.actor, scim.Users, "count=2&cursor=" + next, ""},
 		"another token":  {second, scim.Users, "count=2&cursor=" + next, "invalidCursor"},
-		"another kind":   {w.actor, scim.Groups, "count=2&cursor=" + next, "invalidCursor"},
-		"another filter": {w.actor, scim.Users, "count=2&filter=active+pr&cursor=" + next, "invalidCursor"},
-		"another order":  {w.actor, scim.Users, "count=2&sortBy=title&cursor=" + next, "invalidCursor"},
-		"another count":  {w.actor, scim.Users, "count=3&cursor=" + next, "invalidCount"},
-		"truncated":      {w.actor, scim.Users, "count=2&cursor=" + next[1:], "invalidCursor"},
-		"malformed":      {w.actor, scim.Users, "count=2&cursor=@", "invalidCursor"},
+		"another kind":   {env.actor, scim.Groups, "count=2&cursor=" + next, "invalidCursor"},
+		"another filter": {env.actor, scim.Users, "count=2&filter=active+pr&cursor=" + next, "invalidCursor"},
+		"another order":  {env.actor, scim.Users, "count=2&sortBy=title&cursor=" + next, "invalidCursor"},
+		"another count":  {env.actor, scim.Users, "count=3&cursor=" + next, "invalidCount"},
+		"truncated":      {env.actor, scim.Users, "count=2&cursor=" + next[1:], "invalidCursor"},
+		"malformed":      {env.actor, scim.Users, "count=2&cursor=@", "invalidCursor"},
 	} {
 		if got := try(c.actor, c.kind, c.raw); got != c.want {
 			t.Errorf("%s gives %q, want %q", name, got, c.want)
 		}
 	}
-	w.ledger.Advance(3601e9)
-	if got := try(w.actor, scim.Users, "count=2&cursor="+next); got != "expiredCursor" {
+	env.ledger.Advance(3601e9)
+	if got := try(env.actor, scim.Users, "count=2&cursor="+next); got != "expiredCursor" {
 		t.Errorf("after an hour: %q", got)
 	}
 }
@@ -339,20 +339,20 @@ func TestCursors_rejectChangedQueryOrExpiredCursor(t *testing.T) {
 // TestListAll checks that a query on the server root lists users and then groups, with both index and cursor
 // pagination.
 func TestListAll(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	var want []string
 	for i := range 4 {
-		want = append(want, w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
+		want = append(want, env.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
 	}
 	for i := range 3 {
-		want = append(want, w.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", i))))
+		want = append(want, env.create(t, scim.Groups, groupJSON(fmt.Sprintf("g%d", i))))
 	}
 	listAll := func(raw string) responseBody {
 		q, err := scim.ParseQuery(raw)
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := w.ListAll(t.Context(), w.actor, q)
+		r, err := env.ListAll(t.Context(), env.actor, q)
 		if err != nil {
 			t.Fatalf("%s: %v", raw, err)
 		}
@@ -379,20 +379,20 @@ func TestListAll(t *testing.T) {
 		t.Errorf("users without a displayName must sort last, got %v first", page.Resources)
 	}
 	q, _ := scim.ParseQuery("sortBy=nothing")
-	if _, err := w.ListAll(t.Context(), w.actor, q); err == nil {
+	if _, err := env.ListAll(t.Context(), env.actor, q); err == nil {
 		t.Error("sortBy with an unknown attribute was accepted")
 	}
 }
 
 // TestRender_splicedMatchesDecoded checks that splicing and decoding produce the same representation of a resource.
 func TestRender_splicedMatchesDecoded(t *testing.T) {
-	w := newTestEnv(t)
-	u := w.create(t, scim.Users, fmt.Sprintf(benchUser, 1))
-	g := w.create(t, scim.Groups, groupJSON("g", u))
+	env := newTestEnv(t)
+	u := env.create(t, scim.Users, fmt.Sprintf(benchUser, 1))
+	g := env.create(t, scim.Groups, groupJSON("g", u))
 	for kind, id := range map[scim.Kind]string{scim.Users: u, scim.Groups: g} {
 		var trees [2]map[string]any
 		for i, q := range []scim.Query{{}, {Excluded: []string{"nickName"}}} {
-			r, err := w.Get(t.Context(), w.actor, kind, id, q, scim.Conditions{})
+			r, err := env.Get(t.Context(), env.actor, kind, id, q, scim.Conditions{})
 			if err != nil {
 				t.Fatal(err)
 			}

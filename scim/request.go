@@ -60,29 +60,29 @@ func (r *request) recordOutcome(resp *Response, err error) {
 // List elements without a value only count for a PATCH, which names what it wants to change. A PUT routinely contains
 // such elements.
 func (r *request) hasIgnoredInput() bool {
-	return len(r.note.LeftOut) > 0 ||
+	return len(r.note.Ignored) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
 }
 
 // copyQuirksToNote copies the tolerated quirks, and the attributes that were ignored because of them, to the sync log
 // note.
 func (r *request) copyQuirksToNote() {
-	r.note.Quirks, r.note.LeftOut = nil, nil
-	for _, c := range r.quirks {
-		r.note.Quirks = appendUnique(r.note.Quirks, c.Name())
-		if c.IsOmission() && r.level >= command.ThirdLevel {
-			r.note.LeftOut = appendUnique(r.note.LeftOut, c.Path)
+	r.note.Quirks, r.note.Ignored = nil, nil
+	for _, u := range r.quirks {
+		r.note.Quirks = appendUnique(r.note.Quirks, u.Name())
+		if u.IsOmission() && r.level >= command.ThirdLevel {
+			r.note.Ignored = appendUnique(r.note.Ignored, u.Path)
 		}
 	}
 }
 
 // tolerate reports whether the dialect allows a quirk that the engine implements itself. If so, it records that the
 // quirk was used.
-func (r *request) tolerate(t schema.Quirk, path string) bool {
-	if !r.dialect.Allows(t) {
+func (r *request) tolerate(quirk schema.Quirk, path string) bool {
+	if !r.dialect.Allows(quirk) {
 		return false
 	}
-	r.quirks.Record(t, path)
+	r.quirks.Record(quirk, path)
 	return true
 }
 
@@ -145,21 +145,21 @@ type requestBody struct {
 }
 
 // parseResource parses the body of a POST or PUT.
-func (c requestBody) parseResource(rt *schema.ResourceType, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
-	if !c.decoded {
-		v, err := schema.DecodeJSON(c.raw)
+func (r requestBody) parseResource(rt *schema.ResourceType, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
+	if !r.decoded {
+		v, err := schema.DecodeJSON(r.raw)
 		if err != nil {
 			return nil, nil, err
 		}
-		c.value = v
+		r.value = v
 	}
-	return patch.Read(rt, c.value, d)
+	return patch.Read(rt, r.value, d)
 }
 
 // parsePatch parses the body of a PATCH.
-func (c requestBody) parsePatch(rt *schema.ResourceType, d schema.Dialect) (*patch.Document, error) {
-	if c.decoded {
-		return patch.ReadDocument(rt, c.value, d)
+func (r requestBody) parsePatch(rt *schema.ResourceType, d schema.Dialect) (*patch.Document, error) {
+	if r.decoded {
+		return patch.ReadDocument(rt, r.value, d)
 	}
-	return patch.ParseDocument(rt, c.raw, d)
+	return patch.ParseDocument(rt, r.raw, d)
 }

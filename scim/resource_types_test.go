@@ -24,14 +24,14 @@ const (
 )
 
 // defineSchema adds a custom extension schema to an organization.
-func (w *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, resource, urn, attributes string) {
+func (env *testEnv) defineSchema(t testing.TB, org directory.OrganizationID, resource, urn, attributes string) {
 	t.Helper()
 	s, err := schema.ParseExtension(fmt.Appendf(nil, `{"id":%q,"name":"N","description":"D","attributes":[%s]}`, urn,
 		attributes))
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.ledger.MustApply(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.CanonicalSchema(s))})
+	env.ledger.MustApply(org, &command.PutSchema{URN: urn, Resource: resource, Document: string(schema.CanonicalSchema(s))})
 }
 
 const (
@@ -46,8 +46,8 @@ const (
 // TestCustomSchemas_omitEmptyExtension checks that an extension whose attributes were all cleared disappears from the
 // stored document and the response, for every way of clearing them.
 func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
-	w := newTestEnv(t)
-	w.defineSchema(t, w.org, "User", deskURN,
+	env := newTestEnv(t)
+	env.defineSchema(t, env.org, "User", deskURN,
 		deskAttributes+
 			`,{"name":"seat","type":"complex","multiValued":true,"description":"d","subAttributes":[{"name":"value"},{"name":"type"}]}`)
 	full := fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"floors":["1"],"seat":[{"value":"A","type":"window"}]}}`,
@@ -55,7 +55,7 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	put := func(extension string) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:%s}`, userURN, deskURN, extension)
 	}
-	id := w.create(t, scim.Users, full)
+	id := env.create(t, scim.Users, full)
 	for _, c := range []struct{ method, body string }{
 		{"PUT", put(`""`)},
 		{"PUT", put(`[]`)},
@@ -73,18 +73,18 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 		},
 	} {
 		for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileEntra, directory.ProfileStrict} {
-			w.actor.Profile = profile
-			if _, err := w.replace(scim.Users, id, full, scim.Conditions{}); err != nil {
+			env.actor.Profile = profile
+			if _, err := env.replace(scim.Users, id, full, scim.Conditions{}); err != nil {
 				t.Fatal(err)
 			}
 			var r scim.Response
 			var err error
 			if c.method == "PUT" {
-				r, err = w.replace(scim.Users, id, c.body, scim.Conditions{})
+				r, err = env.replace(scim.Users, id, c.body, scim.Conditions{})
 			} else {
-				r, err = w.tryPatch(scim.Users, id, c.body, scim.Conditions{})
+				r, err = env.tryPatch(scim.Users, id, c.body, scim.Conditions{})
 			}
-			stored, _ := w.currentOrganization().User(directory.ResourceID(id))
+			stored, _ := env.currentOrganization().User(directory.ResourceID(id))
 			if err != nil || strings.Contains(string(r.Body), deskURN) || strings.Contains(stored.Attributes.Text(), deskURN) {
 				t.Errorf("%s %s: %v\nresponse %s\nstored %s", c.method, c.body, err, r.Body, stored.Attributes)
 			}
@@ -95,16 +95,16 @@ func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 // TestCustomSchemas_behaveLikeStandardAttributes checks that attributes of an organization's custom schemas work like
 // standard ones, and that other organizations cannot use them.
 func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
-	w.defineSchema(t, w.org, "User", deskURN, deskAttributes)
-	w.defineSchema(t, w.org, "Group", siteURN, siteAttributes)
+	env := newTestEnvWithRecorder(t)
+	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
+	env.defineSchema(t, env.org, "User", deskURN, deskAttributes)
+	env.defineSchema(t, env.org, "Group", siteURN, siteAttributes)
 	body := fmt.Sprintf(`{"schemas":[%q,%q,%q],"userName":"anna",%[2]q:{"number":7,"since":"2020-01-01T00:00:00Z","pin":"secret-pin","note":"hush"},%[3]q:{"floors":["1","2"]}}`,
 		userURN, badgeURN, deskURN)
-	id := w.create(t, scim.Users, body)
-	g := w.create(t, scim.Groups, fmt.Sprintf(`{"schemas":[%q,%q],"displayName":"g",%[2]q:{"city":"Bern"}}`, groupURN, siteURN))
+	id := env.create(t, scim.Users, body)
+	g := env.create(t, scim.Groups, fmt.Sprintf(`{"schemas":[%q,%q],"displayName":"g",%[2]q:{"city":"Bern"}}`, groupURN, siteURN))
 
-	r, err := w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
+	r, err := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		strings.Contains(text, "hush") || strings.Contains(text, "secret-pin") {
 		t.Errorf("the user is %s", text)
 	}
-	r, err = w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{Attributes: []string{badgeURN + ":note"}},
+	r, err = env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{Attributes: []string{badgeURN + ":note"}},
 		scim.Conditions{})
 	if err != nil || !strings.Contains(string(r.Body), "hush") || strings.Contains(string(r.Body), "floors") {
 		t.Errorf("response with a requested attribute: %s, %v", r.Body, err)
@@ -124,41 +124,41 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 		`userName eq "anna" and ` + badgeURN + `:number eq 7`:   1,
 		`userName eq "anna" and not (` + badgeURN + `:note pr)`: 0,
 	} {
-		if page := w.list(t, scim.Users, filterQuery(filter)); page.TotalResults != want {
+		if page := env.list(t, scim.Users, filterQuery(filter)); page.TotalResults != want {
 			t.Errorf("%s finds %d, want %d", filter, page.TotalResults, want)
 		}
 	}
-	if page := w.list(t, scim.Groups, filterQuery(siteURN+`:city sw "be"`)); page.TotalResults != 1 {
+	if page := env.list(t, scim.Groups, filterQuery(siteURN+`:city sw "be"`)); page.TotalResults != 1 {
 		t.Error("the group is not found")
 	}
-	w.patch(t, scim.Users, id,
+	env.patch(t, scim.Users, id,
 		`{"op":"add","path":"`+deskURN+`:floors","value":["3"]},{"op":"replace","value":{"`+badgeURN+
 			`":{"number":8,"pin":"secret-pin"}}}`)
-	if page := w.list(t, scim.Users,
+	if page := env.list(t, scim.Users,
 		filterQuery(deskURN+`:floors eq "3" and `+badgeURN+`:number eq 8`)); page.TotalResults != 1 {
 		t.Error("the PATCH had no effect")
 	}
-	w.patch(t, scim.Groups, g, `{"op":"remove","path":"`+siteURN+`"}`)
-	if page := w.list(t, scim.Groups, filterQuery(siteURN+`:city pr`)); page.TotalResults != 0 {
+	env.patch(t, scim.Groups, g, `{"op":"remove","path":"`+siteURN+`"}`)
+	if page := env.list(t, scim.Groups, filterQuery(siteURN+`:city pr`)); page.TotalResults != 0 {
 		t.Error("the removal had no effect")
 	}
 
 	// A PUT that omits the extension removes its values, except for the immutable ones.
-	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
+	if _, err := env.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if page := w.list(t, scim.Users,
+	if page := env.list(t, scim.Users,
 		filterQuery(badgeURN+`:since pr and not (`+badgeURN+`:number pr)`)); page.TotalResults != 1 {
 		t.Error("the PUT must keep the immutable value and remove the others")
 	}
-	_, err = w.replace(scim.Users, id,
+	_, err = env.replace(scim.Users, id,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"since":"2021-01-01T00:00:00Z","pin":"secret-pin"}}`,
 			userURN, badgeURN), scim.Conditions{})
 	wantError(t, err, 400, "mutability")
-	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(strings.Replace(body, `7`, `"seven"`, 1)), scim.Query{})
+	_, err = env.Create(t.Context(), env.actor, scim.Users, []byte(strings.Replace(body, `7`, `"seven"`, 1)), scim.Query{})
 	wantError(t, err, 400, "invalidValue")
 
-	for _, row := range w.syncRows(t) {
+	for _, row := range env.syncRows(t) {
 		if text := fmt.Sprintf("%+v", row); strings.Contains(text, "secret-pin") {
 			t.Errorf("the sync log has a secret: %s", text)
 		}
@@ -169,37 +169,37 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	}
 
 	// Another organization cannot use the schema.
-	other, token := w.createOrganization(t, directory.ProfileStrict)
-	actor, err := w.Authenticate(t.Context(), other, bearerCaller(token))
+	other, token := env.createOrganization(t, directory.ProfileStrict)
+	actor, err := env.Authenticate(t.Context(), other, bearerCaller(token))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = w.List(t.Context(), actor, scim.Users, scim.Query{Filter: badgeURN + ":number eq 7", HasFilter: true})
+	_, err = env.List(t.Context(), actor, scim.Users, scim.Query{Filter: badgeURN + ":number eq 7", HasFilter: true})
 	wantError(t, err, 400, "invalidFilter")
 }
 
 // TestCustomSchemas_requireTokenForDiscovery checks that the discovery endpoints only show an organization's schemas to
 // callers with one of its tokens.
 func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
-	w := newTestEnv(t)
-	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
+	env := newTestEnv(t)
+	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
 	for _, c := range []struct {
 		actor scim.Actor
 		want  bool
-	}{{w.actor, true}, {scim.Actor{}, false}} {
-		all, err := w.Schemas(t.Context(), w.org, c.actor, scim.Query{})
+	}{{env.actor, true}, {scim.Actor{}, false}} {
+		all, err := env.Schemas(t.Context(), env.org, c.actor, scim.Query{})
 		if err != nil || strings.Contains(string(all.Body), badgeURN) != c.want ||
 			!strings.Contains(string(all.Body), userURN) {
 			t.Errorf("Schemas: %v, %.300s", err, all.Body)
 		}
-		if _, err := w.Schema(t.Context(), w.org, c.actor, strings.ToUpper(badgeURN), scim.Query{}); (err == nil) != c.want {
+		if _, err := env.Schema(t.Context(), env.org, c.actor, strings.ToUpper(badgeURN), scim.Query{}); (err == nil) != c.want {
 			t.Errorf("Schema: %v", err)
 		}
-		kind, err := w.ResourceType(t.Context(), w.org, c.actor, "User", scim.Query{})
+		kind, err := env.ResourceType(t.Context(), env.org, c.actor, "User", scim.Query{})
 		if err != nil || strings.Contains(string(kind.Body), badgeURN) != c.want {
 			t.Errorf("ResourceType: %v, %s", err, kind.Body)
 		}
-		kinds, err := w.ResourceTypes(t.Context(), w.org, c.actor, scim.Query{})
+		kinds, err := env.ResourceTypes(t.Context(), env.org, c.actor, scim.Query{})
 		if err != nil || strings.Contains(string(kinds.Body), badgeURN) != c.want || !json.Valid(kinds.Body) {
 			t.Errorf("ResourceTypes: %v, %s", err, kinds.Body)
 		}
@@ -221,25 +221,25 @@ func (l *laggingViewer) View(ctx context.Context, f state.Freshness) (*state.Vie
 
 // TestCustomSchemas_workOnLaggingNode checks that a request can use a schema that another node has just added.
 func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
-	w := newTestEnv(t)
-	w.Engine.Viewer = &laggingViewer{w.ledger, w.ledger.FSM.View()}
-	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
-	actor, err := w.Authenticate(t.Context(), w.org, bearerCaller(w.token))
+	env := newTestEnv(t)
+	env.Engine.Viewer = &laggingViewer{env.ledger, env.ledger.FSM.View()}
+	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
+	actor, err := env.Authenticate(t.Context(), env.org, bearerCaller(env.token))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, profile := range []directory.Profile{directory.ProfileInterop, directory.ProfileStrict} {
-		w.actor, w.actor.Profile = actor, profile
-		id := w.create(t, scim.Users,
+		env.actor, env.actor.Profile = actor, profile
+		id := env.create(t, scim.Users,
 			fmt.Sprintf(`{"schemas":[%q,%q],"userName":%q,%[2]q:{"number":1}}`, userURN, badgeURN, profile))
-		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1`)); page.TotalResults != 1 {
+		if page := env.list(t, scim.Users, filterQuery(badgeURN+`:number eq 1`)); page.TotalResults != 1 {
 			t.Errorf("%s: the POST dropped the custom attribute", profile)
 		}
-		w.patch(t, scim.Users, id, `{"op":"replace","path":"`+badgeURN+`:number","value":2}`)
-		if page := w.list(t, scim.Users, filterQuery(badgeURN+`:number eq 2`)); page.TotalResults != 1 {
+		env.patch(t, scim.Users, id, `{"op":"replace","path":"`+badgeURN+`:number","value":2}`)
+		if page := env.list(t, scim.Users, filterQuery(badgeURN+`:number eq 2`)); page.TotalResults != 1 {
 			t.Errorf("%s: the PATCH dropped the custom attribute", profile)
 		}
-		if _, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{}); err != nil {
+		if _, err := env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{}); err != nil {
 			t.Error(err)
 		}
 	}
@@ -248,19 +248,19 @@ func TestCustomSchemas_workOnLaggingNode(t *testing.T) {
 // TestCustomSchemas_reparseBodyAfterChange checks that if the schemas change during a write, the retry parses the body
 // with the new schemas.
 func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
-	w := newTestEnv(t)
-	w.defineSchema(t, w.org, "User", badgeURN, badgeAttributes)
-	id := w.create(t, scim.Users, userJSON("anna"))
-	w.injectConcurrentWrite(func() {
-		w.defineSchema(t, w.org, "User", deskURN, deskAttributes)
-		w.patch(t, scim.Users, id, `{"op":"add","path":"title","value":"T"}`)
+	env := newTestEnv(t)
+	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
+	id := env.create(t, scim.Users, userJSON("anna"))
+	env.injectConcurrentWrite(func() {
+		env.defineSchema(t, env.org, "User", deskURN, deskAttributes)
+		env.patch(t, scim.Users, id, `{"op":"add","path":"title","value":"T"}`)
 	})
-	if _, err := w.replace(scim.Users, id,
+	if _, err := env.replace(scim.Users, id,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna",%q:{"number":1},%q:{"floors":["1"]}}`, userURN, badgeURN,
 			deskURN), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if page := w.list(t, scim.Users,
+	if page := env.list(t, scim.Users,
 		filterQuery(badgeURN+`:number eq 1 and `+deskURN+`:floors eq "1"`)); page.TotalResults != 1 {
 		t.Error("the new schema's values are lost")
 	}
@@ -269,29 +269,29 @@ func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
 // TestCustomSchemas_supportConcurrentOrganizations checks that each organization gets its own resource types when many
 // are used concurrently.
 func TestCustomSchemas_supportConcurrentOrganizations(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	var wg sync.WaitGroup
 	for i := range 20 {
-		org, token := w.createOrganization(t, directory.ProfileInterop)
+		org, token := env.createOrganization(t, directory.ProfileInterop)
 		wg.Go(func() {
 			for j := range 5 {
 				urn := fmt.Sprintf("urn:example:S%d:%d", i, j)
-				w.defineSchema(t, org, "User", urn, siteAttributes)
-				actor, err := w.Authenticate(context.Background(), org, bearerCaller(token))
+				env.defineSchema(t, org, "User", urn, siteAttributes)
+				actor, err := env.Authenticate(context.Background(), org, bearerCaller(token))
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				if _, err := w.Create(context.Background(), actor, scim.Users,
+				if _, err := env.Create(context.Background(), actor, scim.Users,
 					fmt.Appendf(nil, `{"schemas":[%q],"userName":"%d",%q:{"city":"c"}}`, userURN, j, urn),
 					scim.Query{}); err != nil {
 					t.Error(err)
 				}
-				r, err := w.List(context.Background(), actor, scim.Users, scim.Query{Filter: urn + ` pr`, HasFilter: true})
+				r, err := env.List(context.Background(), actor, scim.Users, scim.Query{Filter: urn + ` pr`, HasFilter: true})
 				if err == nil {
 					r.Release()
 				}
-				r, err = w.List(context.Background(), actor, scim.Users,
+				r, err = env.List(context.Background(), actor, scim.Users,
 					scim.Query{Filter: urn + `:city eq "C"`, HasFilter: true})
 				if err != nil || !strings.Contains(string(r.Body), `"totalResults":1`) {
 					t.Errorf("%s: %v", urn, err)

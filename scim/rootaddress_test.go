@@ -10,27 +10,27 @@ import (
 	"domicile/scim"
 )
 
-func TestRootAddress_causesConflictWithAdvice(t *testing.T) {
-	w := newTestEnv(t)
-	existing := w.create(t, scim.Users, userJSON("root@acme.example"))
-	other := w.create(t, scim.Users, userJSON("bo"))
-	org := command.OrganizationFields(w.currentOrganization().Record().OrganizationFields)
+func TestRootAddress_conflictErrorSuggestsFix(t *testing.T) {
+	env := newTestEnv(t)
+	existing := env.create(t, scim.Users, userJSON("root@acme.example"))
+	other := env.create(t, scim.Users, userJSON("bo"))
+	org := command.OrganizationFields(env.currentOrganization().Record().OrganizationFields)
 	org.RootEmail = "root@acme.example"
-	w.ledger.MustApply(w.org, &command.UpdateOrganization{OrganizationFields: org})
+	env.ledger.MustApply(env.org, &command.UpdateOrganization{OrganizationFields: org})
 
-	w.patch(t, scim.Users, existing, `{"op":"replace","path":"active","value":false}`)
-	if u, _ := w.currentOrganization().User(directory.ResourceID(existing)); u.Active {
+	env.patch(t, scim.Users, existing, `{"op":"replace","path":"active","value":false}`)
+	if u, _ := env.currentOrganization().User(directory.ResourceID(existing)); u.Active {
 		t.Error("the user who had the address before is still active")
 	}
-	w.patch(t, scim.Users, existing, `{"op":"replace","path":"userName","value":"ada"}`)
+	env.patch(t, scim.Users, existing, `{"op":"replace","path":"userName","value":"ada"}`)
 
 	withEmail := fmt.Sprintf(`{"schemas":[%q],"userName":"cy","emails":[{"value":"root@acme.example"}]}`, userURN)
 	errs := make(map[string]error)
-	_, errs["POST with the name"] = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Root@acme.example")),
+	_, errs["POST with the name"] = env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Root@acme.example")),
 		scim.Query{})
-	_, errs["POST with the address"] = w.Create(t.Context(), w.actor, scim.Users, []byte(withEmail), scim.Query{})
-	_, errs["PUT"] = w.replace(scim.Users, other, withEmail, scim.Conditions{})
-	_, errs["PATCH"] = w.tryPatch(scim.Users, other, `{"op":"replace","path":"userName","value":"root@acme.example"}`,
+	_, errs["POST with the address"] = env.Create(t.Context(), env.actor, scim.Users, []byte(withEmail), scim.Query{})
+	_, errs["PUT"] = env.replace(scim.Users, other, withEmail, scim.Conditions{})
+	_, errs["PATCH"] = env.tryPatch(scim.Users, other, `{"op":"replace","path":"userName","value":"root@acme.example"}`,
 		scim.Conditions{})
 	for name, err := range errs {
 		if scimErr := scim.ToError(err); scimErr.Status != 409 || scimErr.ScimType != "uniqueness" ||

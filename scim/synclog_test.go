@@ -16,11 +16,11 @@ import (
 )
 
 // syncRows flushes the recorder and returns the sync log, oldest row first.
-func (w *testEnv) syncRows(t testing.TB) []directory.SyncRow {
+func (env *testEnv) syncRows(t testing.TB) []directory.SyncRow {
 	t.Helper()
-	w.Recorder.Flush(t.Context())
+	env.Recorder.Flush(t.Context())
 	var rows []directory.SyncRow
-	for row := range w.currentOrganization().SyncLog() {
+	for row := range env.currentOrganization().SyncLog() {
 		rows = append(rows, *row)
 	}
 	slices.Reverse(rows)
@@ -31,30 +31,30 @@ func (w *testEnv) syncRows(t testing.TB) []directory.SyncRow {
 // client name.
 func newTestEnvWithRecorder(t testing.TB) *testEnv {
 	t.Helper()
-	w := newTestEnv(t)
-	w.Recorder = synclog.NewRecorder(w.ledger, w.Now, nil)
-	w.actor.RequestID = "request-1"
-	w.actor.Client = "Okta SCIM Client 1.0.0"
-	return w
+	env := newTestEnv(t)
+	env.Recorder = synclog.NewRecorder(env.ledger, env.Now, nil)
+	env.actor.RequestID = "request-1"
+	env.actor.Client = "Okta SCIM Client 1.0.0"
+	return env
 }
 
 // TestSyncLog_recordsEachEffectiveWrite checks that every write that changes something adds one row, and that no-ops
 // and reads add none.
 func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	id := w.create(t, scim.Users,
+	env := newTestEnvWithRecorder(t)
+	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","password":"secret-1","nickName":"n","active":"True"}`, userURN))
-	w.patch(t, scim.Users, id,
+	env.patch(t, scim.Users, id,
 		`{"op":"Replace","path":"title","value":"Boss"},{"op":"replace","path":"password","value":"secret-2"}`)
-	w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"Boss"}`) // no-op
-	if _, err := w.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
+	env.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"Boss"}`) // no-op
+	if _, err := env.replace(scim.Users, id, userJSON("anna"), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	g := w.create(t, scim.Groups, groupJSON("team", id))
-	w.patch(t, scim.Groups, g,
+	g := env.create(t, scim.Groups, groupJSON("team", id))
+	env.patch(t, scim.Groups, g,
 		`{"op":"remove","path":"members","value":[{"value":"`+id+`"}]},{"op":"replace","path":"displayName","value":"crew"}`)
-	w.list(t, scim.Users, filterQuery(`title eq "x"`))
-	if _, err := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{}); err != nil {
+	env.list(t, scim.Users, filterQuery(`title eq "x"`))
+	if _, err := env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	type row struct {
@@ -75,7 +75,7 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 			`[{"op":"remove","path":"members[value eq \"` + id + `\"]"},{"op":"replace","path":"displayName","value":"crew"}]`},
 		{directory.SyncDelete, "User", "anna", nil, nil, ""},
 	}
-	rows := w.syncRows(t)
+	rows := env.syncRows(t)
 	if len(rows) != len(want) {
 		t.Fatalf("%d rows: %+v", len(rows), rows)
 	}
@@ -84,7 +84,7 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 		if fmt.Sprint(got) != fmt.Sprint(want[i]) {
 			t.Errorf("row %d is %+v\nwant %+v", i, got, want[i])
 		}
-		if r.Actor != "token:"+string(w.actor.Token) || r.Request != "request-1" ||
+		if r.Actor != "token:"+string(env.actor.Token) || r.Request != "request-1" ||
 			r.Client != "Okta SCIM Client 1.0.0" || !r.Changed || r.Failed() {
 			t.Errorf("row %d: %+v", i, r)
 		}
@@ -97,25 +97,25 @@ func TestSyncLog_recordsEachEffectiveWrite(t *testing.T) {
 // TestSyncLog_listsIgnoredInput checks that unknown attributes and members are ignored and listed in the sync log, even
 // if the request changes nothing else.
 func TestSyncLog_listsIgnoredInput(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	id := w.create(t, scim.Users,
+	env := newTestEnvWithRecorder(t)
+	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","shoeSize":43,"emails":[{"value":"a@x","colour":"red"}]}`, userURN))
-	w.create(t, scim.Groups, groupJSON("crew", id, "nobody"))
+	env.create(t, scim.Groups, groupJSON("crew", id, "nobody"))
 	long := "urn:example:params:scim:schemas:extension:somebody-else:and-a-very-long-name:2.0:User"
-	w.patch(t, scim.Users, id,
+	env.patch(t, scim.Users, id,
 		`{"op":"replace","value":{"`+long+`":{"Hat":1},"`+long+`:Hat":1,"`+userURN+`Shoe":1,"`+schema.EnterpriseURN+
 			`":{"Glove":1},"EMAILS":[{"value":"a@x","Colour":1},{"value":"b@x","Colour":2}]}}`)
-	w.patch(t, scim.Users, id, `{"op":"replace","value":{"hatSize":"L"}}`)
-	w.patch(t, scim.Users, id, `{"op":"replace","value":{"userName":"anna"}}`)
-	w.patch(t, scim.Users, id, `{"op":"add","path":"emails","value":{"type":"home","primary":true}}`)
-	if _, err := w.replace(scim.Users, id,
+	env.patch(t, scim.Users, id, `{"op":"replace","value":{"hatSize":"L"}}`)
+	env.patch(t, scim.Users, id, `{"op":"replace","value":{"userName":"anna"}}`)
+	env.patch(t, scim.Users, id, `{"op":"add","path":"emails","value":{"type":"home","primary":true}}`)
+	if _, err := env.replace(scim.Users, id,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"anna","emails":[{"value":"a@x"},{"value":"b@x"}],"gloveSize":"M"}`,
 			userURN), scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, r := range w.syncRows(t) {
-		got = append(got, fmt.Sprint(r.Method, " ", r.Name, " ", r.Changed, " ", r.LeftOut, " ", r.Quirks))
+	for _, r := range env.syncRows(t) {
+		got = append(got, fmt.Sprint(r.Method, " ", r.Name, " ", r.Changed, " ", r.Ignored, " ", r.Quirks))
 	}
 	want := []string{
 		`POST anna true [emails.colour shoeSize] [unknownAttribute]`,
@@ -133,36 +133,36 @@ func TestSyncLog_listsIgnoredInput(t *testing.T) {
 // TestSyncLog_recordsRejectedRequests checks that a rejected request adds a row with its redacted body, unless the
 // error is unrelated to the request's content.
 func TestSyncLog_recordsRejectedRequests(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	id := w.create(t, scim.Users, userJSON("anna"))
+	env := newTestEnvWithRecorder(t)
+	id := env.create(t, scim.Users, userJSON("anna"))
 	wantRejected := func(_ scim.Response, err error) {
 		t.Helper()
 		if err == nil {
 			t.Error("the request was accepted")
 		}
 	}
-	wantRejected(w.Create(t.Context(), w.actor, scim.Users,
+	wantRejected(env.Create(t.Context(), env.actor, scim.Users,
 		[]byte(`{"schemas":["`+userURN+`"],"userName":"ANNA","password":"secret-1"}`), scim.Query{}))
-	wantRejected(w.Create(t.Context(), w.actor, scim.Users, []byte(`{"userName":`), scim.Query{}))
-	wantRejected(w.tryPatch(scim.Users, id,
+	wantRejected(env.Create(t.Context(), env.actor, scim.Users, []byte(`{"userName":`), scim.Query{}))
+	wantRejected(env.tryPatch(scim.Users, id,
 		`{"op":"replace","path":"password","value":"secret-2"},{"op":"replace","path":"active","value":"perhaps"}`,
 		scim.Conditions{}))
-	wantRejected(w.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{IfMatch: `W/"1"`}))
-	wantRejected(w.replace(scim.Users, "nobody", userJSON("x"), scim.Conditions{}))
-	wantRejected(w.Delete(t.Context(), w.actor, scim.Groups, "nobody", scim.Conditions{}))
-	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName eq "a" or`, HasFilter: true}))
-	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `password eq "secret-3"`, HasFilter: true}))
-	wantRejected(w.List(t.Context(), w.actor, scim.Users, scim.Query{
+	wantRejected(env.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{IfMatch: `W/"1"`}))
+	wantRejected(env.replace(scim.Users, "nobody", userJSON("x"), scim.Conditions{}))
+	wantRejected(env.Delete(t.Context(), env.actor, scim.Groups, "nobody", scim.Conditions{}))
+	wantRejected(env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: `userName eq "a" or`, HasFilter: true}))
+	wantRejected(env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: `password eq "secret-3"`, HasFilter: true}))
+	wantRejected(env.List(t.Context(), env.actor, scim.Users, scim.Query{
 		Filter: `title eq "x" "password secret-4"`, HasFilter: true,
 	}))
 	// an existence check, which is not logged
-	wantRejected(w.Get(t.Context(), w.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{}))
-	_ = w.RecordRejection(w.actor, "POST", "/Users", &scim.Error{Status: 415, Detail: "send JSON"})
-	_ = w.RecordRejection(w.actor, "HEAD", "/Users/1", &scim.Error{Status: 404, Detail: "not here"})
-	_ = w.RecordRejection(w.actor, "PUT", "/Groups/1", &scim.Error{Status: 429, Detail: "slowly"})
-	w.ledger.SetUnavailable(true)
-	wantRejected(w.replace(scim.Users, id, userJSON("x"), scim.Conditions{}))
-	w.ledger.SetUnavailable(false)
+	wantRejected(env.Get(t.Context(), env.actor, scim.Users, "nobody", scim.Query{}, scim.Conditions{}))
+	_ = env.RecordRejection(env.actor, "POST", "/Users", &scim.Error{Status: 415, Detail: "send JSON"})
+	_ = env.RecordRejection(env.actor, "HEAD", "/Users/1", &scim.Error{Status: 404, Detail: "not here"})
+	_ = env.RecordRejection(env.actor, "PUT", "/Groups/1", &scim.Error{Status: 429, Detail: "slowly"})
+	env.ledger.SetUnavailable(true)
+	wantRejected(env.replace(scim.Users, id, userJSON("x"), scim.Conditions{}))
+	env.ledger.SetUnavailable(false)
 
 	want := []string{
 		`409 uniqueness POST User//ANNA {"password":"(not kept)","schemas":["` + userURN + `"],"userName":"ANNA"}`,
@@ -179,7 +179,7 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 		`400 invalidFilter GET User//  `,
 		`415  POST User// `,
 	}
-	rows := w.syncRows(t)[1:]
+	rows := env.syncRows(t)[1:]
 	if len(rows) != len(want) {
 		t.Errorf("%d rows, want %d", len(rows), len(want))
 	}
@@ -202,15 +202,15 @@ func TestSyncLog_recordsRejectedRequests(t *testing.T) {
 }
 
 func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	w.sendBulk(t,
+	env := newTestEnvWithRecorder(t)
+	env.sendBulk(t,
 		bulkPost("Users", "a", userJSON("anna")),
 		bulkPost("Users", "b", `{"schemas":["`+userURN+`"],"userName":"Anna","password":"secret-1"}`),
 		`{"method":"PATCH","path":"/Users/bulkId:a","data":{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"add","path":"title","value":"T"}]}}`,
 		`{"method":"DELETE","path":"/Printers/1"}`,
 	)
 	var got []string
-	for _, r := range w.syncRows(t) {
+	for _, r := range env.syncRows(t) {
 		got = append(got, fmt.Sprintf("%s %s %s %d", r.Method, r.Resource, r.Name, r.Status))
 		if text := fmt.Sprintf("%+v", r); strings.Contains(text, "secret-") {
 			t.Error(text)
@@ -227,11 +227,11 @@ func TestSyncLog_recordsEachBulkOperation(t *testing.T) {
 // TestDryRun checks that a dry run returns the same response as the real request, reports its effects, and changes
 // nothing.
 func TestDryRun(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	a := w.create(t, scim.Users, userJSON("anna"))
-	b := w.create(t, scim.Users, userJSON("bert"))
-	g := w.create(t, scim.Groups, groupJSON("team", a))
-	before, seq := len(w.syncRows(t)), w.ledger.FSM.View().Seq()
+	env := newTestEnvWithRecorder(t)
+	a := env.create(t, scim.Users, userJSON("anna"))
+	b := env.create(t, scim.Users, userJSON("bert"))
+	g := env.create(t, scim.Groups, groupJSON("team", a))
+	before, seq := len(env.syncRows(t)), env.ledger.FSM.View().Seq()
 	patchBody := func(operations string) string {
 		return `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + operations + `]}`
 	}
@@ -282,7 +282,7 @@ func TestDryRun(t *testing.T) {
 		}, 200,
 			`"201"`, "POST User/new true [] [] [] POST Group/h true [] [*] []"},
 	} {
-		got, err := w.DryRun(t.Context(), api.Call{Organization: string(w.org)}, c.request)
+		got, err := env.DryRun(t.Context(), api.Call{Organization: string(env.org)}, c.request)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -300,10 +300,10 @@ func TestDryRun(t *testing.T) {
 			t.Errorf("%s: %d %s\n%q", name, got.Status, got.Body, effects)
 		}
 	}
-	if len(w.syncRows(t)) != before || w.ledger.FSM.View().Seq() != seq {
+	if len(env.syncRows(t)) != before || env.ledger.FSM.View().Seq() != seq {
 		t.Error("a dry run changed the ledger or the sync log")
 	}
-	if _, err := w.DryRun(t.Context(), api.Call{Organization: "nowhere"},
+	if _, err := env.DryRun(t.Context(), api.Call{Organization: "nowhere"},
 		api.ScimTrial{Method: "GET"}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("an unknown organization: %v", err)
 	}
@@ -311,15 +311,15 @@ func TestDryRun(t *testing.T) {
 
 // TestReplay checks which rows of the sync log can be replayed, and with what result.
 func TestReplay(t *testing.T) {
-	w := newTestEnvWithRecorder(t)
-	id := w.create(t, scim.Users, userJSON("anna"))
-	w.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"A"}`)
-	_, _ = w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("Anna")), scim.Query{})
-	_, _ = w.List(t.Context(), w.actor, scim.Users, scim.Query{Filter: `userName zz "&="`, HasFilter: true, SortBy: "title"})
-	_, _ = w.tryPatch(scim.Users, id, `{"op":"replace","path":"title","value":"B"}`, scim.Conditions{IfMatch: `W/"0"`})
-	_, _ = w.replace(scim.Users, id, userJSON("berta"), scim.Conditions{})
-	_, _ = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
-	w.ledger.MustApply(w.org, &command.AppendSyncLog{Rows: []directory.SyncRow{
+	env := newTestEnvWithRecorder(t)
+	id := env.create(t, scim.Users, userJSON("anna"))
+	env.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"A"}`)
+	_, _ = env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Anna")), scim.Query{})
+	_, _ = env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: `userName zz "&="`, HasFilter: true, SortBy: "title"})
+	_, _ = env.tryPatch(scim.Users, id, `{"op":"replace","path":"title","value":"B"}`, scim.Conditions{IfMatch: `W/"0"`})
+	_, _ = env.replace(scim.Users, id, userJSON("berta"), scim.Conditions{})
+	_, _ = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
+	env.ledger.MustApply(env.org, &command.AppendSyncLog{Rows: []directory.SyncRow{
 		{SyncNote: directory.SyncNote{Method: directory.SyncRename}},
 		{Resource: "User", SyncNote: directory.SyncNote{Method: directory.SyncPut}},
 		{Resource: "User", SyncNote: directory.SyncNote{Method: directory.SyncGet}},
@@ -333,9 +333,9 @@ func TestReplay(t *testing.T) {
 		"PUT invalid", "GET invalid", "PATCH invalid",
 	}
 	var got []string
-	for _, row := range w.syncRows(t) {
-		r, err := w.Replay(t.Context(), api.Call{
-			Organization: string(w.org), ID: directory.FormatPair(row.Seq, row.Ordinal),
+	for _, row := range env.syncRows(t) {
+		r, err := env.Replay(t.Context(), api.Call{
+			Organization: string(env.org), ID: directory.FormatPair(row.Seq, row.Ordinal),
 		}, api.None{})
 		text := fmt.Sprintf("%s %d", row.Method, r.Status)
 		if err != nil {
@@ -351,7 +351,7 @@ func TestReplay(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
-	if _, err := w.Replay(t.Context(), api.Call{Organization: string(w.org), ID: directory.FormatPair(1<<40, 0)},
+	if _, err := env.Replay(t.Context(), api.Call{Organization: string(env.org), ID: directory.FormatPair(1<<40, 0)},
 		api.None{}); directory.KindOf(err) != directory.KindNotFound {
 		t.Errorf("replaying a missing row: %v", err)
 	}

@@ -127,9 +127,9 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	if schemaErr, ok := err.(*schema.Error); ok {
 		return schemaErr.Path == "schemas"
 	}
-	return slices.ContainsFunc(quirks, func(c schema.QuirkUse) bool {
+	return slices.ContainsFunc(quirks, func(u schema.QuirkUse) bool {
 		const urn = "urn:"
-		return len(c.Path) > len(urn) && strings.EqualFold(c.Path[:len(urn)], urn)
+		return len(u.Path) > len(urn) && strings.EqualFold(u.Path[:len(urn)], urn)
 	})
 }
 

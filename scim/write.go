@@ -172,7 +172,7 @@ func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o sch
 	if _, ok := o["externalId"]; !ok && externalID != "" && r.tolerate(schema.KeepExternalID, "externalId") {
 		o["externalId"] = externalID
 	}
-	hasPlainString := slices.ContainsFunc(r.quirks, func(c schema.QuirkUse) bool { return c.Quirk == schema.TextForObject })
+	hasPlainString := slices.ContainsFunc(r.quirks, func(u schema.QuirkUse) bool { return u.Quirk == schema.TextForObject })
 	if r.sharedState.types.isStandard(rt) && !hasPlainString {
 		return nil // the standard schemas have no immutable attributes to preserve
 	}
@@ -180,8 +180,8 @@ func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o sch
 	if err != nil {
 		return err
 	}
-	for _, c := range r.quirks {
-		if ref, ok := rt.Find(c.Path); ok && c.Quirk == schema.TextForObject {
+	for _, u := range r.quirks {
+		if ref, ok := rt.Find(u.Path); ok && u.Quirk == schema.TextForObject {
 			ref.KeepLabels(before, o)
 		}
 	}

@@ -28,14 +28,14 @@ func wantError(t *testing.T, err error, status int, scimType string) *scim.Error
 	return scimErr
 }
 
-func (w *testEnv) replace(kind scim.Kind, id, body string, c scim.Conditions) (scim.Response, error) {
-	return w.Replace(context.Background(), w.actor, kind, id, []byte(body), scim.Query{}, c)
+func (env *testEnv) replace(kind scim.Kind, id, body string, c scim.Conditions) (scim.Response, error) {
+	return env.Replace(context.Background(), env.actor, kind, id, []byte(body), scim.Query{}, c)
 }
 
 // injectConcurrentWrite runs change once, after the engine has loaded its view and before its next command is applied.
-func (w *testEnv) injectConcurrentWrite(change func()) {
-	w.ledger.BeforeApply(func(command.Command) error {
-		w.ledger.BeforeApply(nil)
+func (env *testEnv) injectConcurrentWrite(change func()) {
+	env.ledger.BeforeApply(func(command.Command) error {
+		env.ledger.BeforeApply(nil)
 		change()
 		return nil
 	})
@@ -44,22 +44,22 @@ func (w *testEnv) injectConcurrentWrite(change func()) {
 // TestWrite_retriesAfterConflict checks that a write is retried on a fresh view after a concurrent write, and that
 // neither write is lost.
 func TestWrite_retriesAfterConflict(t *testing.T) {
-	w := newTestEnv(t)
-	id := w.create(t, scim.Users, userJSON("u"))
-	w.injectConcurrentWrite(func() {
-		w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"theirs"}`)
+	env := newTestEnv(t)
+	id := env.create(t, scim.Users, userJSON("u"))
+	env.injectConcurrentWrite(func() {
+		env.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"theirs"}`)
 	})
-	r := w.patch(t, scim.Users, id, `{"op":"replace","path":"nickName","value":"ours"}`)
+	r := env.patch(t, scim.Users, id, `{"op":"replace","path":"nickName","value":"ours"}`)
 	if !bytes.Contains(r.Body, []byte(`"ours"`)) || !bytes.Contains(r.Body, []byte(`"theirs"`)) {
 		t.Errorf("a write was lost: %s", r.Body)
 	}
 
-	w.injectConcurrentWrite(func() { w.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"again"}`) })
-	_, err := w.tryPatch(scim.Users, id, `{"op":"replace","path":"nickName","value":"x"}`, scim.Conditions{IfMatch: r.ETag})
+	env.injectConcurrentWrite(func() { env.patch(t, scim.Users, id, `{"op":"replace","path":"title","value":"again"}`) })
+	_, err := env.tryPatch(scim.Users, id, `{"op":"replace","path":"nickName","value":"x"}`, scim.Conditions{IfMatch: r.ETag})
 	wantError(t, err, 412, "")
 
 	n := 0
-	w.ledger.BeforeApply(func(c command.Command) error {
+	env.ledger.BeforeApply(func(c command.Command) error {
 		replace, ok := c.Payload.(*command.ReplaceUser)
 		if !ok {
 			return nil
@@ -68,10 +68,10 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 		next := *replace
 		next.ExpectVersion, next.Attributes = 0, fmt.Sprintf(
 			`{"schemas":[%q],"userName":"u","title":"%d","active":true}`, userURN, n)
-		w.ledger.MustApply(w.org, &next)
+		env.ledger.MustApply(env.org, &next)
 		return nil
 	})
-	_, err = w.tryPatch(scim.Users, id, `{"op":"replace","path":"nickName","value":"never"}`, scim.Conditions{})
+	_, err = env.tryPatch(scim.Users, id, `{"op":"replace","path":"nickName","value":"never"}`, scim.Conditions{})
 	if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter < 1 || n != 5 {
 		t.Errorf("gave up after %d tries with Retry-After %d", n, scimErr.RetryAfter)
 	}
@@ -80,14 +80,14 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 // TestMembers_changesByIDDoNotConflict checks that changing members by ID takes one command without an expected
 // version, so that concurrent changes do not conflict.
 func TestMembers_changesByIDDoNotConflict(t *testing.T) {
-	w := newTestEnv(t)
-	a := w.create(t, scim.Users, userJSON("a"))
-	b := w.create(t, scim.Users, userJSON("b"))
-	g := w.create(t, scim.Groups, groupJSON("g"))
-	w.injectConcurrentWrite(func() { w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+b+`"}]}`) })
-	before := w.ledger.FSM.View().Seq()
-	r := w.patch(t, scim.Groups, g, `{"op":"Add","path":"members","value":[{"value":"`+a+`"}]}`)
-	if n := w.ledger.FSM.View().Seq() - before; n != 2 { // the concurrent write and this one
+	env := newTestEnv(t)
+	a := env.create(t, scim.Users, userJSON("a"))
+	b := env.create(t, scim.Users, userJSON("b"))
+	g := env.create(t, scim.Groups, groupJSON("g"))
+	env.injectConcurrentWrite(func() { env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+b+`"}]}`) })
+	before := env.ledger.FSM.View().Seq()
+	r := env.patch(t, scim.Groups, g, `{"op":"Add","path":"members","value":[{"value":"`+a+`"}]}`)
+	if n := env.ledger.FSM.View().Seq() - before; n != 2 { // the concurrent write and this one
 		t.Errorf("%d commands for two changes", n)
 	}
 	if page := decodeBody(t, r); len(page.Members) != 2 || r.Status != 200 {
@@ -102,40 +102,40 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 		"the same list":            `{"op":"replace","path":"members","value":[{"value":"` + b + `"},{"value":"` + a + `"}]}`,
 		"a filter without matches": `{"op":"remove","path":"members[display eq \"z\"]"}`,
 	} {
-		before := w.ledger.FSM.View().Seq()
-		resp := w.patch(t, scim.Groups, g, operations)
-		if !resp.NoOp || resp.ETag != r.ETag || w.ledger.FSM.View().Seq() != before {
+		before := env.ledger.FSM.View().Seq()
+		resp := env.patch(t, scim.Groups, g, operations)
+		if !resp.NoOp || resp.ETag != r.ETag || env.ledger.FSM.View().Seq() != before {
 			t.Errorf("%s: no-op %t, %s after %s", name, resp.NoOp, resp.ETag, r.ETag)
 		}
 	}
-	_, err := w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"nobody"},{"value":"noone"}]}`,
+	_, err := env.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"nobody"},{"value":"noone"}]}`,
 		scim.Conditions{})
 	if scimErr := wantError(t, err, 400, "invalidValue"); !strings.Contains(scimErr.Detail, "nobody") ||
 		!strings.Contains(scimErr.Detail, "noone") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
-	w.patch(t, scim.Groups, g, `{"op":"remove","path":"members[display eq \"A\"]"}`)
-	if remaining := w.memberIDs(t, g); !slices.Equal(remaining, []string{b}) {
+	env.patch(t, scim.Groups, g, `{"op":"remove","path":"members[display eq \"A\"]"}`)
+	if remaining := env.memberIDs(t, g); !slices.Equal(remaining, []string{b}) {
 		t.Errorf("remaining members are %v", remaining)
 	}
-	_, err = w.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+g+`"}]}`, scim.Conditions{})
+	_, err = env.tryPatch(scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+g+`"}]}`, scim.Conditions{})
 	wantError(t, err, 400, "invalidValue")
 }
 
 // TestMembers_concurrent checks that no change is lost when 64 clients concurrently add and remove individual members
 // of one group.
 func TestMembers_concurrent(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	const clients, each = 64, 6
 	var users [clients][each]string
 	var all []string
 	for i := range clients {
 		for j := range each {
-			users[i][j] = w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d-%d", i, j)))
+			users[i][j] = env.create(t, scim.Users, userJSON(fmt.Sprintf("u%d-%d", i, j)))
 			all = append(all, users[i][j])
 		}
 	}
-	g := w.create(t, scim.Groups, groupJSON("g", all[:clients]...))
+	g := env.create(t, scim.Groups, groupJSON("g", all[:clients]...))
 	var wg sync.WaitGroup
 	for i := range clients {
 		wg.Go(func() {
@@ -145,13 +145,13 @@ func TestMembers_concurrent(t *testing.T) {
 					operation = `{"op":"Remove","path":"members","value":[{"value":"` + id + `"}]}`
 				}
 				for _, op := range []string{operation, operation} {
-					if _, err := w.tryPatch(scim.Groups, g, op, scim.Conditions{}); err != nil {
+					if _, err := env.tryPatch(scim.Groups, g, op, scim.Conditions{}); err != nil {
 						t.Error(err)
 					}
 				}
 			}
 			// A concurrent rename expects a version. It must either succeed or fail with a retryable error.
-			if _, err := w.tryPatch(scim.Groups, g,
+			if _, err := env.tryPatch(scim.Groups, g,
 				fmt.Sprintf(`{"op":"replace","path":"displayName","value":"g%d"}`, i), scim.Conditions{}); err != nil &&
 				scim.ToError(err).Status != 503 {
 				t.Error(err)
@@ -164,55 +164,55 @@ func TestMembers_concurrent(t *testing.T) {
 		want = append(want, users[i][0], users[i][2], users[i][4])
 	}
 	slices.Sort(want)
-	if got := w.memberIDs(t, g); !slices.Equal(got, want) {
+	if got := env.memberIDs(t, g); !slices.Equal(got, want) {
 		t.Errorf("%d members, want %d", len(got), len(want))
 	}
 }
 
 func TestWrite_rejectsDuplicateNamesAndUnknownIDs(t *testing.T) {
-	w := newTestEnv(t)
-	a := w.create(t, scim.Users, userJSON("Anna"))
-	w.create(t, scim.Users, userJSON("bert"))
-	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("ANNA")), scim.Query{})
+	env := newTestEnv(t)
+	a := env.create(t, scim.Users, userJSON("Anna"))
+	env.create(t, scim.Users, userJSON("bert"))
+	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("ANNA")), scim.Query{})
 	if scimErr := wantError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail, "ANNA") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
-	_, err = w.replace(scim.Users, a, userJSON("BERT"), scim.Conditions{})
+	_, err = env.replace(scim.Users, a, userJSON("BERT"), scim.Conditions{})
 	wantError(t, err, 409, "uniqueness")
-	_, err = w.tryPatch(scim.Users, a, `{"op":"replace","path":"userName","value":"Bert"}`, scim.Conditions{})
+	_, err = env.tryPatch(scim.Users, a, `{"op":"replace","path":"userName","value":"Bert"}`, scim.Conditions{})
 	wantError(t, err, 409, "uniqueness")
-	w.create(t, scim.Groups, groupJSON("Team"))
-	_, err = w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("TEAM")), scim.Query{})
+	env.create(t, scim.Groups, groupJSON("Team"))
+	_, err = env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("TEAM")), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
-	_, err = w.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":"maybe"}`, scim.Conditions{})
+	_, err = env.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":"maybe"}`, scim.Conditions{})
 	wantError(t, err, 400, "invalidValue") // the body is validated before the lookup
-	_, err = w.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":true}`, scim.Conditions{})
+	_, err = env.tryPatch(scim.Users, "nobody", `{"op":"replace","path":"active","value":true}`, scim.Conditions{})
 	wantError(t, err, 404, "")
-	_, err = w.replace(scim.Groups, a, groupJSON("x"), scim.Conditions{})
+	_, err = env.replace(scim.Groups, a, groupJSON("x"), scim.Conditions{})
 	wantError(t, err, 404, "") // a user ID does not identify a group
 }
 
 // TestCreateUser_reactivatesInactiveUser checks that creating a user with the userName and externalId of an inactive
 // user reactivates that user under the same ID. Any other use of the name is a conflict.
 func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	body := func(external string, active bool) string {
 		return fmt.Sprintf(`{"schemas":[%q],"userName":"anna","externalId":%q,"active":%t}`, userURN, external, active)
 	}
-	id := w.create(t, scim.Users, body("e1", true))
-	_, err := w.Create(t.Context(), w.actor, scim.Users, []byte(body("e1", true)), scim.Query{})
+	id := env.create(t, scim.Users, body("e1", true))
+	_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(body("e1", true)), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
-	w.patch(t, scim.Users, id, `{"op":"replace","path":"active","value":"False"}`)
-	_, err = w.Create(t.Context(), w.actor, scim.Users, []byte(body("e2", true)), scim.Query{})
+	env.patch(t, scim.Users, id, `{"op":"replace","path":"active","value":"False"}`)
+	_, err = env.Create(t.Context(), env.actor, scim.Users, []byte(body("e2", true)), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
-	strict := w.actor
+	strict := env.actor
 	strict.Profile = directory.ProfileStrict
-	_, err = w.Create(t.Context(), strict, scim.Users, []byte(body("e1", true)), scim.Query{})
+	_, err = env.Create(t.Context(), strict, scim.Users, []byte(body("e1", true)), scim.Query{})
 	wantError(t, err, 409, "uniqueness")
-	if gotID := w.create(t, scim.Users, body("e1", true)); gotID != id {
+	if gotID := env.create(t, scim.Users, body("e1", true)); gotID != id {
 		t.Errorf("the reactivated user has ID %s, want %s", gotID, id)
 	}
-	if a := w.get(t, scim.Users, id); a.Active == nil || !*a.Active {
+	if a := env.get(t, scim.Users, id); a.Active == nil || !*a.Active {
 		t.Error("the user was not reactivated")
 	}
 }
@@ -220,10 +220,10 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 // TestReplaceUser_keepsOmittedActiveAndExternalID checks that a PUT keeps active if the body omits it, and also keeps
 // externalId unless the dialect is strict.
 func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
-	w := newTestEnv(t)
-	id := w.create(t, scim.Users,
+	env := newTestEnv(t)
+	id := env.create(t, scim.Users,
 		fmt.Sprintf(`{"schemas":[%q],"userName":"u","externalId":"e","active":false,"title":"T"}`, userURN))
-	r, err := w.replace(scim.Users, id, userJSON("u"), scim.Conditions{})
+	r, err := env.replace(scim.Users, id, userJSON("u"), scim.Conditions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,18 +231,18 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 		!strings.Contains(text, `"externalId":"e"`) || strings.Contains(text, `"title"`) {
 		t.Errorf("the user is %s", text)
 	}
-	repeated, err := w.replace(scim.Users, id, userJSON("u"), scim.Conditions{IfMatch: r.ETag})
+	repeated, err := env.replace(scim.Users, id, userJSON("u"), scim.Conditions{IfMatch: r.ETag})
 	if err != nil || !repeated.NoOp || repeated.ETag != r.ETag {
 		t.Errorf("repeated PUT: %+v, %v", repeated, err)
 	}
-	w.actor.Profile = directory.ProfileStrict
-	if r, err = w.replace(scim.Users, id, userJSON("u"), scim.Conditions{}); err != nil ||
+	env.actor.Profile = directory.ProfileStrict
+	if r, err = env.replace(scim.Users, id, userJSON("u"), scim.Conditions{}); err != nil ||
 		strings.Contains(string(r.Body), "externalId") {
 		t.Errorf("strict: %s, %v", r.Body, err)
 	}
-	_, err = w.tryPatch(scim.Users, id, `{"op":"remove","path":"active"}`, scim.Conditions{})
+	_, err = env.tryPatch(scim.Users, id, `{"op":"remove","path":"active"}`, scim.Conditions{})
 	wantError(t, err, 400, "mutability")
-	if a := w.get(t, scim.Users, id); a.Active == nil || *a.Active {
+	if a := env.get(t, scim.Users, id); a.Active == nil || *a.Active {
 		t.Error("removing active activated the user")
 	}
 }
@@ -250,33 +250,33 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 // TestPatch_responseDependsOnSizeAndPrefer checks that a PATCH returns small groups in full and large groups without a
 // body, unless the client prefers otherwise.
 func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	var users []string
 	for i := range 201 {
-		users = append(users, w.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
+		users = append(users, env.create(t, scim.Users, userJSON(fmt.Sprintf("u%d", i))))
 	}
-	g := w.create(t, scim.Groups, groupJSON("g", users[:200]...))
+	g := env.create(t, scim.Groups, groupJSON("g", users[:200]...))
 	add, remove := `{"op":"add","path":"members","value":[{"value":"`+users[200]+`"}]}`, `{"op":"remove","path":"members[value eq \"`+users[200]+`\"]"}`
-	if r := w.patch(t, scim.Groups, g, add); r.Status != 204 || r.Body != nil || r.ETag == "" || r.Location == "" {
+	if r := env.patch(t, scim.Groups, g, add); r.Status != 204 || r.Body != nil || r.ETag == "" || r.Location == "" {
 		t.Errorf("large group: got status %d", r.Status)
 	}
-	if r := w.patch(t, scim.Groups, g, remove); r.Status != 200 || len(decodeBody(t, r).Members) != 200 {
+	if r := env.patch(t, scim.Groups, g, remove); r.Status != 200 || len(decodeBody(t, r).Members) != 200 {
 		t.Errorf("group with 200 members: got status %d", r.Status)
 	}
-	r, err := w.tryPatch(scim.Groups, g, add, scim.Conditions{Prefer: "respond-async, return=representation"})
+	r, err := env.tryPatch(scim.Groups, g, add, scim.Conditions{Prefer: "respond-async, return=representation"})
 	if err != nil || len(decodeBody(t, r).Members) != 201 {
 		t.Errorf("return=representation: %d, %v", r.Status, err)
 	}
-	r, err = w.tryPatch(scim.Groups, g, remove, scim.Conditions{Prefer: "return = minimal"})
+	r, err = env.tryPatch(scim.Groups, g, remove, scim.Conditions{Prefer: "return = minimal"})
 	if err != nil || r.Status != 204 {
 		t.Errorf("return=minimal: %d, %v", r.Status, err)
 	}
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + add + `]}`)
-	r, err = w.Patch(t.Context(), w.actor, scim.Groups, g, body, scim.Query{Excluded: []string{"members"}}, scim.Conditions{})
+	r, err = env.Patch(t.Context(), env.actor, scim.Groups, g, body, scim.Query{Excluded: []string{"members"}}, scim.Conditions{})
 	if err != nil || r.Status != 200 || bytes.Contains(r.Body, []byte("members")) {
 		t.Errorf("without members: %d, %v", r.Status, err)
 	}
-	r, err = w.tryPatch(scim.Users, users[0], `{"op":"add","path":"title","value":"x"}`,
+	r, err = env.tryPatch(scim.Users, users[0], `{"op":"add","path":"title","value":"x"}`,
 		scim.Conditions{Prefer: "return=minimal"})
 	if err != nil || r.Status != 204 || r.Body != nil {
 		t.Errorf("user with return=minimal: %d, %v", r.Status, err)
@@ -285,28 +285,28 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 
 // TestGroup_supportsManyMembers creates a group with 50,000 members, replaces its members, and adds a single one.
 func TestGroup_supportsManyMembers(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	const size = 50_000
-	users := w.populate(t, size)
+	users := env.populate(t, size)
 	q := scim.Query{Excluded: []string{"members"}}
-	r, err := w.Create(t.Context(), w.actor, scim.Groups, []byte(groupJSON("g", users...)), q)
+	r, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("g", users...)), q)
 	if err != nil {
 		t.Fatal(err)
 	}
 	g := decodeBody(t, r).ID
-	if n := len(w.memberIDs(t, g)); n != size {
+	if n := len(env.memberIDs(t, g)); n != size {
 		t.Fatalf("%d members", n)
 	}
 	half := users[size/2:]
-	if _, err = w.Replace(t.Context(), w.actor, scim.Groups, g, []byte(groupJSON("g", half...)), q,
+	if _, err = env.Replace(t.Context(), env.actor, scim.Groups, g, []byte(groupJSON("g", half...)), q,
 		scim.Conditions{}); err != nil {
 		t.Fatal(err)
 	}
-	if got := w.memberIDs(t, g); !slices.Equal(got, half) {
+	if got := env.memberIDs(t, g); !slices.Equal(got, half) {
 		t.Errorf("%d members", len(got))
 	}
-	w.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+users[0]+`"}]}`)
-	if n := len(w.memberIDs(t, g)); n != size/2+1 {
+	env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+users[0]+`"}]}`)
+	if n := len(env.memberIDs(t, g)); n != size/2+1 {
 		t.Errorf("%d members", n)
 	}
 
@@ -317,7 +317,7 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 	}
 	for i := range 9 {
 		name := fmt.Sprintf("more %d", i)
-		w.ledger.MustApply(w.org, &command.CreateGroup{
+		env.ledger.MustApply(env.org, &command.CreateGroup{
 			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
 			Members: list,
 			GroupFields: command.GroupFields{
@@ -325,20 +325,20 @@ func TestGroup_supportsManyMembers(t *testing.T) {
 			},
 		})
 	}
-	_, err = w.List(t.Context(), w.actor, scim.Groups, scim.Query{Filter: `members[display ew "x"]`, HasFilter: true})
+	_, err = env.List(t.Context(), env.actor, scim.Groups, scim.Query{Filter: `members[display ew "x"]`, HasFilter: true})
 	if scimErr := wantError(t, err, 400, "tooMany"); !strings.Contains(scimErr.Detail, "externalId") {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
 }
 
 func TestUnavailable(t *testing.T) {
-	w := newTestEnv(t)
-	id := w.create(t, scim.Users, userJSON("u"))
-	w.ledger.SetUnavailable(true)
-	_, getErr := w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
-	_, createErr := w.Create(t.Context(), w.actor, scim.Users, []byte(userJSON("v")), scim.Query{})
-	_, patchErr := w.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{})
-	_, deleteErr := w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{})
+	env := newTestEnv(t)
+	id := env.create(t, scim.Users, userJSON("u"))
+	env.ledger.SetUnavailable(true)
+	_, getErr := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
+	_, createErr := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("v")), scim.Query{})
+	_, patchErr := env.tryPatch(scim.Users, id, `{"op":"add","path":"title","value":"x"}`, scim.Conditions{})
+	_, deleteErr := env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})
 	for _, err := range []error{getErr, createErr, patchErr, deleteErr} {
 		if scimErr := wantError(t, err, 503, ""); scimErr.RetryAfter != int(fsmtest.RetryAfter.Seconds()) ||
 			strings.Contains(scimErr.Detail, "test") {
@@ -348,27 +348,27 @@ func TestUnavailable(t *testing.T) {
 }
 
 func TestConditions(t *testing.T) {
-	w := newTestEnv(t)
-	id := w.create(t, scim.Users, userJSON("u"))
-	r, err := w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
+	env := newTestEnv(t)
+	id := env.create(t, scim.Users, userJSON("u"))
+	r, err := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	strong := strings.TrimPrefix(r.ETag, "W/")
 	for header, want := range map[string]int{r.ETag: 304, strong: 304, "*": 304, `"0", ` + r.ETag: 304, `W/"0"`: 200, "": 200} {
-		got, err := w.Get(t.Context(), w.actor, scim.Users, id, scim.Query{}, scim.Conditions{IfNoneMatch: header})
+		got, err := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{IfNoneMatch: header})
 		if err != nil || got.Status != want || (got.Body == nil) != (want == 304) || got.ETag != r.ETag {
 			t.Errorf("If-None-Match %s: %d, %v", header, got.Status, err)
 		}
 	}
-	_, err = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{IfMatch: `W/"0"`})
+	_, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{IfMatch: `W/"0"`})
 	if scimErr := wantError(t, err, 412, ""); !strings.HasSuffix(scimErr.Detail,
 		`it is at version `+r.ETag+`, but If-Match specifies W/"0"`) {
 		t.Errorf("the detail is %q", scimErr.Detail)
 	}
-	_, err = w.Delete(t.Context(), w.actor, scim.Users, "nobody", scim.Conditions{IfMatch: "*"})
+	_, err = env.Delete(t.Context(), env.actor, scim.Users, "nobody", scim.Conditions{IfMatch: "*"})
 	wantError(t, err, 404, "")
-	if _, err = w.Delete(t.Context(), w.actor, scim.Users, id, scim.Conditions{IfMatch: strong}); err != nil {
+	if _, err = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{IfMatch: strong}); err != nil {
 		t.Error(err)
 	}
 }

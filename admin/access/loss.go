@@ -272,23 +272,23 @@ type currentAccess struct {
 }
 
 func newCurrentAccess(o *state.Organization, user *directory.User) *currentAccess {
-	p := &currentAccess{o: o, restored: make(map[directory.Number]bool), Access: o.Access(user, 0)}
+	a := &currentAccess{o: o, restored: make(map[directory.Number]bool), Access: o.Access(user, 0)}
 	for m := range o.MembershipsOf(user.Number) {
-		p.restored[m.Group.Number] = m.Restored != 0
+		a.restored[m.Group.Number] = m.Restored != 0
 	}
 	for grant := range o.GrantsOf(user.Number) {
 		if grant.Loss != 0 {
-			p.grants = append(p.grants, grant)
+			a.grants = append(a.grants, grant)
 		}
 	}
-	return p
+	return a
 }
 
-func (p *currentAccess) describeGroup(number directory.Number) api.LostGroup {
+func (a *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	group := api.LostGroup{Now: "lost"}
-	if g, ok := p.o.ResolveGroup(number); ok {
+	if g, ok := a.o.ResolveGroup(number); ok {
 		group.ID, group.DisplayName = string(g.ID), g.DisplayName
-		if isRestored, isMember := p.restored[g.Number]; isMember {
+		if isRestored, isMember := a.restored[g.Number]; isMember {
 			group.Now = map[bool]string{true: "restored", false: "returned"}[isRestored]
 		}
 	}
@@ -297,11 +297,11 @@ func (p *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 
 // describeAccess describes a lost team membership or role and its current state. For old losses, whose steps were not
 // recorded, step is nil and only the restored access is known.
-func (p *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
+func (a *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
 	if step == nil {
-		for _, grant := range p.grants {
+		for _, grant := range a.grants {
 			if grant.Loss == loss.Seq {
-				team, _ := p.o.StoredTeam(grant.Team)
+				team, _ := a.o.StoredTeam(grant.Team)
 				items = append(items,
 					toAPILostAccess(&directory.LossStep{Team: grant.Team, Role: grant.Role}, team, "restored"))
 			}
@@ -309,9 +309,9 @@ func (p *currentAccess) describeAccess(loss *directory.Loss, step *directory.Los
 		return items
 	}
 	status := "lost"
-	if step.IsCoveredBy(p.Access) {
+	if step.IsCoveredBy(a.Access) {
 		status = "returned"
-		if slices.ContainsFunc(p.grants, func(g *directory.Grant) bool { return g.Team == step.Team && g.Role == step.Role }) {
+		if slices.ContainsFunc(a.grants, func(g *directory.Grant) bool { return g.Team == step.Team && g.Role == step.Role }) {
 			status = "restored"
 		}
 	}
@@ -374,7 +374,7 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 		}
 	}
 	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
-		if _, err := s.Propose(ctx, call, &command.RestoreLoss{Loss: loss.Seq, Users: batch, Part: part}); err != nil {
+		if _, err := s.Propose(ctx, call, &command.RestoreLoss{Loss: loss.Seq, Users: batch, Selector: part}); err != nil {
 			return api.LossRestored{}, err
 		}
 	}

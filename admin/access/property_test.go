@@ -17,13 +17,13 @@ import (
 )
 
 // checkProperty checks a property on random organizations, at several points in the history of each.
-func checkProperty(t *testing.T, property func(w *randomOrg)) {
+func checkProperty(t *testing.T, property func(r *randomOrg)) {
 	for seed := range uint64(25) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			w := newRandomOrg(t, seed)
+			r := newRandomOrg(t, seed)
 			for range 8 {
-				property(w)
-				w.applyRandomCommands(8)
+				property(r)
+				r.applyRandomCommands(8)
 			}
 		})
 	}
@@ -158,20 +158,20 @@ func deriveAllAccess(o *state.Organization, now directory.Time) map[directory.Re
 	return all
 }
 
-func (w *randomOrg) wantEqual(label string, got, want any) {
-	w.Helper()
+func (r *randomOrg) wantEqual(label string, got, want any) {
+	r.Helper()
 	if !reflect.DeepEqual(got, want) {
-		w.Fatalf("%s:\n\t%+v\nwant\n\t%+v", label, got, want)
+		r.Fatalf("%s:\n\t%+v\nwant\n\t%+v", label, got, want)
 	}
 }
 
 func TestDerive_matchesReferenceImplementation(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		o := w.organization()
-		for _, settings := range []*directory.AccessSettings{o.Rules().Settings(), &w.randomPutAccess().Settings} {
+	checkProperty(t, func(r *randomOrg) {
+		o := r.organization()
+		for _, settings := range []*directory.AccessSettings{o.Rules().Settings(), &r.randomPutAccess().Settings} {
 			for user := range o.AllUsers() {
-				got := withoutReasons(directory.Derive(directory.NewRules(settings), o, user, w.now()))
-				w.wantEqual(string(user.ID), got, referenceAccess(o, settings, user, w.now()))
+				got := withoutReasons(directory.Derive(directory.NewRules(settings), o, user, r.now()))
+				r.wantEqual(string(user.ID), got, referenceAccess(o, settings, user, r.now()))
 			}
 		}
 	})
@@ -179,33 +179,33 @@ func TestDerive_matchesReferenceImplementation(t *testing.T) {
 
 // For every page size, a preview matches the actual result of applying the settings and converting users.
 func TestCompare_matchesAppliedChange(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		o, next := w.organization(), w.randomPutAccess()
+	checkProperty(t, func(r *randomOrg) {
+		o, next := r.organization(), r.randomPutAccess()
 		for user := range o.AllUsers() {
-			if user.Source != directory.SourceRoot && w.IntN(3) == 0 {
+			if user.Source != directory.SourceRoot && r.IntN(3) == 0 {
 				next.Convert = append(next.Convert, user.ID)
 			}
 		}
-		changed := dryRunAll(w.FSM.View(), next)
+		changed := dryRunAll(r.FSM.View(), next)
 		if changed == nil {
 			return
 		}
-		opts := access.CompareOptions{Size: 1 + w.IntN(4), Now: w.now()}
+		opts := access.CompareOptions{Size: 1 + r.IntN(4), Now: r.now()}
 		got := access.Compare(o, changed, opts)
-		want := referenceDifference(o, changed, w.now())
-		w.wantEqual("users who gain and lose access", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
-		w.wantEqual("teams", got.Teams, want.Teams)
-		w.wantEqual("roles", got.Roles, want.Roles)
+		want := referenceDifference(o, changed, r.now())
+		r.wantEqual("users who gain and lose access", [2]int{got.Gain, got.Lose}, [2]int{want.Gain, want.Lose})
+		r.wantEqual("teams", got.Teams, want.Teams)
+		r.wantEqual("roles", got.Roles, want.Roles)
 		paged := got.Page
 		for page := got; page.More; paged = append(paged, page.Page...) {
 			last := page.Page[len(page.Page)-1].User
 			opts.Source, opts.Number = last.Source, last.Number
 			page = access.Compare(o, changed, opts)
-			w.wantEqual("the digest of another page", page.Digest, got.Digest)
+			r.wantEqual("the digest of another page", page.Digest, got.Digest)
 		}
-		w.wantEqual("users on all pages", userIDsInPage(paged), userIDsInPage(want.Page))
+		r.wantEqual("users on all pages", userIDsInPage(paged), userIDsInPage(want.Page))
 		same := access.Compare(changed, changed, opts)
-		w.wantEqual("difference between identical settings", []int{
+		r.wantEqual("difference between identical settings", []int{
 			same.Gain, same.Lose, len(same.Teams), len(same.Roles),
 		}, []int{0, 0, 0, 0})
 	})
@@ -297,9 +297,9 @@ func referenceDifference(before, after *state.Organization, now directory.Time) 
 }
 
 func TestPutAccess_canBeUndone(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		o, next := w.organization(), w.randomPutAccess()
-		changed := dryRunAll(w.FSM.View(), next)
+	checkProperty(t, func(r *randomOrg) {
+		o, next := r.organization(), r.randomPutAccess()
+		changed := dryRunAll(r.FSM.View(), next)
 		if changed == nil {
 			return
 		}
@@ -307,28 +307,28 @@ func TestPutAccess_canBeUndone(t *testing.T) {
 			ExpectVersion: changed.Rules().Settings().Version,
 			Settings:      *changed.AccessHistory()[len(changed.AccessHistory())-1],
 		}
-		if changed = dryRunAll(w.FSM.View(), next, undo); changed == nil {
-			w.Fatal("restoring the previous settings was rejected")
+		if changed = dryRunAll(r.FSM.View(), next, undo); changed == nil {
+			r.Fatal("restoring the previous settings was rejected")
 		}
-		w.wantEqual("access after changing and restoring the settings", deriveAllAccess(changed, w.now()),
-			deriveAllAccess(o, w.now()))
+		r.wantEqual("access after changing and restoring the settings", deriveAllAccess(changed, r.now()),
+			deriveAllAccess(o, r.now()))
 	})
 }
 
 func TestPutAccess_preservesManualGrants(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		next := w.randomPutAccess()
-		next.Settings.Mode = 1 - w.organization().Rules().Settings().Mode
-		changed := dryRunAll(w.FSM.View(), next)
+	checkProperty(t, func(r *randomOrg) {
+		next := r.randomPutAccess()
+		next.Settings.Mode = 1 - r.organization().Rules().Settings().Mode
+		changed := dryRunAll(r.FSM.View(), next)
 		if changed == nil {
 			return
 		}
-		for grant := range w.organization().AllGrants() {
+		for grant := range r.organization().AllGrants() {
 			user, ok := changed.UserByNumber(grant.User)
-			if !ok || !user.Active || grant.Override || grant.Expired(w.now()) {
+			if !ok || !user.Active || grant.Override || grant.Expired(r.now()) {
 				continue
 			}
-			found := changed.Access(user, w.now())
+			found := changed.Access(user, r.now())
 			reasons := found.Reasons
 			for _, team := range found.Teams {
 				if team.ID == grant.Team {
@@ -336,7 +336,7 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 				}
 			}
 			if !slices.ContainsFunc(reasons, func(reason directory.Reason) bool { return reason.Grant == grant }) {
-				w.Fatalf("%s lost %+v", user.ID, grant)
+				r.Fatalf("%s lost %+v", user.ID, grant)
 			}
 		}
 	})
@@ -344,30 +344,30 @@ func TestPutAccess_preservesManualGrants(t *testing.T) {
 
 // Commands about different users have the same result in either order.
 func TestCommands_commuteForDifferentUsers(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
+	checkProperty(t, func(r *randomOrg) {
 		for range 10 {
-			one, other := w.randomUser(), w.randomUser()
+			one, other := r.randomUser(), r.randomUser()
 			if one == other {
 				continue
 			}
-			a, b := w.randomUserCommand(one), w.randomUserCommand(other)
-			first := dryRunAll(w.FSM.View(), a, b)
-			second := dryRunAll(w.FSM.View(), b, a)
+			a, b := r.randomUserCommand(one), r.randomUserCommand(other)
+			first := dryRunAll(r.FSM.View(), a, b)
+			second := dryRunAll(r.FSM.View(), b, a)
 			if first == nil || second == nil {
 				continue // one command was rejected, possibly because of the other
 			}
-			w.wantEqual(fmt.Sprintf("%+v and %+v", a, b), deriveAllAccess(first, w.now()), deriveAllAccess(second, w.now()))
+			r.wantEqual(fmt.Sprintf("%+v and %+v", a, b), deriveAllAccess(first, r.now()), deriveAllAccess(second, r.now()))
 		}
 	})
 }
 
 func TestMembers_matchesFullScan(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		o := w.organization()
+	checkProperty(t, func(r *randomOrg) {
+		o := r.organization()
 		for id := range teamsByScan(o) {
 			var want []directory.ResourceID
 			for user := range o.AllUsers() {
-				if _, in := withoutReasons(o.Access(user, w.now())).teams[id]; in {
+				if _, in := withoutReasons(o.Access(user, r.now())).teams[id]; in {
 					want = append(want, user.ID)
 				}
 			}
@@ -375,7 +375,7 @@ func TestMembers_matchesFullScan(t *testing.T) {
 			after := directory.Number(0)
 			for more := true; more; { // simulate pages of one member
 				more = false
-				for user := range access.Members(o, id, after, w.now()) {
+				for user := range access.Members(o, id, after, r.now()) {
 					got = append(got, user.ID)
 					after = user.Number
 					more = true
@@ -388,54 +388,54 @@ func TestMembers_matchesFullScan(t *testing.T) {
 				return cmp.Compare(x, y)
 			}
 			slices.SortFunc(want, byNumber)
-			w.wantEqual("members of "+string(id), got, want)
+			r.wantEqual("members of "+string(id), got, want)
 			var all []directory.ResourceID
-			for user := range access.Members(o, id, 0, w.now()) {
+			for user := range access.Members(o, id, 0, r.now()) {
 				all = append(all, user.ID)
 			}
-			w.wantEqual("members of "+string(id)+" at once", all, want)
-			w.wantEqual("count of "+string(id), access.CountMembers(o, id, w.now()), len(want))
+			r.wantEqual("members of "+string(id)+" at once", all, want)
+			r.wantEqual("count of "+string(id), access.CountMembers(o, id, r.now()), len(want))
 		}
 	})
 }
 
 // A search by role finds every user who has the role, including through a restored group membership.
 func TestFilter_matchesFullScan(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		for loss := range w.organization().Losses() {
+	checkProperty(t, func(r *randomOrg) {
+		for loss := range r.organization().Losses() {
 			var users []directory.ResourceID
-			for fact := range w.organization().LossFacts(loss.Seq, 0) {
-				if user, ok := w.organization().UserByNumber(fact.User); ok && !slices.Contains(users, user.ID) {
+			for fact := range r.organization().LossFacts(loss.Seq, 0) {
+				if user, ok := r.organization().UserByNumber(fact.User); ok && !slices.Contains(users, user.ID) {
 					users = append(users, user.ID)
 				}
 			}
 			if len(users) > 0 {
-				w.MustApply(acme, &command.RestoreLoss{Loss: loss.Seq, Users: users})
+				r.MustApply(acme, &command.RestoreLoss{Loss: loss.Seq, Users: users})
 			}
 		}
-		o := w.organization()
+		o := r.organization()
 		for _, role := range []directory.RoleID{directory.RoleOwner, directory.RoleAdministrator, directory.RoleMember} {
 			f := access.Filter{Role: role}
 			found := make(map[directory.ResourceID]bool)
 			want := make(map[directory.ResourceID]bool)
-			for user := range f.Candidates(o, 0, w.now()) {
-				if f.Matches(o, user, w.now()) {
+			for user := range f.Candidates(o, 0, r.now()) {
+				if f.Matches(o, user, r.now()) {
 					found[user.ID] = true
 				}
 			}
 			for user := range o.AllUsers() {
-				if o.Access(user, w.now()).Role == role {
+				if o.Access(user, r.now()).Role == role {
 					want[user.ID] = true
 				}
 			}
-			w.wantEqual("users with the role "+string(role), found, want)
+			r.wantEqual("users with the role "+string(role), found, want)
 		}
 	})
 }
 
 func TestTeams_matchesFullScan(t *testing.T) {
-	checkProperty(t, func(w *randomOrg) {
-		o := w.organization()
+	checkProperty(t, func(r *randomOrg) {
+		o := r.organization()
 		names := make(map[string]int)
 		want := teamsByScan(o)
 		for _, name := range want {
@@ -446,15 +446,15 @@ func TestTeams_matchesFullScan(t *testing.T) {
 		for team := range access.Teams(o, "") {
 			got[team.ID] = team.Name
 			if position := team.Key + "\x00" + string(team.ID); position <= last {
-				w.Fatalf("team %q comes after %q", position, last)
+				r.Fatalf("team %q comes after %q", position, last)
 			} else {
 				last = position
 			}
-			w.wantEqual("whether "+team.Name+" is marked as a duplicate name", team.HasDuplicateName, names[team.Key] > 1)
+			r.wantEqual("whether "+team.Name+" is marked as a duplicate name", team.HasDuplicateName, names[team.Key] > 1)
 			found, ok := access.FindTeam(o, team.ID)
-			w.wantEqual("lookup of "+team.Name, found, team)
-			w.wantEqual("whether the team was found", ok, true)
+			r.wantEqual("lookup of "+team.Name, found, team)
+			r.wantEqual("whether the team was found", ok, true)
 		}
-		w.wantEqual("teams", got, want)
+		r.wantEqual("teams", got, want)
 	})
 }

@@ -66,18 +66,18 @@ type accessRenderer struct{ o *state.Organization }
 
 func newAccessRenderer(o *state.Organization) accessRenderer { return accessRenderer{o} }
 
-func (t accessRenderer) toAPIAccess(a *directory.Access) api.UserAccess {
+func (ar accessRenderer) toAPIAccess(a *directory.Access) api.UserAccess {
 	return api.UserAccess{
 		Role:  string(a.Role),
 		Roles: collections.Map(a.Roles, func(r directory.RoleID) string { return string(r) }),
-		Why:   t.toAPIReasons(a.Reasons),
+		Why:   ar.toAPIReasons(a.Reasons),
 		Teams: collections.Map(a.Teams, func(in directory.TeamAccess) api.UserInTeam {
-			return api.UserInTeam{ID: string(in.ID), Name: in.Name, Role: string(in.Role), Why: t.toAPIReasons(in.Reasons)}
+			return api.UserInTeam{ID: string(in.ID), Name: in.Name, Role: string(in.Role), Why: ar.toAPIReasons(in.Reasons)}
 		}),
 	}
 }
 
-func (t accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
+func (ar accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 	return collections.Map(reasons, func(r directory.Reason) api.Reason {
 		out := api.Reason{Kind: string(r.Kind), Role: string(r.Role)}
 		if group := r.Membership.Group; group != nil {
@@ -86,10 +86,10 @@ func (t accessRenderer) toAPIReasons(reasons []directory.Reason) []api.Reason {
 			if since := r.Membership.Since; since != 0 {
 				at := time.Unix(int64(since), 0).UTC()
 				out.Since = &at
-				if loss, ok := t.o.Loss(r.Membership.Restored); ok {
+				if loss, ok := ar.o.Loss(r.Membership.Restored); ok {
 					out.Loss = strconv.FormatUint(loss.Seq, 10)
 					out.Actor = loss.RestoredBy
-				} else if row, ok := t.o.SyncChange(group.ID, since); ok { // the request that added the user to the group
+				} else if row, ok := ar.o.SyncChange(group.ID, since); ok { // the request that added the user to the group
 					out.Actor, out.Request = row.Actor, row.Request
 				}
 			}

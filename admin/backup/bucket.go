@@ -72,10 +72,10 @@ type deleteMarkerDetector struct {
 	seen *atomic.Bool
 }
 
-func (w deleteMarkerDetector) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := w.next.RoundTrip(req)
+func (d deleteMarkerDetector) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := d.next.RoundTrip(req)
 	if err == nil && req.Method == http.MethodDelete && resp.Header.Get("X-Amz-Delete-Marker") == "true" {
-		w.seen.Store(true)
+		d.seen.Store(true)
 	}
 	return resp, err
 }

@@ -32,9 +32,9 @@ func newBucketFixture(t *testing.T, c BucketConfig) *fixture {
 }
 
 func TestBucket_supportsObjectLock(t *testing.T) {
-	w := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
-	w.runHours(t, 1)
-	if files := w.files(t); len(files) != 1 {
+	f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: true})))
+	f.runHours(t, 1)
+	if files := f.files(t); len(files) != 1 {
 		t.Errorf("the bucket has %q", files)
 	}
 }
@@ -50,22 +50,22 @@ func TestBucket_supportsGoogleCloudStorage(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	c := newBucketConfig(server)
 	c.Endpoint, c.Transport = "https://storage.googleapis.com", transport
-	w := newBucketFixture(t, c)
-	w.runHours(t, 4)
-	if files := w.files(t); len(files) != 3 {
+	f := newBucketFixture(t, c)
+	f.runHours(t, 4)
+	if files := f.files(t); len(files) != 3 {
 		t.Errorf("the bucket has %q", files)
 	}
 }
 
 func TestBucket_warnsAboutDeleteMarkers(t *testing.T) {
 	for _, versioned := range []bool{false, true} {
-		w := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: versioned})))
-		w.Retention.Hours = 0
-		if w.runHours(t, 1); w.log.Len() > 0 {
-			t.Errorf("before the first deletion: %s", &w.log)
+		f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{ObjectLock: versioned})))
+		f.Retention.Hours = 0
+		if f.runHours(t, 1); f.log.Len() > 0 {
+			t.Errorf("before the first deletion: %s", &f.log)
 		}
-		w.runHours(t, 2)
-		if got, want := strings.Count(w.log.String(), "lifecycle rule"), map[bool]int{true: 1}[versioned]; got != want {
+		f.runHours(t, 2)
+		if got, want := strings.Count(f.log.String(), "lifecycle rule"), map[bool]int{true: 1}[versioned]; got != want {
 			t.Errorf("versioned %t: %d warnings, want %d", versioned, got, want)
 		}
 	}
@@ -88,9 +88,9 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 	} {
 		c := newBucketConfig(server)
 		change(&c)
-		w := newBucketFixture(t, c)
-		_, listErr := w.List(t.Context())
-		_, openErr := w.Location.Open(t.Context(), ownerFileName)
+		f := newBucketFixture(t, c)
+		_, listErr := f.List(t.Context())
+		_, openErr := f.Location.Open(t.Context(), ownerFileName)
 		for _, err := range []error{listErr, openErr} {
 			if err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, fs.ErrNotExist) {
 				t.Errorf("got %v, want %q", err, want)
@@ -100,10 +100,10 @@ func TestBucket_errorsExplainCause(t *testing.T) {
 }
 
 func TestBucket_canceledListReturnsError(t *testing.T) {
-	w := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{})))
+	f := newBucketFixture(t, newBucketConfig(backuptest.New(t, backuptest.Options{})))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if names, err := w.Location.List(ctx); err == nil {
+	if names, err := f.Location.List(ctx); err == nil {
 		t.Errorf("listed %q", names)
 	}
 }

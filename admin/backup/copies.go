@@ -30,12 +30,12 @@ func (s *Store) ParseCopyName(name string) (Backup, bool) {
 
 // Copies returns the copies of deleted organizations, newest first. It returns within QuickTimeout.
 func (s *Store) Copies(ctx context.Context) ([]Backup, error) {
-	c, err := s.listFilesWithTimeout(ctx)
-	return s.filterCopies(c), err
+	lis, err := s.listFilesWithTimeout(ctx)
+	return s.filterCopies(lis), err
 }
 
-func (s *Store) filterCopies(c listing) (copies []Backup) {
-	for _, name := range slices.Backward(c.names) {
+func (s *Store) filterCopies(lis listing) (copies []Backup) {
+	for _, name := range slices.Backward(lis.names) {
 		if b, ok := s.ParseCopyName(name); ok {
 			copies = append(copies, b)
 		}
@@ -67,20 +67,20 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 
 // expiredCopies returns the names of this ledger's copies that are older than the longest retention period, and of
 // abandoned partial copies.
-func (k *Scheduler) expiredCopies(ctx context.Context, c listing, lineage Lineage) (names []string, errs []error) {
-	for _, name := range c.names {
+func (s *Scheduler) expiredCopies(ctx context.Context, lis listing, lineage Lineage) (names []string, errs []error) {
+	for _, name := range lis.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")
-		b, ok := k.ParseCopyName(base + copyExtension)
-		if ok && strings.HasSuffix(name, ".partial") && k.Now().Sub(b.At) > 2*runTimeout {
+		b, ok := s.ParseCopyName(base + copyExtension)
+		if ok && strings.HasSuffix(name, ".partial") && s.Now().Sub(b.At) > 2*runTimeout {
 			names = append(names, name)
 		}
 	}
-	for _, b := range k.filterCopies(c) {
-		if k.Now().Sub(b.At) <= k.Retention.maxAge() || b.At.Before(lineage.Since.Truncate(time.Second)) {
+	for _, b := range s.filterCopies(lis) {
+		if s.Now().Sub(b.At) <= s.Retention.maxAge() || b.At.Before(lineage.Since.Truncate(time.Second)) {
 			continue
 		}
-		switch header, err := k.readHeader(ctx, b.Name); {
-		case errors.Is(err, errArchived), isDamaged(err), err == nil && k.belongsToLedger(header, lineage):
+		switch header, err := s.readHeader(ctx, b.Name); {
+		case errors.Is(err, errArchived), isDamaged(err), err == nil && s.belongsToLedger(header, lineage):
 			names = append(names, b.Name)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
 			errs = append(errs, err)

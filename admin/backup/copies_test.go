@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-func (w *fixture) addCopy(t *testing.T) (Backup, error) {
-	w.seq++
-	return w.AddCopy(t.Context(), w.now, w.seq, func(out io.Writer) error {
-		err := json.NewEncoder(out).Encode(Header{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
+func (f *fixture) addCopy(t *testing.T) (Backup, error) {
+	f.seq++
+	return f.AddCopy(t.Context(), f.now, f.seq, func(out io.Writer) error {
+		err := json.NewEncoder(out).Encode(Header{f.Identity.Region, f.Identity.Cluster, f.seq, f.lineage.Founded})
 		_, writeErr := io.WriteString(out, backupBody)
 		return errors.Join(err, writeErr)
 	})
@@ -22,8 +22,8 @@ func (w *fixture) addCopy(t *testing.T) (Backup, error) {
 
 func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
-	w := newFixture(location)
-	saved, err := w.addCopy(t)
+	f := newFixture(location)
+	saved, err := f.addCopy(t)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,19 +31,19 @@ func TestCopy_isNotTreatedAsBackupAndExpires(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(location.Path, partial), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := (&BootstrapGuard{Store: w.Store}).Check(t.Context()); err != nil {
+	if err := (&BootstrapGuard{Store: f.Store}).Check(t.Context()); err != nil {
 		t.Errorf("the bootstrap guard treated the copy as a backup: %v", err)
 	}
-	if w.run(t); w.taken != 1 {
+	if f.run(t); f.taken != 1 {
 		t.Error("the scheduler treated the copy as a backup")
 	}
-	w.runHours(t, 2)
-	if copies, err := w.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) ||
-		!slices.Contains(w.files(t), partial) {
-		t.Errorf("files within the retention period: %q, %v", w.files(t), err)
+	f.runHours(t, 2)
+	if copies, err := f.Copies(t.Context()); err != nil || !slices.Equal(copies, []Backup{saved}) ||
+		!slices.Contains(f.files(t), partial) {
+		t.Errorf("files within the retention period: %q, %v", f.files(t), err)
 	}
-	if w.runHours(t, 1); slices.Contains(w.files(t), saved.Name) || slices.Contains(w.files(t), partial) {
-		t.Errorf("files after the retention period: %q", w.files(t))
+	if f.runHours(t, 1); slices.Contains(f.files(t), saved.Name) || slices.Contains(f.files(t), partial) {
+		t.Errorf("files after the retention period: %q", f.files(t))
 	}
 }
 

@@ -105,27 +105,27 @@ func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
 	}
-	c, err := s.listFiles(ctx)
+	lis, err := s.listFiles(ctx)
 	if err != nil || s.Lineage == nil {
-		return c, Lineage{}, err
+		return lis, Lineage{}, err
 	}
 	lineage, err := s.Lineage(ctx)
-	if err != nil || lineage.Restored || len(c.withoutKeepFile()) == 0 {
-		return c, lineage, err
+	if err != nil || lineage.Restored || len(lis.withoutKeepFile()) == 0 {
+		return lis, lineage, err
 	}
 	upgraded := lineage.Founded.IsZero() // An upgraded ledger is blocked only if there is proof that it was bootstrapped empty.
 	var earlierErr, readErr error
-	for _, b := range c.backups {
+	for _, b := range lis.backups {
 		header, err := s.readHeader(ctx, b.Name)
 		switch {
-		case isDamaged(err), err != nil && (upgraded || c.hasKeepFile(b)):
+		case isDamaged(err), err != nil && (upgraded || lis.hasKeepFile(b)):
 		case err != nil:
 			readErr = err // The backup could belong to either ledger.
 		case s.belongsToLedger(header, lineage):
-			return c, lineage, nil
-		case earlierErr == nil && s.belongsToCluster(header) && !c.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):
+			return lis, lineage, nil
+		case earlierErr == nil && s.belongsToCluster(header) && !lis.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):
 			earlierErr = &EarlierRegionError{s.Location.String(), b}
 		}
 	}
-	return c, lineage, cmp.Or(earlierErr, readErr)
+	return lis, lineage, cmp.Or(earlierErr, readErr)
 }

@@ -32,32 +32,32 @@ func newLostRegion(t *testing.T) (lost *fixture, backups []string) {
 }
 
 // newSuccessor returns an empty region that is bootstrapped a day later, when all of w's backups have expired.
-func (w *fixture) newSuccessor() *fixture {
-	next := newFixture(w.Location)
-	next.now = w.now.Add(day)
+func (f *fixture) newSuccessor() *fixture {
+	next := newFixture(f.Location)
+	next.now = f.now.Add(day)
 	next.lineage, next.since = Lineage{Founded: next.now}, next.now
 	return next
 }
 
 // nextLeader returns another node of the same region. It has the same ledger and location, but a new scheduler.
-func (w *fixture) nextLeader() *fixture {
-	next := newFixture(w.Location)
-	next.now = w.now
-	next.lineage = w.lineage
-	next.seq = w.seq
+func (f *fixture) nextLeader() *fixture {
+	next := newFixture(f.Location)
+	next.now = f.now
+	next.lineage = f.lineage
+	next.seq = f.seq
 	return next
 }
 
-func (w *fixture) startOver(t *testing.T) {
+func (f *fixture) startOver(t *testing.T) {
 	t.Helper()
-	if _, err := w.StartOver(t.Context(), func([]Backup) error { return nil }, func(int) {}); err != nil {
+	if _, err := f.StartOver(t.Context(), func([]Backup) error { return nil }, func(int) {}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (w *fixture) wantFiles(t *testing.T, names []string) {
+func (f *fixture) wantFiles(t *testing.T, names []string) {
 	t.Helper()
-	files := w.files(t)
+	files := f.files(t)
 	for _, name := range names {
 		if !slices.Contains(files, name) {
 			t.Errorf("%s was deleted; left: %q", name, files)
@@ -66,10 +66,10 @@ func (w *fixture) wantFiles(t *testing.T, names []string) {
 }
 
 // wantBlocked checks the reason reported by the domicile_backup_blocked metric, which the alert uses.
-func (w *fixture) wantBlocked(t *testing.T, want BlockReason) {
+func (f *fixture) wantBlocked(t *testing.T, want BlockReason) {
 	t.Helper()
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(w.Scheduler)
+	registry.MustRegister(f.Scheduler)
 	families, err := registry.Gather()
 	if err != nil || families[0].GetName() != "domicile_backup_blocked" {
 		t.Fatal(families, err)
@@ -105,13 +105,13 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 	empty.Location = lost.Location
 	slowClock := empty.nextLeader()
 	slowClock.now = start.Add(-day)
-	for _, w := range []*fixture{empty, empty.nextLeader(), slowClock} {
-		wantEarlierRegionError(t, w.Run(t.Context()), backups[2])
-		_, err := w.Add(t.Context(), w.now, w.Take)
+	for _, f := range []*fixture{empty, empty.nextLeader(), slowClock} {
+		wantEarlierRegionError(t, f.Run(t.Context()), backups[2])
+		_, err := f.Add(t.Context(), f.now, f.Take)
 		wantEarlierRegionError(t, err, backups[2])
-		w.wantBlocked(t, ReasonEarlierBackups)
-		if files := w.files(t); w.taken > 0 || w.lastVerified.Load() != 0 || !slices.Equal(files, backups) {
-			t.Errorf("took %d backups, last verified at %d, and left %q", w.taken, w.lastVerified.Load(), files)
+		f.wantBlocked(t, ReasonEarlierBackups)
+		if files := f.files(t); f.taken > 0 || f.lastVerified.Load() != 0 || !slices.Equal(files, backups) {
+			t.Errorf("took %d backups, last verified at %d, and left %q", f.taken, f.lastVerified.Load(), files)
 		}
 	}
 	empty.IsLeader = func() bool { return false }
@@ -132,19 +132,19 @@ func TestScheduler_checksEachLocation(t *testing.T) {
 func TestScheduler_reportsHangingCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		w := newFixture(faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(string, string) error {
+		f := newFixture(faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(string, string) error {
 			<-release
 			return nil
 		}})
 		done := make(chan error)
-		go func() { done <- w.Run(t.Context()) }()
+		go func() { done <- f.Run(t.Context()) }()
 		time.Sleep(2 * QuickTimeout)
-		w.wantBlocked(t, ReasonUnchecked)
+		f.wantBlocked(t, ReasonUnchecked)
 		close(release)
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
-		w.wantBlocked(t, "")
+		f.wantBlocked(t, "")
 	})
 }
 
@@ -190,27 +190,27 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 // The first backup after start-over uses up the override, so it must not wait for the schedule or inherit an existing
 // keep file.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
-	w, _ := newLostRegion(t)
-	w.startOver(t)
-	if err := w.Location.Delete(t.Context(), backupFileName("eu", w.now)); err != nil {
+	f, _ := newLostRegion(t)
+	f.startOver(t)
+	if err := f.Location.Delete(t.Context(), backupFileName("eu", f.now)); err != nil {
 		t.Fatal(err)
 	}
-	w.run(t)
-	wantEarlierRegionError(t, (&BootstrapGuard{Store: w.Store}).Check(t.Context()),
-		backupFileName("eu", w.now.Add(time.Second)))
+	f.run(t)
+	wantEarlierRegionError(t, (&BootstrapGuard{Store: f.Store}).Check(t.Context()),
+		backupFileName("eu", f.now.Add(time.Second)))
 }
 
 func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 	for name, lineage := range map[string]Lineage{"upgraded": {}, "restored": {Founded: start.Add(-day), Restored: true}} {
 		lost, backups := newLostRegion(t)
-		w := lost.nextLeader()
-		w.lineage = lineage
-		w.run(t) // The other region's backup is recent, but must not count as this region's.
-		w.now = w.now.Add(time.Minute)
-		w.runHours(t, 5)
-		w.wantFiles(t, backups)
-		if files := w.files(t); w.taken != 6 || len(files) != 6 {
-			t.Errorf("%s: took %d backups, and left %q", name, w.taken, files)
+		f := lost.nextLeader()
+		f.lineage = lineage
+		f.run(t) // The other region's backup is recent, but must not count as this region's.
+		f.now = f.now.Add(time.Minute)
+		f.runHours(t, 5)
+		f.wantFiles(t, backups)
+		if files := f.files(t); f.taken != 6 || len(files) != 6 {
+			t.Errorf("%s: took %d backups, and left %q", name, f.taken, files)
 		}
 	}
 }
@@ -249,18 +249,18 @@ func TestScheduler_keepsBackupsOlderThanUpgradedLedger(t *testing.T) {
 }
 
 func TestScheduler_deletesExpiredArchivedBackups(t *testing.T) {
-	w, backups := newLostRegion(t)
-	w.Location = faultyLocation{w.Location, func(op, name string) error {
+	f, backups := newLostRegion(t)
+	f.Location = faultyLocation{f.Location, func(op, name string) error {
 		if op == "open" && name == backups[0] {
 			return translateS3Error(minio.ErrorResponse{Code: "InvalidObjectState"})
 		}
 		return nil
 	}}
-	if found, _, err := w.Select(t.Context(), Latest); err != nil || found.Name != backups[2] {
+	if found, _, err := f.Select(t.Context(), Latest); err != nil || found.Name != backups[2] {
 		t.Errorf("latest is %s, %v", found.Name, err)
 	}
-	w.runHours(t, 1)
-	if slices.Contains(w.files(t), backups[0]) {
+	f.runHours(t, 1)
+	if slices.Contains(f.files(t), backups[0]) {
 		t.Error("the archived backup is kept")
 	}
 }
@@ -291,22 +291,22 @@ func TestScheduler_retentionIgnoresOtherLedgers(t *testing.T) {
 }
 
 func TestScheduler_keepsUnrelatedFiles(t *testing.T) {
-	w, backups := newLostRegion(t)
+	f, backups := newLostRegion(t)
 	files := []string{backups[0] + ".bak", backups[0] + ".sha256", backups[0] + ".keep"}
 	for _, name := range files {
-		if err := writeFile(t.Context(), w.Location, name, nil); err != nil {
+		if err := writeFile(t.Context(), f.Location, name, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	w.runHours(t, 5)
-	w.wantFiles(t, files)
+	f.runHours(t, 5)
+	f.wantFiles(t, files)
 }
 
 func TestStore_repeatedBackupsAreNotDatedInTheFuture(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+		f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 		for range 5 {
-			if b, err := w.Add(t.Context(), time.Now(), w.Take); err != nil || b.At.After(time.Now()) {
+			if b, err := f.Add(t.Context(), time.Now(), f.Take); err != nil || b.At.After(time.Now()) {
 				t.Fatalf("created %v at %s: %v", b, time.Now(), err)
 			}
 		}
@@ -314,16 +314,16 @@ func TestStore_repeatedBackupsAreNotDatedInTheFuture(t *testing.T) {
 }
 
 func TestStore_keepsBackupReplacedDuringVerification(t *testing.T) {
-	w, failed := newFixture(nil), false
-	w.Location = faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(op, name string) error {
+	f, failed := newFixture(nil), false
+	f.Location = faultyLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}, func(op, name string) error {
 		if op == "open" && name != ownerFileName && !failed {
 			failed = true
 			return errors.New("the object has changed")
 		}
 		return nil
 	}}
-	if _, err := w.Add(t.Context(), w.now, w.Take); err != nil || !failed || len(w.files(t)) != 1 {
-		t.Errorf("Add: %v; files: %q", err, w.files(t))
+	if _, err := f.Add(t.Context(), f.now, f.Take); err != nil || !failed || len(f.files(t)) != 1 {
+		t.Errorf("Add: %v; files: %q", err, f.files(t))
 	}
 }
 
@@ -338,20 +338,20 @@ func TestBootstrapGuard_ignoresLocationOfAnotherCluster(t *testing.T) {
 
 func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	lost, backups := newLostRegion(t)
-	w := lost.newSuccessor()
-	guard := &BootstrapGuard{Store: w.Store, Logger: w.Logger}
-	w.Location = newFailingLocation(lost.Location, "list")
-	if err := guard.Check(t.Context()); err != nil || !strings.Contains(w.log.String(), "injected fault") {
-		t.Errorf("an unreadable location: %v; log: %s", err, &w.log)
+	f := lost.newSuccessor()
+	guard := &BootstrapGuard{Store: f.Store, Logger: f.Logger}
+	f.Location = newFailingLocation(lost.Location, "list")
+	if err := guard.Check(t.Context()); err != nil || !strings.Contains(f.log.String(), "injected fault") {
+		t.Errorf("an unreadable location: %v; log: %s", err, &f.log)
 	}
 	// Listing the backups is enough to block bootstrapping, and the guard keeps blocking during a later outage.
 	for _, location := range []Location{
 		newFailingLocation(lost.Location, "open"), lost.Location, newFailingLocation(lost.Location, "list"),
 	} {
-		w.Location = location
+		f.Location = location
 		wantEarlierRegionError(t, guard.Check(t.Context()), backups[2])
 	}
-	w.Location = lost.Location
+	f.Location = lost.Location
 	if err := os.Remove(filepath.Join(lost.Location.String(), ownerFileName)); err != nil {
 		t.Fatal(err)
 	}
@@ -362,7 +362,7 @@ func TestBootstrapGuard_blocksWhileBackupsExist(t *testing.T) {
 	if err := (&BootstrapGuard{Store: other.Store}).Check(t.Context()); err != nil {
 		t.Errorf("the backups of another cluster: %v", err)
 	}
-	w.startOver(t)
+	f.startOver(t)
 	if err := guard.Check(t.Context()); err != nil {
 		t.Errorf("after start-over: %v", err)
 	}
@@ -372,19 +372,19 @@ func TestStore_hangingLocationFailsWithinTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
-		w := newFixture(faultyLocation{Directory{}, func(string, string) error {
+		f := newFixture(faultyLocation{Directory{}, func(string, string) error {
 			<-release
 			return os.ErrClosed
 		}})
-		if err := w.Check(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+		if err := f.Check(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Check: %v", err)
 		}
 		for range maxCalls - 1 {
-			if _, err := w.List(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+			if _, err := f.List(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
 				t.Fatalf("List: %v", err)
 			}
 		}
-		if _, err := w.List(t.Context()); !errors.Is(err, errStuck) {
+		if _, err := f.List(t.Context()); !errors.Is(err, errStuck) {
 			t.Errorf("hanging calls pile up: %v", err)
 		}
 	})

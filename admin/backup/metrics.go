@@ -10,15 +10,15 @@ var (
 )
 
 // Describe implements prometheus.Collector.
-func (k *Scheduler) Describe(descs chan<- *prometheus.Desc) {
+func (s *Scheduler) Describe(descs chan<- *prometheus.Desc) {
 	descs <- verifiedDesc
 	descs <- blockedDesc
 }
 
 // Collect implements prometheus.Collector.
-func (k *Scheduler) Collect(metrics chan<- prometheus.Metric) {
-	metrics <- prometheus.MustNewConstMetric(verifiedDesc, prometheus.GaugeValue, float64(k.lastVerified.Load()))
-	blocked := k.BlockReason()
+func (s *Scheduler) Collect(metrics chan<- prometheus.Metric) {
+	metrics <- prometheus.MustNewConstMetric(verifiedDesc, prometheus.GaugeValue, float64(s.lastVerified.Load()))
+	blocked := s.BlockReason()
 	for _, reason := range []BlockReason{ReasonUnchecked, ReasonEarlierBackups} {
 		value := 0.0
 		if reason == blocked {

@@ -47,10 +47,10 @@ func TestIsOnDataVolume(t *testing.T) {
 	}
 	defer os.RemoveAll(volume)
 	for data, want := range map[string]bool{volume: true, filepath.Join(volume, "not-yet"): true, "/etc": false} {
-		w := newFixture(Directory{Path: volume, DataDir: data})
-		if got := w.IsOnDataVolume(t.Context()); got != want {
+		f := newFixture(Directory{Path: volume, DataDir: data})
+		if got := f.IsOnDataVolume(t.Context()); got != want {
 			t.Errorf("with the data in %s: got %t", data, got)
 		}
-		w.run(t) // Sharing the volume causes only a warning, so backups still succeed.
+		f.run(t) // Sharing the volume causes only a warning, so backups still succeed.
 	}
 }

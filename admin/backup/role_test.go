@@ -105,14 +105,14 @@ func TestRole_providesAndRenewsCredentials(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			setEnv(t, test.env)
-			w := newRoleFixture(t, test.role)
+			f := newRoleFixture(t, test.role)
 			i.lifetime.Store(int64(-time.Minute))
-			if _, err := w.List(t.Context()); err != nil {
+			if _, err := f.List(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			i.lifetime.Store(int64(time.Hour))
 			i.issued.Store(0)
-			w.runHours(t, 1)
+			f.runHours(t, 1)
 			if got := i.issued.Load(); got != 1 {
 				t.Errorf("expired credentials were renewed %d times, want once", got)
 			}

@@ -31,8 +31,8 @@ type fixture struct {
 }
 
 func newFixture(location Location) *fixture {
-	w := &fixture{now: start, lineage: Lineage{Founded: start}}
-	w.Scheduler = New(Config{
+	f := &fixture{now: start, lineage: Lineage{Founded: start}}
+	f.Scheduler = New(Config{
 		Store: &Store{
 			Location: location, Identity: seal.Identity{Region: "eu", Cluster: "c1"},
 			Open: func(r io.Reader) (io.Reader, error) {
@@ -48,44 +48,44 @@ func newFixture(location Location) *fixture {
 				return header, nil
 			},
 			Lineage: func(context.Context) (Lineage, error) {
-				return Lineage{w.lineage.Founded, w.lineage.Restored, w.since, w.seq}, nil
+				return Lineage{f.lineage.Founded, f.lineage.Restored, f.since, f.seq}, nil
 			},
 		},
 		Interval: time.Hour, Retention: Retention{Hours: 2},
 		Take: func(_ context.Context, out io.WriteCloser) error {
-			w.taken++
-			w.seq++
-			err := json.NewEncoder(out).Encode(Header{w.Identity.Region, w.Identity.Cluster, w.seq, w.lineage.Founded})
-			if _, writeErr := io.WriteString(out, backupBody); err != nil || writeErr != nil || w.takeErr != nil {
-				return errors.Join(err, writeErr, w.takeErr)
+			f.taken++
+			f.seq++
+			err := json.NewEncoder(out).Encode(Header{f.Identity.Region, f.Identity.Cluster, f.seq, f.lineage.Founded})
+			if _, writeErr := io.WriteString(out, backupBody); err != nil || writeErr != nil || f.takeErr != nil {
+				return errors.Join(err, writeErr, f.takeErr)
 			}
 			return out.Close()
 		},
-		IsLeader: func() bool { return true }, Now: func() time.Time { return w.now },
-		Logger: slog.New(slog.NewTextHandler(&w.log, nil)),
+		IsLeader: func() bool { return true }, Now: func() time.Time { return f.now },
+		Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
 	})
-	return w
+	return f
 }
 
 // runHours advances the clock by the given number of hours, and runs the scheduler after each hour.
-func (w *fixture) runHours(t *testing.T, hours int) {
+func (f *fixture) runHours(t *testing.T, hours int) {
 	t.Helper()
 	for range hours {
-		w.now = w.now.Add(time.Hour)
-		w.run(t)
+		f.now = f.now.Add(time.Hour)
+		f.run(t)
 	}
 }
 
-func (w *fixture) run(t *testing.T) {
+func (f *fixture) run(t *testing.T) {
 	t.Helper()
-	if err := w.Run(t.Context()); err != nil {
+	if err := f.Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (w *fixture) files(t *testing.T) []string {
+func (f *fixture) files(t *testing.T) []string {
 	t.Helper()
-	names, err := w.Location.List(t.Context())
+	names, err := f.Location.List(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,37 +138,37 @@ func TestScheduler_keepsScheduleAcrossLeaderChanges(t *testing.T) {
 }
 
 func TestScheduler_replacesLostBackup(t *testing.T) {
-	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
-	w.run(t)
-	if err := w.Location.Delete(t.Context(), w.files(t)[0]); err != nil {
+	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+	f.run(t)
+	if err := f.Location.Delete(t.Context(), f.files(t)[0]); err != nil {
 		t.Fatal(err)
 	}
-	w.now = w.now.Add(time.Minute)
-	if w.run(t); len(w.files(t)) != 1 {
-		t.Errorf("files one minute after the backup was lost: %q", w.files(t))
+	f.now = f.now.Add(time.Minute)
+	if f.run(t); len(f.files(t)) != 1 {
+		t.Errorf("files one minute after the backup was lost: %q", f.files(t))
 	}
 }
 
 // An invalid file never counts as a backup and never displaces a valid one.
 func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
-	w := newFixture(location)
-	w.run(t)
-	good := w.files(t)
-	w.now = w.now.Add(3 * time.Hour)
-	w.takeErr = errors.New("the connection broke")
-	if err := w.Run(t.Context()); !errors.Is(err, w.takeErr) {
+	f := newFixture(location)
+	f.run(t)
+	good := f.files(t)
+	f.now = f.now.Add(3 * time.Hour)
+	f.takeErr = errors.New("the connection broke")
+	if err := f.Run(t.Context()); !errors.Is(err, f.takeErr) {
 		t.Errorf("interrupted backup: %v", err)
 	}
-	w.takeErr = nil
-	w.Open = func(io.Reader) (io.Reader, error) { return nil, errors.New("a bad disk") }
-	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a bad disk") {
+	f.takeErr = nil
+	f.Open = func(io.Reader) (io.Reader, error) { return nil, errors.New("a bad disk") }
+	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a bad disk") {
 		t.Errorf("backup that fails verification: %v", err)
 	}
-	if files := w.files(t); !slices.Equal(files, good) {
+	if files := f.files(t); !slices.Equal(files, good) {
 		t.Errorf("got files %q, want %q", files, good)
 	}
-	if got := w.lastVerified.Load(); got != start.Unix() {
+	if got := f.lastVerified.Load(); got != start.Unix() {
 		t.Errorf("the newest verified backup is from %s", time.Unix(got, 0))
 	}
 
@@ -187,24 +187,24 @@ func TestScheduler_rejectsLocationOfOtherRegionOrCluster(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	newFixture(location).run(t)
 	for _, other := range []seal.Identity{{Region: "us", Cluster: "c1"}, {Region: "eu", Cluster: "c2"}} {
-		w := newFixture(location)
-		w.Identity = other
-		if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a separate backup location") ||
-			w.taken != 0 {
-			t.Errorf("%v: %v, %d taken", other, err, w.taken)
+		f := newFixture(location)
+		f.Identity = other
+		if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "a separate backup location") ||
+			f.taken != 0 {
+			t.Errorf("%v: %v, %d taken", other, err, f.taken)
 		}
 	}
 }
 
 // A file system that is not mounted leaves an empty mount point on the node's own disk.
 func TestDirectory_rejectsUnmountedPath(t *testing.T) {
-	w := newFixture(Directory{Path: "/etc"})
-	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "own disk") || w.taken != 0 {
-		t.Errorf("%v, %d taken", err, w.taken)
+	f := newFixture(Directory{Path: "/etc"})
+	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "own disk") || f.taken != 0 {
+		t.Errorf("%v, %d taken", err, f.taken)
 	}
-	w.Location = Directory{Path: filepath.Join(t.TempDir(), "gone")}
-	if err := w.Run(t.Context()); !errors.Is(err, os.ErrNotExist) || w.taken != 0 {
-		t.Errorf("%v, %d taken", err, w.taken)
+	f.Location = Directory{Path: filepath.Join(t.TempDir(), "gone")}
+	if err := f.Run(t.Context()); !errors.Is(err, os.ErrNotExist) || f.taken != 0 {
+		t.Errorf("%v, %d taken", err, f.taken)
 	}
 }
 
@@ -215,13 +215,13 @@ func (hangingLocation) Open(context.Context, string) (io.ReadCloser, error) { se
 
 // A location that hangs must not block the leader's other jobs or the shutdown of the process.
 func TestScheduler_doesNotWaitForHangingLocation(t *testing.T) {
-	w := newFixture(hangingLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}})
+	f := newFixture(hangingLocation{Directory{Path: t.TempDir(), AllowLocalDisk: true}})
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if err := w.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
+	if err := f.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("hanging location: %v", err)
 	}
-	if err := w.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "is still not responding") {
+	if err := f.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "is still not responding") {
 		t.Errorf("the next run: %v", err)
 	}
 }
@@ -265,32 +265,32 @@ func newFailingLocation(location Location, failOp string, names ...string) Locat
 }
 
 func TestScheduler_continuesPruningAfterErrors(t *testing.T) {
-	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
-	w.Retention.Hours = 100
-	w.runHours(t, 5)
-	old := w.files(t)
-	w.Retention.Hours, w.Location = 0, newFailingLocation(w.Location, "delete", old[1], old[3])
-	w.now = w.now.Add(time.Hour)
-	err := w.Run(t.Context())
+	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+	f.Retention.Hours = 100
+	f.runHours(t, 5)
+	old := f.files(t)
+	f.Retention.Hours, f.Location = 0, newFailingLocation(f.Location, "delete", old[1], old[3])
+	f.now = f.now.Add(time.Hour)
+	err := f.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), old[1]) || !strings.Contains(err.Error(), old[3]) {
 		t.Errorf("the error does not name both backups: %v", err)
 	}
-	if got, want := w.files(t), []string{old[1], old[3], backupFileName("eu", w.now)}; !slices.Equal(got, want) {
+	if got, want := f.files(t), []string{old[1], old[3], backupFileName("eu", f.now)}; !slices.Equal(got, want) {
 		t.Errorf("left %q, want %q", got, want)
 	}
 }
 
 // Frequent manual backups can prevent a scheduled backup from ever being due. They must still expire.
 func TestScheduler_prunesAfterManualBackups(t *testing.T) {
-	w := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	for range 8 {
-		w.now = w.now.Add(time.Hour)
-		if _, err := w.Add(t.Context(), w.now, w.Take); err != nil {
+		f.now = f.now.Add(time.Hour)
+		if _, err := f.Add(t.Context(), f.now, f.Take); err != nil {
 			t.Fatal(err)
 		}
-		w.run(t)
+		f.run(t)
 	}
-	if files := w.files(t); w.taken != 8 || len(files) != 3 {
-		t.Errorf("of %d backups %q are left", w.taken, files)
+	if files := f.files(t); f.taken != 8 || len(files) != 3 {
+		t.Errorf("of %d backups %q are left", f.taken, files)
 	}
 }

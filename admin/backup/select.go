@@ -37,17 +37,17 @@ type Entry struct {
 
 // Inventory returns the region's backups with their headers, newest first.
 func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
-	c, err := s.listFilesWithTimeout(ctx)
+	lis, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.readEntries(ctx, c, c.backups)
+	return s.readEntries(ctx, lis, lis.backups)
 }
 
 // parallelReads is the number of headers that are read concurrently.
 const parallelReads = 8
 
-func (s *Store) readEntries(ctx context.Context, c listing, backups []Backup) ([]Entry, error) {
+func (s *Store) readEntries(ctx context.Context, lis listing, backups []Backup) ([]Entry, error) {
 	entries := make([]Entry, len(backups))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReads)
@@ -55,7 +55,7 @@ func (s *Store) readEntries(ctx context.Context, c listing, backups []Backup) ([
 		group.Go(func() error {
 			return s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
 				header, err := s.readHeader(ctx, b.Name)
-				entries[i] = Entry{Backup: b, Header: header, HasKeepFile: c.hasKeepFile(b), Err: err}
+				entries[i] = Entry{Backup: b, Header: header, HasKeepFile: lis.hasKeepFile(b), Err: err}
 				return ctx.Err()
 			})
 		})
@@ -82,30 +82,30 @@ func (d *Discontinuity) String() string {
 // Select finds a backup. wanted is a file name, a time (for the last backup taken up to then), or Latest. The
 // Discontinuity is non-nil if an older backup belongs to a different ledger.
 func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
-	c, err := s.listFilesWithTimeout(ctx)
+	lis, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return Backup{}, nil, err
 	}
-	if len(c.backups) == 0 {
+	if len(lis.backups) == 0 {
 		return Backup{}, nil, fmt.Errorf("%s has no backups of region %s", s.Location, s.Identity.Region)
 	}
 	i := 0
 	if wanted != Latest {
-		if i = Index(c.backups, wanted); i < 0 {
+		if i = Index(lis.backups, wanted); i < 0 {
 			return Backup{}, nil, fmt.Errorf("%s has no backup named or taken before %q; specify a file name, a time such as 2030-01-31T12:00:00Z, or %s",
 				s.Location, wanted, Latest)
 		}
 	}
-	entries, err := s.readEntries(ctx, c, c.backups[i:])
-	if c.backups[i].Name == wanted { // The operator chose this backup by name, so a discontinuity is only a warning.
+	entries, err := s.readEntries(ctx, lis, lis.backups[i:])
+	if lis.backups[i].Name == wanted { // The operator chose this backup by name, so a discontinuity is only a warning.
 		if err != nil || entries[0].Err != nil {
-			return c.backups[i], nil, nil
+			return lis.backups[i], nil, nil
 		}
 		gap := s.findDiscontinuity(entries[0], entries[1:])
 		if gap != nil {
 			gap.Serious = false
 		}
-		return c.backups[i], gap, nil
+		return lis.backups[i], gap, nil
 	}
 	if err != nil {
 		return Backup{}, nil, err

@@ -33,20 +33,20 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 			lost.lineage, lost.seq = test.lost, 1001
 			lost.runHours(t, 3)
 			last := backupFileName("eu", lost.now)
-			w := lost.newSuccessor()
-			w.lineage = test.next
-			w.seq = test.seq
-			w.Retention.Hours = 100
+			f := lost.newSuccessor()
+			f.lineage = test.next
+			f.seq = test.seq
+			f.Retention.Hours = 100
 			if test.startOver {
-				w.startOver(t)
+				f.startOver(t)
 			}
 			if test.next == (Lineage{}) {
-				w.Store.Lineage = nil // Earlier releases do not check the lineage.
+				f.Store.Lineage = nil // Earlier releases do not check the lineage.
 			}
-			w.runHours(t, 3)
-			newest := backupFileName("eu", w.now)
-			for _, wanted := range []string{Latest, w.now.Add(time.Minute).Format(time.RFC3339)} {
-				found, gap, err := w.Select(t.Context(), wanted)
+			f.runHours(t, 3)
+			newest := backupFileName("eu", f.now)
+			for _, wanted := range []string{Latest, f.now.Add(time.Minute).Format(time.RFC3339)} {
+				found, gap, err := f.Select(t.Context(), wanted)
 				got := ""
 				if gap != nil {
 					got = map[bool]string{true: "serious", false: "warning"}[gap.Serious]
@@ -58,7 +58,7 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 					t.Errorf("%s: got %s, %q, %v; want %s, %q", wanted, found.Name, got, err, newest, test.want)
 				}
 			}
-			if found, gap, err := w.Select(t.Context(), newest); err != nil || found.Name != newest ||
+			if found, gap, err := f.Select(t.Context(), newest); err != nil || found.Name != newest ||
 				(gap != nil) != (test.want != "") || gap != nil && gap.Serious {
 				t.Errorf("by name: %v, %v, %v", found, gap, err)
 			}
@@ -67,18 +67,18 @@ func TestSelect_warnsAboutBackupOfEmptyRegion(t *testing.T) {
 }
 
 func TestSelect_failsForMissingOrUnreadableBackups(t *testing.T) {
-	w, backups := newLostRegion(t)
+	f, backups := newLostRegion(t)
 	for _, wanted := range []string{"", "../" + backups[0], ownerFileName, "2001-01-01T00:00:00Z"} {
-		if found, _, err := w.Select(t.Context(), wanted); err == nil {
+		if found, _, err := f.Select(t.Context(), wanted); err == nil {
 			t.Errorf("%q selects %s", wanted, found.Name)
 		}
 	}
-	w.Location = newFailingLocation(w.Location, "open", backups[0])
-	if found, _, err := w.Select(t.Context(), Latest); err == nil {
+	f.Location = newFailingLocation(f.Location, "open", backups[0])
+	if found, _, err := f.Select(t.Context(), Latest); err == nil {
 		t.Errorf("selected %s, although an older backup could not be compared", found.Name)
 	}
-	w.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
-	if _, _, err := w.Select(t.Context(), Latest); err == nil || !strings.Contains(err.Error(), "no backups") {
+	f.Location = Directory{Path: t.TempDir(), AllowLocalDisk: true}
+	if _, _, err := f.Select(t.Context(), Latest); err == nil || !strings.Contains(err.Error(), "no backups") {
 		t.Errorf("an empty location: %v", err)
 	}
 }

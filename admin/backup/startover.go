@@ -11,9 +11,9 @@ const keepFileContent = "Domicile never deletes the backup with this name, and i
 // StartOver writes a keep file for each backup that has none, and returns those backups. It first passes them to
 // confirm, and changes nothing if confirm returns an error. It calls progress with the number of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
-	var c listing
+	var lis listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {
-		if c, err = s.listFiles(ctx); err != nil {
+		if lis, err = s.listFiles(ctx); err != nil {
 			return err
 		}
 		return checkOwner(ctx, s.Location, s.Identity)
@@ -21,7 +21,7 @@ func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, pro
 	if err != nil {
 		return nil, err
 	}
-	backups := c.withoutKeepFile()
+	backups := lis.withoutKeepFile()
 	if len(backups) == 0 {
 		return nil, nil
 	}

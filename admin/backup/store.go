@@ -34,20 +34,20 @@ type Store struct {
 
 // List returns the region's backups, newest first. It returns within QuickTimeout.
 func (s *Store) List(ctx context.Context) ([]Backup, error) {
-	c, err := s.listFilesWithTimeout(ctx)
-	return c.backups, err
+	lis, err := s.listFilesWithTimeout(ctx)
+	return lis.backups, err
 }
 
 func (s *Store) listFilesWithTimeout(ctx context.Context) (listing, error) {
-	var c listing
+	var lis listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {
-		c, err = s.listFiles(ctx)
+		lis, err = s.listFiles(ctx)
 		return err
 	})
 	if err != nil {
 		return listing{}, err
 	}
-	return c, nil
+	return lis, nil
 }
 
 // Read opens the named backup and passes its ledger data to read. The caller must discard whatever read produced if
@@ -117,12 +117,12 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 		return Backup{}, ErrBusy
 	}
 	defer s.adding.Unlock()
-	c, _, err := s.checkMayWrite(ctx)
+	lis, _, err := s.checkMayWrite(ctx)
 	if err != nil {
 		return Backup{}, err
 	}
 	now = now.UTC().Truncate(time.Second)
-	for hasBackupAt(c.backups, now) || c.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
+	for hasBackupAt(lis.backups, now) || lis.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
 		// The name is taken.
 		// Waiting keeps repeated requests from dating backups in the future.
 		if ahead -= time.Second; ahead < 0 {

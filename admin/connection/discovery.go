@@ -43,40 +43,40 @@ func NormalizeAuthority(text string) string {
 // discover fetches and validates the discovery document for a registration, and sets the registration's issuer from it.
 // It returns the identity provider's metadata and any warnings.
 func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery, error) {
-	var d metadata
-	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &d); err != nil {
+	var m metadata
+	if err := s.deps.Egress.GetJSON(ctx, directory.DiscoveryURL(r.Issuer), maxDiscovery, &m); err != nil {
 		invalid := directory.Errorf(directory.KindInvalid, "issuer", "cannot read the issuer's discovery document: %s", err)
 		invalid.Err = fmt.Errorf("discover: %w", err)
 		return nil, invalid
 	}
 	authority := r.Issuer
-	issuer, err := directory.ResolveIssuer(authority, d.Issuer)
+	issuer, err := directory.ResolveIssuer(authority, m.Issuer)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.validate(strings.HasPrefix(authority, "http://")); err != nil {
+	if err := m.validate(strings.HasPrefix(authority, "http://")); err != nil {
 		return nil, err
 	}
-	if err := s.checkEndpointsAllowed(ctx, &d); err != nil {
+	if err := s.checkEndpointsAllowed(ctx, &m); err != nil {
 		return nil, err
 	}
 	r.Issuer = issuer
-	r.NamesIssuer = r.SharedRedirect && d.SendsIssuer
-	for _, list := range []*directory.StringList{&d.SigningAlgorithms, &d.AuthMethods, &d.ResponseModes, &d.ChallengeMethods} {
+	r.NamesIssuer = r.SharedRedirect && m.SendsIssuer
+	for _, list := range []*directory.StringList{&m.SigningAlgorithms, &m.AuthMethods, &m.ResponseModes, &m.ChallengeMethods} {
 		*list = truncateList(*list)
 	}
-	d.Metadata.SigningAlgorithms = d.SigningAlgorithms
-	d.Metadata.AuthMethods = d.AuthMethods
-	d.Metadata.ResponseModes = d.ResponseModes
-	d.Metadata.ChallengeMethods = d.ChallengeMethods
-	return &api.Discovery{Metadata: d.Metadata, Warnings: d.warnings(authority, &r.ConnectionSettings)}, nil
+	m.Metadata.SigningAlgorithms = m.SigningAlgorithms
+	m.Metadata.AuthMethods = m.AuthMethods
+	m.Metadata.ResponseModes = m.ResponseModes
+	m.Metadata.ChallengeMethods = m.ChallengeMethods
+	return &api.Discovery{Metadata: m.Metadata, Warnings: m.warnings(authority, &r.ConnectionSettings)}, nil
 }
 
 // checkEndpointsAllowed checks that the egress policy allows the endpoints that nodes will call. A host that cannot be
 // resolved is accepted, because it may be available by the time a user signs in.
-func (s *Service) checkEndpointsAllowed(ctx context.Context, d *metadata) error {
+func (s *Service) checkEndpointsAllowed(ctx context.Context, m *metadata) error {
 	for _, e := range []struct{ name, url string }{
-		{"token_endpoint", d.TokenEndpoint}, {"jwks_uri", d.JWKSURI}, {"userinfo_endpoint", d.UserinfoEndpoint},
+		{"token_endpoint", m.TokenEndpoint}, {"jwks_uri", m.JWKSURI}, {"userinfo_endpoint", m.UserinfoEndpoint},
 	} {
 		if e.url == "" {
 			continue
@@ -103,16 +103,16 @@ func truncateList(list []string) []string {
 
 // validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS.
 // allowHTTP is set if the issuer itself uses HTTP, which egress permits only in development.
-func (d *metadata) validate(allowHTTP bool) error {
+func (m *metadata) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string
 		optional  bool
 	}{
-		{name: "authorization_endpoint", url: d.AuthorizationEndpoint},
-		{name: "token_endpoint", url: d.TokenEndpoint},
-		{name: "jwks_uri", url: d.JWKSURI},
-		{name: "userinfo_endpoint", url: d.UserinfoEndpoint, optional: true},
-		{name: "end_session_endpoint", url: d.EndSessionEndpoint, optional: true},
+		{name: "authorization_endpoint", url: m.AuthorizationEndpoint},
+		{name: "token_endpoint", url: m.TokenEndpoint},
+		{name: "jwks_uri", url: m.JWKSURI},
+		{name: "userinfo_endpoint", url: m.UserinfoEndpoint, optional: true},
+		{name: "end_session_endpoint", url: m.EndSessionEndpoint, optional: true},
 	}
 	for _, e := range endpoints {
 		if e.url == "" && e.optional {
@@ -134,8 +134,8 @@ var signingAlgorithms = []string{
 
 // warnings returns the mismatches between what the identity provider supports and the connection's settings. Fields
 // that the document omits take their standard defaults (Discovery 1.0 §3, RFC 8414 §2).
-func (d *metadata) warnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
-	methods, modes := d.AuthMethods, d.ResponseModes
+func (m *metadata) warnings(authority string, settings *directory.ConnectionSettings) []api.Warning {
+	methods, modes := m.AuthMethods, m.ResponseModes
 	if len(methods) == 0 {
 		methods = []string{string(directory.AuthBasic)}
 	}
@@ -143,20 +143,20 @@ func (d *metadata) warnings(authority string, settings *directory.ConnectionSett
 		modes = []string{"query", "fragment"}
 	}
 	isSupported := func(algorithm string) bool { return slices.Contains(signingAlgorithms, algorithm) }
-	profile := idp.ByIssuer(d.Issuer)
+	profile := idp.ByIssuer(m.Issuer)
 	warnings := []api.Warning{}
 	for _, w := range []struct {
 		applies bool
 		api.Warning
 	}{
-		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(d.Issuer, "/"), api.Warning{Code: "issuer_adopted",
+		{strings.TrimSuffix(authority, "/") != strings.TrimSuffix(m.Issuer, "/"), api.Warning{Code: "issuer_adopted",
 			Message: message.New("The identity provider reports its issuer as %s, so that value is stored instead.",
-				directory.Truncate(d.Issuer, maxIssuer))}},
-		{settings.SharedRedirect && !d.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
+				directory.Truncate(m.Issuer, maxIssuer))}},
+		{settings.SharedRedirect && !m.SendsIssuer, api.Warning{Code: "shared_redirect_without_iss",
 			Message: message.New("The shared redirect address is selected, but the identity provider does not identify itself in its responses (RFC 9207). Register the connection's own redirect address instead, unless the reviewer trusts the identity provider.")}},
-		{!slices.Contains(d.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
+		{!slices.Contains(m.ChallengeMethods, "S256"), api.Warning{Code: "no_s256",
 			Message: message.New("The identity provider does not advertise support for PKCE with S256. The challenge is sent anyway; older identity providers ignore it.")}},
-		{!slices.ContainsFunc(d.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",
+		{!slices.ContainsFunc(m.SigningAlgorithms, isSupported), api.Warning{Code: "no_known_algorithm",
 			Message: message.New("The identity provider does not list any of the accepted signing algorithms for ID tokens: %s.", strings.Join(signingAlgorithms, ", "))}},
 		{!slices.Contains(methods, string(settings.AuthMethod)), api.Warning{Code: "auth_method_not_offered",
 			Message: message.New("The identity provider does not support %s. It supports %s.", settings.AuthMethod,
@@ -168,7 +168,7 @@ func (d *metadata) warnings(authority string, settings *directory.ConnectionSett
 		},
 		{settings.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
 			Message: message.New("The identity provider does not support prompt=login. It is sent prompt=select_account instead, which asks users to choose an account but not to enter their password.")}},
-		{directory.IsEntraV1(d.Issuer), api.Warning{Code: "entra_v1",
+		{directory.IsEntraV1(m.Issuer), api.Warning{Code: "entra_v1",
 			Message: message.New("This is the v1.0 endpoint of Microsoft Entra ID. To use v2.0, use the same tenant's URL with /v2.0 at the end.")}},
 	} {
 		if w.applies {

@@ -20,8 +20,8 @@ func TestWarnings_reportsUnsupportedPromptLogin(t *testing.T) {
 		{"https://accounts.google.com", "select_account", false},
 		{"https://acme.okta.com", "login", false},
 	} {
-		d := metadata{Metadata: api.Metadata{Issuer: test.issuer}}
-		warnings := d.warnings(test.issuer, &directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Prompt: test.prompt})
+		m := metadata{Metadata: api.Metadata{Issuer: test.issuer}}
+		warnings := m.warnings(test.issuer, &directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Prompt: test.prompt})
 		warned := slices.ContainsFunc(warnings, func(w api.Warning) bool { return w.Code == "prompt_login_not_taken" })
 		if warned != test.want {
 			t.Errorf("%s with %q: %v", test.issuer, test.prompt, warnings)

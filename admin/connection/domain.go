@@ -32,7 +32,7 @@ const (
 type domainClaim struct {
 	*directory.Domain // nil if there is no claim, for example because the operator assigned the domain
 	name              string
-	belongs           bool // the domain currently routes sign-ins to the organization
+	isOwned           bool // the domain currently routes sign-ins to the organization
 }
 
 // States of domains that have no claim to verify. They extend the values of directory.DomainState.
@@ -45,7 +45,7 @@ func (c *domainClaim) state() string {
 	switch {
 	case c.Domain != nil:
 		return c.State.String()
-	case c.belongs:
+	case c.isOwned:
 		return domainAccepted
 	default:
 		return domainUnclaimed
@@ -53,7 +53,7 @@ func (c *domainClaim) state() string {
 }
 
 func (c *domainClaim) toAPI() api.Domain {
-	resp := api.Domain{Name: c.name, State: c.state(), Belongs: c.belongs}
+	resp := api.Domain{Name: c.name, State: c.state(), Belongs: c.isOwned}
 	if c.Domain == nil {
 		return resp
 	}
@@ -83,7 +83,7 @@ func (s *Service) listDomains(_ context.Context, _ api.Call, o *state.Organizati
 
 func newDomainClaim(o *state.Organization, name string) domainClaim {
 	domain, _ := o.Domain(name)
-	return domainClaim{Domain: domain, name: name, belongs: slices.Contains(o.Record().Domains, name)}
+	return domainClaim{Domain: domain, name: name, isOwned: slices.Contains(o.Record().Domains, name)}
 }
 
 // getDomain returns a domain that the organization owns or has claimed.
@@ -101,7 +101,7 @@ func (s *Service) findDomainClaim(ctx context.Context, call api.Call) (domainCla
 		return domainClaim{}, err
 	}
 	claim := newDomainClaim(o, call.ID)
-	if claim.Domain == nil && !claim.belongs {
+	if claim.Domain == nil && !claim.isOwned {
 		return domainClaim{}, domainNotFoundError(call.ID)
 	}
 	return claim, nil
@@ -140,7 +140,7 @@ func (s *Service) claimDomains(ctx context.Context, call api.Call, names []strin
 	}
 	for _, name := range names {
 		claim := newDomainClaim(o, name)
-		if claim.belongs || claim.Domain != nil && claim.State == directory.DomainPending {
+		if claim.isOwned || claim.Domain != nil && claim.State == directory.DomainPending {
 			continue
 		}
 		if err := s.proposeDomainClaim(ctx, call, name); err != nil {

@@ -106,7 +106,7 @@ func (s *Service) toAPIConnectionRequest(o *state.Organization, r *directory.Con
 		Version:         r.Version,
 		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := newDomainClaim(o, name)
-			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.belongs}
+			return api.ConnectionRequestDomain{Name: name, State: claim.state(), Belongs: claim.isOwned}
 		}),
 	}
 	if r.State != directory.ConnectionRequestActive {

@@ -106,7 +106,7 @@ func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.MustApply(acme, &command.StagePart{Content: archive.String()})
-	l.MustApply(acme, &command.Arrive{Why: directory.ArrivalMoved, Parts: []directory.PartID{{}}})
+	l.MustApply(acme, &command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{{}}})
 	l.MustApply(acme, &command.StepMove{To: directory.MoveRequested})
 	page, err := events.New(l).ReadAfter(t.Context(), api.Call{}, directory.EventPosition{},
 		events.ReadOptions{Size: 100, Logs: true})

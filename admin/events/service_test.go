@@ -88,7 +88,7 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 }
 
 // The reader's position is the last expired event of another organization, which alone is no reason to read a snapshot.
-func TestList_readerWhoMissedAnExpiredDeletionMustReadASnapshot(t *testing.T) {
+func TestList_requiresSnapshotAfterMissedDeletionExpires(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {
 		l.MustApply(id, &command.CreateOrganization{

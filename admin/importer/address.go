@@ -12,43 +12,43 @@ const trustHint = "if the source never verifies addresses and you trust them, im
 
 // findByAddress returns the existing user with the row's user name or email address, or nil. It is used for rows whose
 // IDs match no user.
-func (p *Part) findByAddress(a *personRow) (*directory.User, error) {
+func (p *Part) findByAddress(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
-	if user, ok := o.UserByName(a.UserNameKey); ok {
+	if user, ok := o.UserByName(r.UserNameKey); ok {
 		// A user name that is not an email address identifies a user only within the identity provider.
-		provisioned := a.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
-		if !provisioned && directory.EmailDomain(a.UserNameKey) == "" && !slices.Contains(user.Emails, a.email()) {
+		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
+		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
 			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if it is the same user, set their reference ID to the row's ID")
 		}
 		return user, nil
 	}
-	if len(a.Emails) == 0 {
+	if len(r.Emails) == 0 {
 		return nil, nil
 	}
 	// An identity provider may have several users with the same email address.
-	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(a.email())), func(u *directory.User) bool {
-		return a.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) ||
-			u.Email() != a.email()
+	users := slices.DeleteFunc(slices.Collect(o.UsersByEmail(r.email())), func(u *directory.User) bool {
+		return r.SCIMID != "" && (u.Source == directory.SourceSCIM || u.Source == directory.SourceRoot) ||
+			u.Email() != r.email()
 	})
 	switch {
 	case len(users) > 1:
 		return nil, rejectf("several existing users have this email address")
 	case len(users) == 1:
 		return users[0], nil
-	case a.SCIMID == "" && p.deleted[a.email()]:
+	case r.SCIMID == "" && p.deleted[r.email()]:
 		return nil, rejectf("a user with this email address was deleted from this organization")
 	}
 	return nil, nil
 }
 
 // checkEmailMatch rejects a match by email address if the address of the row or of the user is unverified.
-func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
+func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	switch {
-	case user.EmailUnverified && p.isRepeatedRow(user, a):
+	case user.EmailUnverified && p.isRepeatedRow(user, r):
 		return nil
-	case a.isUnverified():
+	case r.isUnverified():
 		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
-	case user.EmailUnverified && !p.needsHandover(user, a):
+	case user.EmailUnverified && !p.needsHandover(user, r):
 		return rejectf("an existing user was imported with this email address as unverified and may be a different person; erase that user or change their address")
 	}
 	return nil
@@ -56,21 +56,21 @@ func (p *Part) checkEmailMatch(user *directory.User, a *personRow) error {
 
 // isRepeatedRow reports whether the user was created from this row, which has no IDs, by an earlier import. The row
 // must list exactly the accounts that are linked to the user, so that the match cannot give another account access.
-func (p *Part) isRepeatedRow(user *directory.User, a *personRow) bool {
+func (p *Part) isRepeatedRow(user *directory.User, r *personRow) bool {
 	o := p.currentOrg()
-	return a.EmailUnverified != nil &&
-		a.ID+a.ReferenceID+a.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&
-		collections.Count(o.LinksOf(user.ID)) == len(a.Accounts) &&
-		!slices.ContainsFunc(a.Accounts, func(account api.ImportAccount) bool { return !p.isLinked(user, account) })
+	return r.EmailUnverified != nil &&
+		r.ID+r.ReferenceID+r.SCIMID+o.ReferenceID(directory.ReferenceUser, string(user.ID)) == "" &&
+		collections.Count(o.LinksOf(user.ID)) == len(r.Accounts) &&
+		!slices.ContainsFunc(r.Accounts, func(account api.ImportAccount) bool { return !p.isLinked(user, account) })
 }
 
 // checkNotDeprovisioned rejects a new, active user who has the name or email address of a user that the identity
 // provider deleted or deactivated. Different IDs do not prove that the users differ, because the file may predate the
 // provider's current IDs.
-func (p *Part) checkNotDeprovisioned(a *personRow) error {
+func (p *Part) checkNotDeprovisioned(r *personRow) error {
 	o := p.currentOrg()
-	for _, name := range []string{a.UserNameKey, a.email()} {
-		if name == "" || !a.Active {
+	for _, name := range []string{r.UserNameKey, r.email()} {
+		if name == "" || !r.Active {
 			continue
 		}
 		if p.deprovisioned[name] {

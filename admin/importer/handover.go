@@ -13,23 +13,23 @@ import (
 
 // needsHandover reports whether the row transfers management of the user to the identity provider. It returns false if
 // an earlier import already did so and an owner has since detached the user from the provider.
-func (p *Part) needsHandover(user *directory.User, a *personRow) bool {
-	return a.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != a.SCIMID
+func (p *Part) needsHandover(user *directory.User, r *personRow) bool {
+	return r.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != r.SCIMID
 }
 
 // handOver transfers management of a user to the identity provider and records the SCIM ID by which the provider knows
 // the user.
-func (p *Part) handOver(user *directory.User, a *personRow) (*directory.User, error) {
+func (p *Part) handOver(user *directory.User, r *personRow) (*directory.User, error) {
 	switch {
-	case !p.needsHandover(user, a):
+	case !p.needsHandover(user, r):
 	case user.Source == directory.SourceRoot:
 		return nil, rejectf("the root user cannot be managed through SCIM")
-	case a.UserName == "":
+	case r.UserName == "":
 		return nil, rejectf("the user has no user name")
-	case a.isUnverified() && user.EmailUnverified:
+	case r.isUnverified() && user.EmailUnverified:
 		return nil, rejectf("the email address is unverified, but would be treated as verified once the identity provider manages the user; " + trustHint)
 	default:
-		fields, err := p.fieldsAfterHandover(user, a)
+		fields, err := p.fieldsAfterHandover(user, r)
 		if err == nil {
 			user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: fields, Adopt: true})
 		}
@@ -37,25 +37,25 @@ func (p *Part) handOver(user *directory.User, a *personRow) (*directory.User, er
 			return nil, err
 		}
 	}
-	return user, p.setSCIMID(user.ID, a.SCIMID)
+	return user, p.setSCIMID(user.ID, r.SCIMID)
 }
 
 // fieldsAfterHandover returns the fields that the user has after a handover. The user's name, email address and active
 // state are preserved. The exception is a user with an unverified address, whose name and address may belong to a
 // stranger.
-func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.UserFields, error) {
+func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
-		return a.UserFields.WithActive(a.Active && user.Active), nil
+		return r.UserFields.WithActive(r.Active && user.Active), nil
 	}
 	var merged, row map[string]json.RawMessage
 	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged),
-		json.Unmarshal([]byte(a.Attributes), &row)); err != nil {
+		json.Unmarshal([]byte(r.Attributes), &row)); err != nil {
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
 	// The identity provider looks users up by its own user name. Sign-in also matches on the user name, so a rename
 	// must not introduce a different email address.
-	canRename := a.email() != "" && a.email() == user.Email() || user.Email() == ""
+	canRename := r.email() != "" && r.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {
 		case "externalId":
@@ -65,11 +65,11 @@ func (p *Part) fieldsAfterHandover(user *directory.User, a *personRow) (command.
 		case "emails":
 			return user.Email() != ""
 		case "name", "displayName":
-			return hasName || a.KeepAttributes
+			return hasName || r.KeepAttributes
 		case "active", "schemas":
 			return true
 		}
-		return a.KeepAttributes
+		return r.KeepAttributes
 	})
 	maps.Copy(merged, row)
 	schemas := []string{"urn:ietf:params:scim:schemas:core:2.0:User"}

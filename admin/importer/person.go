@@ -19,40 +19,40 @@ type personRow struct {
 }
 
 // isUnverified reports whether the source marks the row's email address as unverified.
-func (a *personRow) isUnverified() bool { return a.EmailUnverified != nil && *a.EmailUnverified }
+func (r *personRow) isUnverified() bool { return r.EmailUnverified != nil && *r.EmailUnverified }
 
 // verifiesEmailOf reports whether the source states that it has verified the user's email address.
-func (a *personRow) verifiesEmailOf(user *directory.User) bool {
-	return a.EmailUnverified != nil && !*a.EmailUnverified && a.email() == user.Email() && a.UserName != ""
+func (r *personRow) verifiesEmailOf(user *directory.User) bool {
+	return r.EmailUnverified != nil && !*r.EmailUnverified && r.email() == user.Email() && r.UserName != ""
 }
 
-func (a *personRow) email() string {
-	if len(a.Emails) == 0 {
+func (r *personRow) email() string {
+	if len(r.Emails) == 0 {
 		return ""
 	}
-	return a.Emails[0]
+	return r.Emails[0]
 }
 
 func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error {
-	a := &personRow{ImportPerson: in}
+	r := &personRow{ImportPerson: in}
 	if len(in.Resource) > 0 {
 		var ignored []string
 		var err error
-		if a.UserFields, ignored, err = p.Resources.ReadUser(p.currentOrg(), in.Resource); err != nil {
+		if r.UserFields, ignored, err = p.Resources.ReadUser(p.currentOrg(), in.Resource); err != nil {
 			return err
 		}
 		noteIgnoredAttributes(row, ignored)
 	}
-	user, err := p.findUser(a)
+	user, err := p.findUser(r)
 	if err == nil && user == nil {
 		row.Outcome = api.ImportCreated
-		user, err = p.createUser(a)
+		user, err = p.createUser(r)
 	}
-	if err == nil && user.EmailUnverified && a.verifiesEmailOf(user) && !p.needsHandover(user, a) {
+	if err == nil && user.EmailUnverified && r.verifiesEmailOf(user) && !p.needsHandover(user, r) {
 		user, err = p.replaceUser(user, &command.ReplaceUser{UserFields: command.FieldsOf(user), VerifyEmail: true})
 	}
 	if err == nil && in.SCIMID != "" {
-		user, err = p.handOver(user, a)
+		user, err = p.handOver(user, r)
 	}
 	if err != nil {
 		return err
@@ -61,23 +61,23 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	if err := p.setReferenceID(directory.ReferenceUser, row.ID, in.ReferenceID); err != nil {
 		return err
 	}
-	noteDifferences(user, a, row)
+	noteDifferences(user, r, row)
 	p.addToTeams(user, in.In, row)
 	p.grantRoles(user, in.Roles, row)
-	p.linkAccounts(user, a, row)
+	p.linkAccounts(user, r, row)
 	return nil
 }
 
 // findUser returns the existing user for a row, or nil. It matches by the row's IDs first and then by email address.
-func (p *Part) findUser(a *personRow) (*directory.User, error) {
+func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
-	provisioned, _ := o.BySCIMID(false, a.SCIMID)
-	referred, _ := o.ByReferenceID(directory.ReferenceUser, a.ReferenceID)
+	provisioned, _ := o.BySCIMID(false, r.SCIMID)
+	referred, _ := o.ByReferenceID(directory.ReferenceUser, r.ReferenceID)
 	for _, id := range []directory.ResourceID{
-		provisioned, directory.ResourceID(referred), directory.ResourceID(a.ID), p.derivedID(a),
+		provisioned, directory.ResourceID(referred), directory.ResourceID(r.ID), p.derivedID(r),
 	} {
 		if user, ok := o.User(id); ok {
-			return user, p.checkSameUser(user, a)
+			return user, p.checkSameUser(user, r)
 		}
 		if o.IDInUse(id) || p.Draft.view.IsErased(p.Organization, id) {
 			return nil, rejectf("the user was deleted from this organization")
@@ -85,32 +85,32 @@ func (p *Part) findUser(a *personRow) (*directory.User, error) {
 	}
 	// Check this before matching by email address, so that a new owner of the address does not get the erased person's
 	// roles.
-	if p.Draft.view.IsErasedIdentity(p.Organization, a.ReferenceID, a.SCIMID,
-		append([]string{a.UserNameKey}, a.Emails[:min(1, len(a.Emails))]...)...) {
+	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
+		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
 		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
 	}
-	user, err := p.findByAddress(a)
+	user, err := p.findByAddress(r)
 	if err != nil {
 		return nil, err
 	}
 	if user == nil {
-		return nil, p.checkNotDeprovisioned(a)
+		return nil, p.checkNotDeprovisioned(r)
 	}
-	return user, p.checkEmailMatch(user, a)
+	return user, p.checkEmailMatch(user, r)
 }
 
 // checkSameUser rejects a row that has one user's ID and another user's name or email address, because it is unclear
 // which user should get the row's roles.
-func (p *Part) checkSameUser(user *directory.User, a *personRow) error {
+func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 	o := p.currentOrg()
-	other, taken := o.UserByName(a.UserNameKey)
-	if !taken && len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
-		for other = range o.UsersByEmail(a.Emails[0]) {
+	other, taken := o.UserByName(r.UserNameKey)
+	if !taken && len(r.Emails) > 0 && !slices.Contains(user.Emails, r.Emails[0]) {
+		for other = range o.UsersByEmail(r.Emails[0]) {
 			taken = true
 			break
 		}
 	}
-	if taken && other.ID != user.ID && !slices.Contains(user.Emails, a.UserNameKey) {
+	if taken && other.ID != user.ID && !slices.Contains(user.Emails, r.UserNameKey) {
 		return rejectf("the ID belongs to %s, but the email address or user name belongs to another user", user.UserName)
 	}
 	return nil
@@ -118,12 +118,12 @@ func (p *Part) checkSameUser(user *directory.User, a *personRow) error {
 
 // derivedID returns a user ID that is the same for the row in every import, so that an erased person is not imported
 // again. It returns "" if the row has no reference ID or SCIM ID.
-func (p *Part) derivedID(a *personRow) directory.ResourceID {
+func (p *Part) derivedID(r *personRow) directory.ResourceID {
 	switch {
-	case a.ReferenceID != "":
-		return directory.ResourceID(seal.DeriveID("imported", string(p.Organization), a.ReferenceID))
-	case a.SCIMID != "":
-		return directory.ResourceID(seal.DeriveID("imported by SCIM id", string(p.Organization), a.SCIMID))
+	case r.ReferenceID != "":
+		return directory.ResourceID(seal.DeriveID("imported", string(p.Organization), r.ReferenceID))
+	case r.SCIMID != "":
+		return directory.ResourceID(seal.DeriveID("imported by SCIM id", string(p.Organization), r.SCIMID))
 	}
 	return ""
 }
@@ -132,34 +132,34 @@ var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}
 
 // newUserID returns the ID for a new user. It keeps the row's own ID if that can serve as the sub claim, which requires
 // a UUID that is unique in the region.
-func (p *Part) newUserID(a *personRow) directory.ResourceID {
-	rowID := directory.ResourceID(a.ID)
-	free := uuidPattern.MatchString(a.ID)
+func (p *Part) newUserID(r *personRow) directory.ResourceID {
+	rowID := directory.ResourceID(r.ID)
+	free := uuidPattern.MatchString(r.ID)
 	for o := range p.Draft.view.Organizations() {
 		if free = free && !o.IDInUse(rowID); !free {
-			return cmp.Or(p.derivedID(a), directory.ResourceID(p.NewID()))
+			return cmp.Or(p.derivedID(r), directory.ResourceID(p.NewID()))
 		}
 	}
 	return rowID
 }
 
-func (p *Part) createUser(a *personRow) (*directory.User, error) {
+func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	o := p.currentOrg()
 	cmd := &command.CreateUser{
-		ID: p.newUserID(a), Source: directory.SourceInvited, UserFields: a.UserFields, EmailUnverified: a.isUnverified(),
+		ID: p.newUserID(r), Source: directory.SourceInvited, UserFields: r.UserFields, EmailUnverified: r.isUnverified(),
 	}
 	switch {
-	case a.UserName == "":
+	case r.UserName == "":
 		return nil, rejectf("the row has no email address, and no existing user has this ID")
-	case a.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
+	case r.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
 		return nil, rejectf("the email address is unverified, which the region cannot record until all nodes run this release; import again after the upgrade")
-	case a.SCIMID != "":
+	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
-	case o.Record().AccountKind(a.UserNameKey) != directory.AccountNone:
+	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
 		return nil, rejectf("the email address is the root user's address or a break-glass address")
-	case a.ProviderOnly && len(a.Accounts) > 0, a.ProviderPending: // even if the connection does not exist yet
+	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending: // even if the connection does not exist yet
 		cmd.Source = directory.SourceJIT
-	case directory.EmailDomain(a.UserName) == "" || !slices.Equal(a.Emails, []string{a.UserNameKey}):
+	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
 		return nil, rejectf("the user would not be able to sign in: the user name must equal their only email address")
 	}
 	err := p.apply(cmd)
@@ -168,13 +168,13 @@ func (p *Part) createUser(a *personRow) (*directory.User, error) {
 }
 
 // noteDifferences adds a note for each difference between the user and the row that affects access.
-func noteDifferences(user *directory.User, a *personRow, row *api.ImportOutcome) {
-	if a.ID != "" && a.ID != string(user.ID) {
+func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
+	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
 			"applications will see a new sub: the ID is not a UUID, another organization uses it, or the user already existed")
 	}
 	switch {
-	case a.UserName == "" || user.Active == a.Active:
+	case r.UserName == "" || user.Active == r.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
 		addNote(row,
 			"the user is active here, and stays so; to end their access, deactivate them again at the identity provider")
@@ -183,14 +183,14 @@ func noteDifferences(user *directory.User, a *personRow, row *api.ImportOutcome)
 	default:
 		addNote(row, "the existing user is inactive and was not reactivated")
 	}
-	if a.isUnverified() && user.EmailUnverified && user.Email() != "" {
+	if r.isUnverified() && user.EmailUnverified && user.Email() != "" {
 		addNote(row, "the email address is unverified in the source and remains unverified; "+trustHint)
 	}
-	if user.Source == directory.SourceInvited && (a.ProviderOnly && len(a.Accounts) > 0 || a.ProviderPending) {
+	if user.Source == directory.SourceInvited && (r.ProviderOnly && len(r.Accounts) > 0 || r.ProviderPending) {
 		addNote(row,
 			"the user already existed and can still sign in with a code by email; to prevent that, require single sign-on")
 	}
-	if len(a.Emails) > 0 && !slices.Contains(user.Emails, a.Emails[0]) {
+	if len(r.Emails) > 0 && !slices.Contains(user.Emails, r.Emails[0]) {
 		addNote(row, "the existing user has a different email address, which was not changed")
 	}
 }
@@ -236,21 +236,21 @@ func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.Imp
 // maxSubject is the maximum length of a subject identifier (OpenID Connect Core §2).
 const maxSubject = 255
 
-func (p *Part) linkAccounts(user *directory.User, a *personRow, row *api.ImportOutcome) {
-	for _, account := range a.Accounts {
+func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportOutcome) {
+	for _, account := range r.Accounts {
 		switch connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID); {
 		case account.Subject == "" || len(account.Subject) > maxSubject:
 			addNote(row, "skipped a linked account: its subject must be 1 to %d characters long", maxSubject)
-		case a.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
+		case r.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
 			addNote(row,
 				"an account with an unverified address is linked to %s; if it is not theirs, run domicile link delete",
 				user.UserName)
-		case a.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
+		case r.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
 			addNote(row,
 				"skipped a linked account: its email address is unverified, and the existing user may be a different person; "+trustHint)
 		case ok:
 			p.applyOptional(&command.PutLink{
-				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: a.isUnverified(),
+				Connection: connection.ID, Subject: account.Subject, User: user.ID, Unverified: r.isUnverified(),
 			}, row, "a linked account")
 		case !p.dryRun:
 			addNote(row, "skipped a linked account: its connection does not exist in the organization")

@@ -12,13 +12,13 @@ import (
 // expired records only when it applies an entry, and applications do not get the corresponding events until then.
 type expirySweeper struct{ Deps }
 
-func (o expirySweeper) run(ctx context.Context) error {
-	view, err := o.Viewer.View(ctx, state.Local())
+func (s expirySweeper) run(ctx context.Context) error {
+	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return fmt.Errorf("check for expired records: %w", err)
 	}
-	if !view.HasExpiredRecords(toLedgerTime(o.Now())) {
+	if !view.HasExpiredRecords(toLedgerTime(s.Now())) {
 		return nil
 	}
-	return o.propose(ctx, "", &command.AckMessages{})
+	return s.propose(ctx, "", &command.AckMessages{})
 }

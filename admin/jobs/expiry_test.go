@@ -10,17 +10,17 @@ import (
 
 // An expired role produces an event even if the region is otherwise idle. No entry is written if nothing has expired.
 func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	w.MustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.MustApply("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ada", UserNameKey: "ada", Attributes: "{}",
 	}})
-	w.MustApply("acme", &command.ChangeGrants{
-		Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: toLedgerTime(w.Now().Add(time.Hour))}},
+	env.MustApply("acme", &command.ChangeGrants{
+		Put: []command.Grant{{User: "ada", Role: directory.RoleAdministrator, Expires: toLedgerTime(env.Now().Add(time.Hour))}},
 	})
 	roles := func() (roles []directory.RoleID) {
-		for row := range w.FSM.View().Events(directory.EventPosition{}) {
+		for row := range env.FSM.View().Events(directory.EventPosition{}) {
 			if row.Kind == directory.RoleChanged {
 				roles = append(roles, row.Role)
 			}
@@ -32,12 +32,12 @@ func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 		entry   bool
 		roles   int
 	}{{time.Minute, false, 2}, {time.Hour, true, 3}, {time.Minute, false, 3}} {
-		w.Advance(step.elapsed)
-		before := w.ackCommands.Load()
-		if err := (expirySweeper{w.deps()}).run(t.Context()); err != nil {
+		env.Advance(step.elapsed)
+		before := env.ackCommands.Load()
+		if err := (expirySweeper{env.deps()}).run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if wrote := w.ackCommands.Load() != before; wrote != step.entry || len(roles()) != step.roles {
+		if wrote := env.ackCommands.Load() != before; wrote != step.entry || len(roles()) != step.roles {
 			t.Errorf("after another %v: wrote an entry: %t; roles: %v", step.elapsed, wrote, roles())
 		}
 	}

@@ -14,71 +14,71 @@ import (
 )
 
 // runNotifier runs the failure notifier once and reports any error.
-func (w *testEnv) runNotifier(f *failureNotifier) {
-	w.Helper()
-	if err := f.run(w.Context()); err != nil {
-		w.Errorf("the job failed: %v", err)
+func (env *testEnv) runNotifier(f *failureNotifier) {
+	env.Helper()
+	if err := f.run(env.Context()); err != nil {
+		env.Errorf("the job failed: %v", err)
 	}
 }
 
 // checkRecipients checks the sorted recipients of all emails sent so far.
-func (w *testEnv) checkRecipients(when string, want ...string) {
-	w.Helper()
+func (env *testEnv) checkRecipients(when string, want ...string) {
+	env.Helper()
 	var to []string
-	for _, l := range w.sink.Messages() {
+	for _, l := range env.sink.Messages() {
 		to = append(to, l.To...)
 	}
 	slices.Sort(to)
 	if !slices.Equal(to, want) {
-		w.Errorf("%s: emails were sent to %v, want %v", when, to, want)
+		env.Errorf("%s: emails were sent to %v, want %v", when, to, want)
 	}
 }
 
 func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	w.createOrganization("beta", "bo@beta.example")
-	w.createOrganization("mute", "") // has no owner to notify
-	f := &failureNotifier{Deps: w.deps()}
-	w.runNotifier(f)
-	w.addFailures("acme", directory.SyncRow{Detail: "first"})
-	w.addFailures("mute", directory.SyncRow{})
-	w.runNotifier(f)
-	w.checkRecipients("at once")
-	w.Advance(59 * time.Second)
-	w.addFailures("acme", directory.SyncRow{Detail: "second"})
-	w.runNotifier(f)
-	w.checkRecipients("before a minute")
-	w.Advance(time.Second)
-	w.runNotifier(f)
-	w.checkRecipients("after a minute", "rosa@acme.example")
-	if text := w.sink.Messages()[0].Body; !strings.Contains(text, "first") || !strings.Contains(text, "second") {
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.createOrganization("beta", "bo@beta.example")
+	env.createOrganization("mute", "") // has no owner to notify
+	f := &failureNotifier{Deps: env.deps()}
+	env.runNotifier(f)
+	env.addFailures("acme", directory.SyncRow{Detail: "first"})
+	env.addFailures("mute", directory.SyncRow{})
+	env.runNotifier(f)
+	env.checkRecipients("at once")
+	env.Advance(59 * time.Second)
+	env.addFailures("acme", directory.SyncRow{Detail: "second"})
+	env.runNotifier(f)
+	env.checkRecipients("before a minute")
+	env.Advance(time.Second)
+	env.runNotifier(f)
+	env.checkRecipients("after a minute", "rosa@acme.example")
+	if text := env.sink.Messages()[0].Body; !strings.Contains(text, "first") || !strings.Contains(text, "second") {
 		t.Errorf("unexpected email body:\n%s", text)
 	}
-	if c := w.syncCounts("acme"); c.Notified != 2 {
+	if c := env.syncCounts("acme"); c.Notified != 2 {
 		t.Errorf("counts are %+v, want 2 notified", c)
 	}
-	w.Advance(time.Minute)
-	w.addFailures("acme", directory.SyncRow{Detail: "third"})
-	w.addFailures("beta", directory.SyncRow{})
-	w.runNotifier(f)
-	w.Advance(58 * time.Minute)
-	w.runNotifier(f)
-	w.checkRecipients("before an hour", "bo@beta.example", "rosa@acme.example")
-	w.Advance(time.Minute)
-	w.runNotifier(f)
-	w.runNotifier(f)
-	w.checkRecipients("after an hour", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
-	if text := w.sink.Messages()[2].Body; strings.Contains(text, "second") || !strings.Contains(text, "third") {
+	env.Advance(time.Minute)
+	env.addFailures("acme", directory.SyncRow{Detail: "third"})
+	env.addFailures("beta", directory.SyncRow{})
+	env.runNotifier(f)
+	env.Advance(58 * time.Minute)
+	env.runNotifier(f)
+	env.checkRecipients("before an hour", "bo@beta.example", "rosa@acme.example")
+	env.Advance(time.Minute)
+	env.runNotifier(f)
+	env.runNotifier(f)
+	env.checkRecipients("after an hour", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
+	if text := env.sink.Messages()[2].Body; strings.Contains(text, "second") || !strings.Contains(text, "third") {
 		t.Errorf("unexpected body of the second email:\n%s", text)
 	}
 	if sent := counterValue(t, f.Metrics.emails.WithLabelValues(kindSyncFailures, outcomeSent)); sent != 3 {
 		t.Errorf("%v emails counted as sent, want 3", sent)
 	}
-	w.Advance(3 * time.Hour)
-	w.runNotifier(f)
-	w.checkRecipients("with nothing new", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
+	env.Advance(3 * time.Hour)
+	env.runNotifier(f)
+	env.checkRecipients("with nothing new", "bo@beta.example", "rosa@acme.example", "rosa@acme.example")
 	if len(f.pending) != 0 {
 		t.Errorf("%d organizations are still tracked with nothing to report", len(f.pending))
 	}
@@ -87,81 +87,81 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 // If an email was sent but could not be recorded, the same leader does not send it again. The next leader sends it once
 // more with the same Message-ID, so that email clients can detect the duplicate.
 func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	old, next := &failureNotifier{Deps: w.deps()}, &failureNotifier{Deps: w.deps()}
-	w.addFailures("acme", directory.SyncRow{})
-	w.runNotifier(old)
-	w.Advance(time.Minute)
-	w.BeforeApply(failUnavailable)
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	old, next := &failureNotifier{Deps: env.deps()}, &failureNotifier{Deps: env.deps()}
+	env.addFailures("acme", directory.SyncRow{})
+	env.runNotifier(old)
+	env.Advance(time.Minute)
+	env.BeforeApply(failUnavailable)
 	for range 3 {
 		if err := old.run(t.Context()); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("with the ledger unavailable, run returned %v", err)
 		}
 	}
-	w.checkRecipients("without a ledger", "rosa@acme.example")
-	w.BeforeApply(nil)
-	w.runNotifier(next)
-	w.Advance(time.Minute)
-	w.runNotifier(next)
-	w.checkRecipients("by the next leader", "rosa@acme.example", "rosa@acme.example")
-	emails := w.sink.Messages()
+	env.checkRecipients("without a ledger", "rosa@acme.example")
+	env.BeforeApply(nil)
+	env.runNotifier(next)
+	env.Advance(time.Minute)
+	env.runNotifier(next)
+	env.checkRecipients("by the next leader", "rosa@acme.example", "rosa@acme.example")
+	emails := env.sink.Messages()
 	if a, b := emails[0].Header.Get("Message-Id"), emails[1].Header.Get("Message-Id"); a == "" || a != b {
 		t.Errorf("Message-IDs are %q and %q, want them to be equal", a, b)
 	}
-	w.runNotifier(old)
-	w.Advance(2 * time.Hour)
-	w.runNotifier(old)
-	w.runNotifier(next)
-	w.checkRecipients("later", "rosa@acme.example", "rosa@acme.example")
+	env.runNotifier(old)
+	env.Advance(2 * time.Hour)
+	env.runNotifier(old)
+	env.runNotifier(next)
+	env.checkRecipients("later", "rosa@acme.example", "rosa@acme.example")
 }
 
-func TestFailureNotifier_recordsLateWithoutResending(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	f := &failureNotifier{Deps: w.deps()}
-	w.addFailures("acme", directory.SyncRow{})
-	w.runNotifier(f)
-	w.Advance(time.Minute)
-	w.BeforeApply(failUnavailable)
+func TestFailureNotifier_retriesRecordingWithoutResending(t *testing.T) {
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	f := &failureNotifier{Deps: env.deps()}
+	env.addFailures("acme", directory.SyncRow{})
+	env.runNotifier(f)
+	env.Advance(time.Minute)
+	env.BeforeApply(failUnavailable)
 	_ = f.run(t.Context())
-	w.BeforeApply(nil)
-	w.addFailures("acme", directory.SyncRow{})
-	w.runNotifier(f)
-	w.checkRecipients("after recording the notification", "rosa@acme.example")
-	if c := w.syncCounts("acme"); c.Failures != 2 || c.Notified != 1 {
+	env.BeforeApply(nil)
+	env.addFailures("acme", directory.SyncRow{})
+	env.runNotifier(f)
+	env.checkRecipients("after recording the notification", "rosa@acme.example")
+	if c := env.syncCounts("acme"); c.Failures != 2 || c.Notified != 1 {
 		t.Errorf("counts are %+v, want 1 of 2 notified", c)
 	}
 }
 
 func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
-	w := newTestEnv(t)
-	stop := w.startMailServer()
-	w.createOrganization("acme", "rosa@acme.example")
-	w.createOrganization("beta", "bo@beta.example")
-	f := &failureNotifier{Deps: w.deps()}
-	w.addFailures("acme", directory.SyncRow{})
-	w.addFailures("beta", directory.SyncRow{})
-	w.runNotifier(f)
-	w.Advance(time.Minute)
+	env := newTestEnv(t)
+	stop := env.startMailServer()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.createOrganization("beta", "bo@beta.example")
+	f := &failureNotifier{Deps: env.deps()}
+	env.addFailures("acme", directory.SyncRow{})
+	env.addFailures("beta", directory.SyncRow{})
+	env.runNotifier(f)
+	env.Advance(time.Minute)
 	stop()
 	tries := 0
 	for range 60 * 6 { // one hour of polls
 		if f.run(t.Context()) != nil {
 			tries++
 		}
-		w.Advance(jobPollInterval)
+		env.Advance(jobPollInterval)
 	}
 	// Attempts happen after 20, 40, 80, 160 and 320 seconds, and then every ten minutes.
 	if tries < 8 || tries > 12 {
 		t.Errorf("%d tries in an hour, want about 10", tries)
 	}
-	defer w.startMailServer()()
-	w.Advance(maxServerBackoff)
-	w.runNotifier(f)
-	w.checkRecipients("when the server is back", "bo@beta.example", "rosa@acme.example")
+	defer env.startMailServer()()
+	env.Advance(maxServerBackoff)
+	env.runNotifier(f)
+	env.checkRecipients("when the server is back", "bo@beta.example", "rosa@acme.example")
 	if f.wait != 0 {
 		t.Errorf("backoff is %v after a success, want 0", f.wait)
 	}
@@ -169,58 +169,58 @@ func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
 
 // A rejected address does not delay other emails and is retried with exponential backoff.
 func TestFailureNotifier_retriesRejectedAddressWithBackoff(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	refused := 0
-	w.sink.Reject = func(to string) *smtp.SMTPError {
+	env.sink.Reject = func(to string) *smtp.SMTPError {
 		if to != "gone@acme.example" {
 			return nil
 		}
 		refused++
 		return &smtp.SMTPError{Code: 550, Message: "no such person"}
 	}
-	defer w.startMailServer()()
-	w.createOrganization("acme", "gone@acme.example")
-	w.createOrganization("beta", "bo@beta.example")
-	f := &failureNotifier{Deps: w.deps()}
-	w.addFailures("acme", directory.SyncRow{})
-	w.addFailures("beta", directory.SyncRow{})
-	w.runNotifier(f)
-	w.Advance(time.Minute)
-	w.runNotifier(f)
-	w.checkRecipients("with one rejected address", "bo@beta.example")
+	defer env.startMailServer()()
+	env.createOrganization("acme", "gone@acme.example")
+	env.createOrganization("beta", "bo@beta.example")
+	f := &failureNotifier{Deps: env.deps()}
+	env.addFailures("acme", directory.SyncRow{})
+	env.addFailures("beta", directory.SyncRow{})
+	env.runNotifier(f)
+	env.Advance(time.Minute)
+	env.runNotifier(f)
+	env.checkRecipients("with one rejected address", "bo@beta.example")
 	for range 72 * 6 { // three days in steps of ten minutes
-		w.Advance(10 * time.Minute)
-		w.runNotifier(f)
+		env.Advance(10 * time.Minute)
+		env.runNotifier(f)
 	}
 	if refused < 6 || refused > 8 { // immediately, after 1, 2, 4, 8 and 16 hours, and then daily
 		t.Errorf("%d tries in three days, want about 7", refused)
 	}
-	if c := w.syncCounts("acme"); c.Notified != 0 {
+	if c := env.syncCounts("acme"); c.Notified != 0 {
 		t.Errorf("counts are %+v, want none notified", c)
 	}
-	w.MustApply("acme", &command.DeleteOrganization{})
-	w.runNotifier(f)
+	env.MustApply("acme", &command.DeleteOrganization{})
+	env.runNotifier(f)
 	if len(f.pending) != 0 {
 		t.Error("a deleted organization is still tracked")
 	}
 }
 
 func TestFailureNotifier_stopsAfterLosingLeadership(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	f := &failureNotifier{Deps: w.deps()}
-	w.addFailures("acme", directory.SyncRow{})
-	w.runNotifier(f)
-	w.Advance(time.Minute)
-	w.isLeader.Store(false)
-	w.runNotifier(f)
-	w.checkRecipients("after losing leadership")
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	f := &failureNotifier{Deps: env.deps()}
+	env.addFailures("acme", directory.SyncRow{})
+	env.runNotifier(f)
+	env.Advance(time.Minute)
+	env.isLeader.Store(false)
+	env.runNotifier(f)
+	env.checkRecipients("after losing leadership")
 }
 
 func TestFailureEmail_listsNewestFailures(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
 	rows := []directory.SyncRow{{Status: 409, ScimType: "uniqueness", Resource: "User", Name: "ana@acme.example",
 		Detail:   "userName \"ana@acme.example\" is taken",
 		SyncNote: directory.SyncNote{Method: directory.SyncPost, Request: "r-1"}}}
@@ -229,9 +229,9 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 			Detail: fmt.Sprintf("value %d", i), SyncNote: directory.SyncNote{Method: directory.SyncPatch}})
 	}
 	rows = append(rows, directory.SyncRow{Status: 500})
-	w.addFailures("acme", rows...)
-	o, _ := w.FSM.View().Organization("acme")
-	l := w.composer().failureEmail(o)
+	env.addFailures("acme", rows...)
+	o, _ := env.FSM.View().Organization("acme")
+	l := env.composer().failureEmail(o)
 	if l.To != "rosa@acme.example" || l.Subject != "Directory sync of The acme: 14 requests failed" ||
 		l.ID != "sync-failures.acme.14" {
 		t.Errorf("unexpected email: %+v", l)
@@ -249,10 +249,10 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 	if strings.Contains(l.String(), "ana@acme") || strings.Contains(l.String(), "value 2.") {
 		t.Errorf("the text has more than the newest ten:\n%s", l.String())
 	}
-	w.MustApply("acme", &command.MarkNotified{Failures: 14})
-	w.addFailures("acme", rows[0])
-	o, _ = w.FSM.View().Organization("acme")
-	l = w.composer().failureEmail(o)
+	env.MustApply("acme", &command.MarkNotified{Failures: 14})
+	env.addFailures("acme", rows[0])
+	o, _ = env.FSM.View().Organization("acme")
+	l = env.composer().failureEmail(o)
 	if text := l.String(); !strings.Contains(text, "Add ana@acme.example: userName") ||
 		!strings.Contains(text, "1 change by your identity provider was refused") ||
 		strings.Contains(text, "latest") {
@@ -262,13 +262,13 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 
 // The failures may have expired from the sync log before the email is sent.
 func TestFailureEmail_countsExpiredFailures(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
-	w.addFailures("acme", directory.SyncRow{Detail: "gone"})
-	w.Advance(31 * 24 * time.Hour)
-	w.MustApply("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
-	o, _ := w.FSM.View().Organization("acme")
-	if l := w.composer().failureEmail(o); !strings.Contains(l.String(),
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
+	env.addFailures("acme", directory.SyncRow{Detail: "gone"})
+	env.Advance(31 * 24 * time.Hour)
+	env.MustApply("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, 1)})
+	o, _ := env.FSM.View().Organization("acme")
+	if l := env.composer().failureEmail(o); !strings.Contains(l.String(),
 		"1 change by your identity provider was refused") || len(l.Text) != 1 {
 		t.Errorf("the text is\n%s", l.String())
 	}
@@ -299,11 +299,11 @@ func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 // The email lists failed deactivations first, once per user, regardless of how often the identity provider retries or
 // what else fails.
 func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
 	for name, active := range map[string]bool{"leaver": true, "fixed": false} {
-		w.MustApply("acme", &command.CreateUser{
+		env.MustApply("acme", &command.CreateUser{
 			ID: directory.ResourceID(name), Source: directory.SourceSCIM,
 			UserFields: command.UserFields{
 				Active: active, UserName: name, UserNameKey: name, Attributes: "{}",
@@ -311,24 +311,24 @@ func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
 		})
 	}
 	retry := func(name string) {
-		w.addFailures("acme", directory.SyncRow{
+		env.addFailures("acme", directory.SyncRow{
 			ID: directory.ResourceID(name), Name: name, Detail: directory.NotDeactivated + "unknown path",
 		})
 	}
-	f := &failureNotifier{Deps: w.deps()}
+	f := &failureNotifier{Deps: env.deps()}
 	retry("leaver")
 	retry("leaver")
 	retry("fixed")
-	w.addFailures("acme", make([]directory.SyncRow, 3*maxListedFailures)...)
-	w.runNotifier(f)
-	w.Advance(batchWindow)
-	w.runNotifier(f)
+	env.addFailures("acme", make([]directory.SyncRow, 3*maxListedFailures)...)
+	env.runNotifier(f)
+	env.Advance(batchWindow)
+	env.runNotifier(f)
 	for range 50 {
 		retry("leaver")
-		w.Advance(time.Minute)
-		w.runNotifier(f)
+		env.Advance(time.Minute)
+		env.runNotifier(f)
 	}
-	emails := w.sink.Messages()
+	emails := env.sink.Messages()
 	if len(emails) != 1 {
 		t.Fatalf("%d emails within an hour", len(emails))
 	}

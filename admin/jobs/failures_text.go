@@ -16,57 +16,57 @@ import (
 const maxListedFailures = 10
 
 // failureEmail returns the email about the organization's unreported sync failures.
-func (t composer) failureEmail(o *state.Organization) mail.Message {
+func (c composer) failureEmail(o *state.Organization) mail.Message {
 	org, counts := o.Record(), o.SyncCounts()
 	unreported := counts.Failures - counts.Notified
 	rows, active := newestFailures(o, unreported)
 	email := mail.Message{
 		ID:           fmt.Sprintf("sync-failures.%s.%d", org.ID, counts.Failures),
 		To:           org.RootEmail,
-		Language:     t.Language,
+		Language:     c.Language,
 		Name:         o.NameByEmail(org.RootEmail),
 		Organization: org.ID,
-		Subject:      t.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
+		Subject:      c.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
 		Text: []string{
-			t.Text("%d changes by your identity provider were refused. People and groups here may be out of date.",
+			c.Text("%d changes by your identity provider were refused. People and groups here may be out of date.",
 				int(unreported)),
 		},
 		Button: mail.Button{
-			Title: t.Text(directorySyncPage.title),
-			URL:   pageOrigin(t.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1),
+			Title: c.Text(directorySyncPage.title),
+			URL:   pageOrigin(c.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1),
 		},
-		After: []string{t.Text("We send at most one email per hour about this.")},
-		Why:   strings.Replace(t.Text(reasonOwner), "{organization}", org.Name, 1),
+		After: []string{c.Text("We send at most one email per hour about this.")},
+		Why:   strings.Replace(c.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {
-		email.Subject = t.Text("Directory sync of %s: a deactivation failed", org.Name)
-		email.Text = slices.Insert(email.Text, 0, t.failedDeactivationText(active)...)
+		email.Subject = c.Text("Directory sync of %s: a deactivation failed", org.Name)
+		email.Text = slices.Insert(email.Text, 0, c.failedDeactivationText(active)...)
 	}
 	if len(rows) > 0 && uint64(len(rows)) < unreported {
-		email.Text = append(email.Text, t.Text("The latest %d:", len(rows)))
+		email.Text = append(email.Text, c.Text("The latest %d:", len(rows)))
 	}
 	for _, row := range rows {
-		email.Text = append(email.Text, t.failureLine(row))
+		email.Text = append(email.Text, c.failureLine(row))
 	}
 	return email
 }
 
-func (t composer) failureLine(row *directory.SyncRow) string {
-	detail := cmp.Or(row.Detail, t.Text("The request was refused"))
-	return t.FormatTime(fromLedgerTime(row.At)) + " · " + t.describeRequest(row) + ": " +
-		strings.TrimSuffix(detail, ".") + ". " + t.Text(adviceFor(row))
+func (c composer) failureLine(row *directory.SyncRow) string {
+	detail := cmp.Or(row.Detail, c.Text("The request was refused"))
+	return c.FormatTime(fromLedgerTime(row.At)) + " · " + c.describeRequest(row) + ": " +
+		strings.TrimSuffix(detail, ".") + ". " + c.Text(adviceFor(row))
 }
 
 // failedDeactivationText returns the paragraphs that list failed deactivations.
-func (t composer) failedDeactivationText(rows []*directory.SyncRow) []string {
+func (c composer) failedDeactivationText(rows []*directory.SyncRow) []string {
 	text := []string{
-		t.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:"),
+		c.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, and send the change again:"),
 	}
 	for _, row := range rows[:min(len(rows), maxListedFailures)] {
-		text = append(text, t.failureLine(row))
+		text = append(text, c.failureLine(row))
 	}
 	if len(rows) > maxListedFailures {
-		text = append(text, t.Text("The sync log lists more people who were not deactivated."))
+		text = append(text, c.Text("The sync log lists more people who were not deactivated."))
 	}
 	return text
 }
@@ -95,20 +95,20 @@ func newestFailures(o *state.Organization, unreported uint64) (rows, active []*d
 }
 
 // describeRequest returns a short description of the request in a sync log row.
-func (t composer) describeRequest(row *directory.SyncRow) string {
+func (c composer) describeRequest(row *directory.SyncRow) string {
 	target := cmp.Or(row.Name, string(row.ID), row.Resource)
 	if target == "" {
-		return t.Text("Request")
+		return c.Text("Request")
 	}
 	switch row.Method.String() {
 	case http.MethodPost:
-		return t.Text("Add %s", target)
+		return c.Text("Add %s", target)
 	case http.MethodPut, http.MethodPatch:
-		return t.Text("Change %s", target)
+		return c.Text("Change %s", target)
 	case http.MethodDelete:
-		return t.Text("Remove %s", target)
+		return c.Text("Remove %s", target)
 	}
-	return t.Text("Search for %s", target)
+	return c.Text("Search for %s", target)
 }
 
 // advice is the recommended action for one kind of failure. An empty scimType matches any type.

@@ -12,33 +12,33 @@ import (
 // If renaming a group removes many users from their team, the email names the cause, as it does for removals by an
 // identity provider.
 func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
 	group := &command.CreateGroup{
 		ID: "site", Source: directory.SourceSCIM,
 		GroupFields: command.GroupFields{DisplayName: "site-a", DisplayNameKey: "site-a"},
 	}
 	for i := range 12 {
 		id := directory.ResourceID(fmt.Sprint("person-", i))
-		w.MustApply("acme", &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
+		env.MustApply("acme", &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: command.UserFields{
 			Active: true, UserName: string(id), UserNameKey: string(id), Attributes: "{}",
 		}})
 		group.Members = append(group.Members, id)
 	}
-	w.MustApply("acme", group)
-	w.MustApply("acme", &command.PutAccess{
+	env.MustApply("acme", group)
+	env.MustApply("acme", &command.PutAccess{
 		Settings: directory.AccessSettings{Auto: directory.AccessRules{Filter: []string{"site-*"}}},
 	})
-	w.MustApply("acme", &command.UpdateGroup{
+	env.MustApply("acme", &command.UpdateGroup{
 		ID: "site", Fields: &command.GroupFields{DisplayName: "Standort A", DisplayNameKey: "standort a"},
 	})
 	count := 0
-	for message := range w.FSM.View().Messages() {
+	for message := range env.FSM.View().Messages() {
 		if message.Kind != directory.MessageLoss {
 			continue
 		}
 		count++
-		to, _, text := w.render(message)
+		to, _, text := env.render(message)
 		if len(to) != 3 ||
 			!strings.Contains(text, "Cause: the group site-a was renamed to Standort A, which the filter site-* excludes") ||
 			!strings.Contains(text, "12 of 12 people in The acme have lost") {

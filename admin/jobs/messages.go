@@ -70,23 +70,23 @@ func pageOrigin(region directory.Region) string {
 }
 
 // emails returns the emails for a message, one per recipient.
-func (t composer) emails(view *state.View, m *directory.Message) []mail.Message {
+func (c composer) emails(view *state.View, m *directory.Message) []mail.Message {
 	if m.Organization == "" {
-		return t.regionEmails(m)
+		return c.regionEmails(m)
 	}
 	o, known := view.Organization(m.Organization)
 	i := slices.IndexFunc(notices[:], func(n notice) bool {
-		return n.kind == m.Kind && (n.detail == "" || n.detail == m.Detail) && (!n.inRegion || m.Subject == t.region.Name)
+		return n.kind == m.Kind && (n.detail == "" || n.detail == m.Detail) && (!n.inRegion || m.Subject == c.region.Name)
 	})
 	if !known || i < 0 {
 		return nil
 	}
 	n, org := &notices[i], o.Record()
-	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", t.formatDetail(m),
-		"{issuer}", t.issuerOf(o, m)).Replace
-	render := func(text string) string { return fill(t.Text(text)) }
+	fill := strings.NewReplacer("{organization}", org.Name, "{subject}", m.Subject, "{detail}", c.formatDetail(m),
+		"{issuer}", c.issuerOf(o, m)).Replace
+	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
-	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(t, org, m))
+	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(c, org, m))
 	if slices.Contains(to, "") { // an empty address stands for the owners of an organization without a root user
 		to = append(to, owners...)
 	}
@@ -96,14 +96,14 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 		email := mail.Message{
 			ID:       fmt.Sprintf("errand.%s.%d.%d", org.ID, m.Seq, m.Ordinal),
 			To:       address,
-			Language: t.Language,
+			Language: c.Language,
 			Name:     o.NameByEmail(address),
 			Subject:  render(n.subject),
 			Text:     []string{render(n.summary), render(n.advice)},
-			Facts:    t.facts(o, m, n),
-			Why:      render(t.recipientReason(org, owners, address)),
+			Facts:    c.facts(o, m, n),
+			Why:      render(c.recipientReason(org, owners, address)),
 		}
-		if !slices.Contains(t.operators, address) {
+		if !slices.Contains(c.operators, address) {
 			email.Organization = org.ID
 		}
 		link := n.page
@@ -112,7 +112,7 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 			continue // the recipient made the change
 		case isActor:
 			email.Text = []string{render(n.actorText)}
-		case !slices.Contains(owners, address) && !slices.Contains(t.operators, address):
+		case !slices.Contains(owners, address) && !slices.Contains(c.operators, address):
 			email.Text[1] = render(contactOwnerAdvice)
 		}
 		if !slices.Contains(owners, address) && link != reviewsPage {
@@ -123,8 +123,8 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 		}
 		if link.path != "" {
 			email.Button = mail.Button{
-				Title: t.Text(link.title),
-				URL: pageOrigin(t.region) +
+				Title: c.Text(link.title),
+				URL: pageOrigin(c.region) +
 					strings.NewReplacer("{slug}", org.Slug, "{subject}", url.PathEscape(m.Subject)).Replace(link.path),
 			}
 		}
@@ -135,25 +135,25 @@ func (t composer) emails(view *state.View, m *directory.Message) []mail.Message 
 
 // regionEmails returns one email per operator for a message about the region itself. The only such email reports that a
 // region webhook was stopped. A webhook that is merely failing is reported by an alert instead.
-func (t composer) regionEmails(m *directory.Message) (emails []mail.Message) {
+func (c composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
 	}
-	for _, operator := range t.operators {
+	for _, operator := range c.operators {
 		emails = append(emails, mail.Message{
 			ID:       fmt.Sprintf("errand.region.%d.%d", m.Seq, m.Ordinal),
 			To:       operator,
-			Language: t.Language,
-			Subject:  t.Text("A webhook of the region was stopped"),
+			Language: c.Language,
+			Subject:  c.Text("A webhook of the region was stopped"),
 			Text: []string{
-				t.Text("The application responded with 410 Gone, so we no longer send it events."),
-				t.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. It continues where it stopped."),
+				c.Text("The application responded with 410 Gone, so we no longer send it events."),
+				c.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. It continues where it stopped."),
 			},
-			Facts: []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}},
+			Facts: []mail.Fact{{Title: c.Text("When"), Text: c.FormatTime(fromLedgerTime(m.At))}},
 			Button: mail.Button{
-				Title: t.Text(webhookPage.title), URL: pageOrigin(t.region) + "/region/webhooks/" + url.PathEscape(m.Subject),
+				Title: c.Text(webhookPage.title), URL: pageOrigin(c.region) + "/region/webhooks/" + url.PathEscape(m.Subject),
 			},
-			Why: t.Text(reasonOperator),
+			Why: c.Text(reasonOperator),
 		})
 	}
 	return emails
@@ -201,11 +201,11 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 }
 
 // recipientReason returns the sentence that explains why an address receives emails about an organization.
-func (t composer) recipientReason(org *directory.Organization, owners []string, address string) string {
+func (c composer) recipientReason(org *directory.Organization, owners []string, address string) string {
 	switch {
 	case slices.Contains(owners, address):
 		return reasonOwner
-	case slices.Contains(t.operators, address):
+	case slices.Contains(c.operators, address):
 		return reasonOperator
 	case org.AccountKind(address) == directory.AccountBreakGlass:
 		return reasonBreakGlass
@@ -214,16 +214,16 @@ func (t composer) recipientReason(org *directory.Organization, owners []string, 
 }
 
 // facts returns the details that an email lists: the time, the changes, the cause of a loss, and the reviewer's note.
-func (t composer) facts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
-	facts := []mail.Fact{{Title: t.Text("When"), Text: t.FormatTime(fromLedgerTime(m.At))}}
+func (c composer) facts(o *state.Organization, m *directory.Message, n *notice) []mail.Fact {
+	facts := []mail.Fact{{Title: c.Text("When"), Text: c.FormatTime(fromLedgerTime(m.At))}}
 	if n.listsChanges {
-		facts = append(facts, mail.Fact{Title: t.Text("Changed"), Text: t.formatDetail(m)})
+		facts = append(facts, mail.Fact{Title: c.Text("Changed"), Text: c.formatDetail(m)})
 	}
 	if text, values := lossCause(o, m); text != "" {
-		facts = append(facts, mail.Fact{Title: t.Text("Cause"), Text: t.Text(text, values...)})
+		facts = append(facts, mail.Fact{Title: c.Text("Cause"), Text: c.Text(text, values...)})
 	}
 	if note := reviewerNote(o, m); note != "" {
-		facts = append(facts, mail.Fact{Title: t.Text("Note from the reviewer"), Text: note})
+		facts = append(facts, mail.Fact{Title: c.Text("Note from the reviewer"), Text: note})
 	}
 	return facts
 }
@@ -244,18 +244,18 @@ func lossCause(o *state.Organization, m *directory.Message) (text string, values
 
 // formatDetail formats a message's detail for display. The detail is a time, a count such as "3 of 10 people", or a
 // list of changes.
-func (t composer) formatDetail(m *directory.Message) string {
+func (c composer) formatDetail(m *directory.Message) string {
 	if at, err := time.Parse(time.RFC3339, m.Detail); err == nil {
-		return t.FormatTime(at)
+		return c.FormatTime(at)
 	}
 	var affected, total int
 	if n, _ := fmt.Sscanf(m.Detail, "%d of %d people", &affected, &total); n == 2 {
-		return t.Text("%d of %d people", affected, total)
+		return c.Text("%d of %d people", affected, total)
 	}
 	changes := strings.Split(m.Detail, ", ")
 	for i, change := range changes {
 		if label, ok := changeLabels[change]; ok {
-			changes[i] = t.Text(label)
+			changes[i] = c.Text(label)
 		}
 	}
 	return strings.Join(changes, ", ")
@@ -263,14 +263,14 @@ func (t composer) formatDetail(m *directory.Message) string {
 
 // issuerOf returns the issuer of the connection or connection request that a message is about, or a generic phrase if
 // it no longer exists.
-func (t composer) issuerOf(o *state.Organization, m *directory.Message) string {
+func (c composer) issuerOf(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer
 	}
 	if request, ok := o.ConnectionRequest(directory.ConnectionRequestID(m.Subject)); ok {
 		return request.Issuer
 	}
-	return t.Text("an identity provider")
+	return c.Text("an identity provider")
 }
 
 // reviewerNote returns the reviewer's note for the review step that a message is about, or "".

@@ -14,7 +14,7 @@ import (
 	"domicile/oidc/local"
 )
 
-func (w *testEnv) composer(operators ...string) composer {
+func (env *testEnv) composer(operators ...string) composer {
 	return composer{
 		directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"}, operators, ui.New().Languages()[0],
 	}
@@ -22,11 +22,11 @@ func (w *testEnv) composer(operators ...string) composer {
 
 // render returns the recipients and subject of a message's emails, and the text that the owner or the operators
 // receive.
-func (w *testEnv) render(m *directory.Message) (to []string, subject, text string) {
-	w.Helper()
-	for _, l := range w.composer("review@saas.example", "desk@saas.example").emails(w.FSM.View(), m) {
+func (env *testEnv) render(m *directory.Message) (to []string, subject, text string) {
+	env.Helper()
+	for _, l := range env.composer("review@saas.example", "desk@saas.example").emails(env.FSM.View(), m) {
 		if subject != "" && l.Subject != subject {
-			w.Errorf("recipients got different subjects: %s, %s", subject, l.Subject)
+			env.Errorf("recipients got different subjects: %s, %s", subject, l.Subject)
 		}
 		to, subject = append(to, l.To), l.Subject
 		if l.To == "rosa@acme.example" || strings.HasSuffix(l.To, "@saas.example") {
@@ -39,19 +39,19 @@ func (w *testEnv) render(m *directory.Message) (to []string, subject, text strin
 // Each message is sent to the right recipients. The email explains what happened, what to do and where, and why it was
 // sent.
 func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
-	w.createConnection("acme", "idp", 0)
-	w.MustApply("acme", &command.PutConnectionRequest{
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
+	env.createConnection("acme", "idp", 0)
+	env.MustApply("acme", &command.PutConnectionRequest{
 		ID: "r1", Connection: "idp2",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{
 			Issuer: "https://login.example", ClientID: "c",
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
 		},
 	})
-	w.MustApply("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestSubmitted})
-	w.MustApply("acme", &command.StepConnectionRequest{
+	env.MustApply("acme", &command.StepConnectionRequest{ID: "r1", To: directory.ConnectionRequestSubmitted})
+	env.MustApply("acme", &command.StepConnectionRequest{
 		ID: "r1", To: directory.ConnectionRequestReturned, Note: "Please ask for a smaller set of scopes.",
 	})
 	operators := []string{"desk@saas.example", "review@saas.example"}
@@ -111,10 +111,10 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 		{99, "x", "", nil, nil},
 	} {
 		e := &directory.Message{
-			Seq: 7, Ordinal: 1, At: toLedgerTime(w.Now()), Kind: tc.kind, Organization: "acme", Subject: tc.subject,
+			Seq: 7, Ordinal: 1, At: toLedgerTime(env.Now()), Kind: tc.kind, Organization: "acme", Subject: tc.subject,
 			Detail: tc.detail,
 		}
-		to, subject, text := w.render(e)
+		to, subject, text := env.render(e)
 		if !slices.Equal(to, tc.to) {
 			t.Errorf("%s %s goes to %v, want %v", kindName(e), tc.detail, to, tc.to)
 		}
@@ -138,14 +138,14 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 
 // The operator's note on a directory sync request appears only in the email about that review step.
 func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
-	w.MustApply("acme", &command.StepProvisioning{To: directory.SCIMRequested})
-	w.MustApply("acme", &command.StepProvisioning{From: directory.SCIMRequested, Note: "Sign the contract."})
-	o, _ := w.FSM.View().Organization("acme")
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
+	env.MustApply("acme", &command.StepProvisioning{To: directory.SCIMRequested})
+	env.MustApply("acme", &command.StepProvisioning{From: directory.SCIMRequested, Note: "Sign the contract."})
+	o, _ := env.FSM.View().Organization("acme")
 	since := o.Record().SCIMSince
 	for at, want := range map[directory.Time]bool{since: true, since - 1: false} {
-		_, _, text := w.render(&directory.Message{
+		_, _, text := env.render(&directory.Message{
 			At: at, Kind: directory.MessageDirectorySync, Organization: "acme", Detail: directory.DetailReturned,
 		})
 		if strings.Contains(text, "Note from the reviewer: Sign the contract.\n") != want {
@@ -156,9 +156,9 @@ func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
 
 // Only the user's previous address is notified, because the new address may belong to a stranger.
 func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
-	emails := w.composer().emails(w.FSM.View(), &directory.Message{
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
+	emails := env.composer().emails(env.FSM.View(), &directory.Message{
 		Seq: 7, Kind: directory.MessageUserEmailChanged, Organization: "acme", Subject: "ann@else.example",
 	})
 	if len(emails) != 1 || emails[0].To != "ann@else.example" {
@@ -176,9 +176,9 @@ func TestEmails_addressChangeNotifiesOnlyPreviousAddress(t *testing.T) {
 // Recipients other than the owner are advised to contact the owner. Break-glass addresses also get a link to emergency
 // access.
 func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "bo@acme.example")
 	const signIn, people, emergency = "https://us.example.com/console/acme/sign-in", "https://us.example.com/console/acme/people", "https://us.example.com/login/emergency"
 	for _, tc := range []struct {
 		kind            directory.MessageKind
@@ -199,7 +199,7 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 		},
 	} {
 		e := &directory.Message{Seq: 7, Kind: tc.kind, Organization: "acme", Subject: tc.subject, Detail: tc.detail}
-		emails := w.composer().emails(w.FSM.View(), e)
+		emails := env.composer().emails(env.FSM.View(), e)
 		if len(emails) != len(tc.want) {
 			t.Errorf("%s: got %d emails", kindName(e), len(emails))
 		}
@@ -217,13 +217,13 @@ func TestEmails_referOtherRecipientsToOwner(t *testing.T) {
 
 // The user who made a change gets either no email or a confirmation. Other recipients get a notice.
 func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "")
-	w.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
+	env := newTestEnv(t)
+	env.createOrganization("acme", "")
+	env.MustApply("acme", &command.CreateUser{ID: "rosa", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "rosa@acme.example", UserNameKey: "rosa@acme.example", DisplayName: "Rosa Lind",
 		Emails: []string{"rosa@acme.example"}, Attributes: "{}",
 	}})
-	w.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's address to Rosa's.
+	env.setBreakGlass("acme", "rosa@acme.example") // The operator sets the root user's address to Rosa's.
 	for i, tc := range []struct {
 		actor string
 		do    command.Payload
@@ -250,15 +250,15 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 		},
 		{"operator", &command.DeleteCredentials{Email: "rosa@acme.example"}, []string{"were changed"}},
 	} {
-		if _, err := w.Propose(t.Context(),
+		if _, err := env.Propose(t.Context(),
 			command.Command{Organization: "acme", Actor: tc.actor, Payload: tc.do}); err != nil {
 			t.Fatal(err)
 		}
 		var last *directory.Message
-		for m := range w.FSM.View().Messages() {
+		for m := range env.FSM.View().Messages() {
 			last = m
 		}
-		emails := w.composer().emails(w.FSM.View(), last)
+		emails := env.composer().emails(env.FSM.View(), last)
 		if len(emails) != len(tc.want) {
 			t.Errorf("%d: got %d emails about %s", i, len(emails), kindName(last))
 			continue
@@ -271,34 +271,34 @@ func TestEmails_actorGetsConfirmationOrNothing(t *testing.T) {
 	}
 }
 
-func TestEmails_noneWithoutRecipients(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("mute", "")
+func TestEmails_areNotSentWithoutRecipients(t *testing.T) {
+	env := newTestEnv(t)
+	env.createOrganization("mute", "")
 	for _, e := range []directory.Message{
 		{Kind: directory.MessageDomain, Organization: "mute", Subject: "mute.example", Detail: "lost"},
 		{Kind: directory.MessageDomain, Organization: "gone", Subject: "gone.example", Detail: "lost"},
 	} {
-		if to, _, _ := w.render(&e); to != nil {
+		if to, _, _ := env.render(&e); to != nil {
 			t.Errorf("%s goes to %v", e.Organization, to)
 		}
 	}
 }
 
 // If the organization has no root user, users with the owner role are notified.
-func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "")
+func TestEmails_goToOwnersIfThereIsNoRootUser(t *testing.T) {
+	env := newTestEnv(t)
+	env.createOrganization("acme", "")
 	for _, name := range []string{"ann", "bob"} {
 		email := name + "@acme.example"
-		w.MustApply("acme", &command.CreateUser{
+		env.MustApply("acme", &command.CreateUser{
 			ID: directory.ResourceID(name), Source: directory.SourceInvited,
 			UserFields: command.UserFields{
 				Active: true, UserName: email, UserNameKey: email, DisplayName: name, Emails: []string{email}, Attributes: "{}",
 			},
 		})
 	}
-	w.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
-	to, _, _ := w.render(&directory.Message{
+	env.MustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}})
+	to, _, _ := env.render(&directory.Message{
 		Kind: directory.MessageDomain, Organization: "acme", Subject: "acme.example", Detail: "lost",
 	})
 	if !slices.Equal(to, []string{"ann@acme.example"}) {
@@ -308,19 +308,19 @@ func TestEmails_goToOwnerRoleWithoutRootUser(t *testing.T) {
 
 // The email for a message has the same ID regardless of which node sends it, or when.
 func TestEmails_haveStableIDs(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
 	ids := make(map[string]bool)
 	for range 2 {
 		for _, ordinal := range []uint32{0, 1} {
 			e := &directory.Message{
 				Seq: 7, Ordinal: ordinal, Kind: directory.MessageDomain, Organization: "acme", Detail: "lost",
 			}
-			for _, l := range w.composer().emails(w.FSM.View(), e) {
+			for _, l := range env.composer().emails(env.FSM.View(), e) {
 				ids[l.ID] = true
 			}
 		}
-		w.Advance(time.Hour)
+		env.Advance(time.Hour)
 	}
 	if len(ids) != 2 || !ids["errand.acme.7.1"] {
 		t.Errorf("ids are %v", ids)

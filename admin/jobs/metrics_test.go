@@ -12,19 +12,19 @@ import (
 )
 
 func TestGauges(t *testing.T) {
-	w := newTestEnv(t)
-	w.createApplications("shop")
-	w.queueLogouts("shop", 2)
-	w.createConnection("acme", "soon", toLedgerTime(w.Now().Add(time.Hour)))
-	w.createConnection("acme", "past", toLedgerTime(w.Now().Add(-time.Hour)))
-	w.MustApply("acme", &command.PutConnection{ID: "off", Issuer: "https://idp.example", ClientID: "off",
+	env := newTestEnv(t)
+	env.createApplications("shop")
+	env.queueLogouts("shop", 2)
+	env.createConnection("acme", "soon", toLedgerTime(env.Now().Add(time.Hour)))
+	env.createConnection("acme", "past", toLedgerTime(env.Now().Add(-time.Hour)))
+	env.MustApply("acme", &command.PutConnection{ID: "off", Issuer: "https://idp.example", ClientID: "off",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-		SecretExpires:      toLedgerTime(w.Now())})
-	w.Advance(90 * time.Second)
-	w.createConnection("acme", "unknown", 0)
-	w.setBreakGlass("acme", "", "ana@acme.example")
+		SecretExpires:      toLedgerTime(env.Now())})
+	env.Advance(90 * time.Second)
+	env.createConnection("acme", "unknown", 0)
+	env.setBreakGlass("acme", "", "ana@acme.example")
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(NewGauges(w, w.Now))
+	registry.MustRegister(NewGauges(env, env.Now))
 	values := gatherGauges(t, registry)
 	for series, want := range map[string]float64{
 		"domicile_errands_waiting break_glass_list":           1,

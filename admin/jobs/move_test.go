@@ -8,11 +8,11 @@ import (
 )
 
 func TestEmails_moveWithinRegionMentionsCluster(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "rosa@acme.example")
-	for region, want := range map[string]bool{w.composer().region.Name: true, "Elsewhere": false} {
+	env := newTestEnv(t)
+	env.createOrganization("acme", "rosa@acme.example")
+	for region, want := range map[string]bool{env.composer().region.Name: true, "Elsewhere": false} {
 		for _, detail := range []string{"", directory.DetailArrived} {
-			_, _, text := w.render(&directory.Message{
+			_, _, text := env.render(&directory.Message{
 				Organization: "acme", Kind: directory.MessageMove, Subject: region, Detail: detail,
 			})
 			if text == "" || strings.Contains(text, "another cluster in "+region) != want {

@@ -41,18 +41,18 @@ var (
 )
 
 // audience returns the recipients of a message, in order.
-type audience func(t composer, org *directory.Organization, e *directory.Message) []string
+type audience func(c composer, org *directory.Organization, e *directory.Message) []string
 
-func toOperators(t composer, _ *directory.Organization, _ *directory.Message) []string {
-	return t.operators
+func toOperators(c composer, _ *directory.Organization, _ *directory.Message) []string {
+	return c.operators
 }
 
 func toOwner(_ composer, org *directory.Organization, _ *directory.Message) []string {
 	return []string{org.RootEmail}
 }
 
-func toOwnerAndOperators(t composer, org *directory.Organization, _ *directory.Message) []string {
-	return append([]string{org.RootEmail}, t.operators...)
+func toOwnerAndOperators(c composer, org *directory.Organization, _ *directory.Message) []string {
+	return append([]string{org.RootEmail}, c.operators...)
 }
 
 // toOwnerAndBreakGlass returns the owner's address and the break-glass addresses, including those that were just

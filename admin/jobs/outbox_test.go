@@ -87,9 +87,9 @@ func newLogoutFunc(receivers map[directory.ApplicationID]*receiver) func(context
 }
 
 // newOutbox returns one node's outbox without a scheduler. If configure is not nil, it may modify the dependencies.
-func (w *testEnv) newOutbox(configure func(*Deps)) *outbox {
-	w.Helper()
-	deps := w.deps()
+func (env *testEnv) newOutbox(configure func(*Deps)) *outbox {
+	env.Helper()
+	deps := env.deps()
 	if configure != nil {
 		configure(&deps)
 	}
@@ -97,19 +97,19 @@ func (w *testEnv) newOutbox(configure func(*Deps)) *outbox {
 }
 
 // runOutbox runs the outbox once and waits for the deliveries that it starts.
-func (w *testEnv) runOutbox(o *outbox) {
-	w.Helper()
-	if err := o.run(w.Context()); err != nil {
-		w.Errorf("the job failed: %v", err)
+func (env *testEnv) runOutbox(o *outbox) {
+	env.Helper()
+	if err := o.run(env.Context()); err != nil {
+		env.Errorf("the job failed: %v", err)
 	}
 	o.wait()
 }
 
-func (w *testEnv) pendingMessages() int { return w.FSM.View().MessageCount() }
+func (env *testEnv) pendingMessages() int { return env.FSM.View().MessageCount() }
 
-func (w *testEnv) setBreakGlass(org directory.OrganizationID, root string, addresses ...string) {
-	w.Helper()
-	w.MustApply(org, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
+func (env *testEnv) setBreakGlass(org directory.OrganizationID, root string, addresses ...string) {
+	env.Helper()
+	env.MustApply(org, &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: string(org), Name: "The " + string(org), RootEmail: root, Profile: directory.ProfileInterop,
 		Domains: []string{string(org) + ".example"}, BreakGlass: addresses,
 	}})
@@ -126,22 +126,22 @@ func newFastScheduler(deps Deps) *Scheduler {
 // Addresses that a change removes from the list are notified too. Each address gets one email, and then the message is
 // acknowledged.
 func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	o := w.newOutbox(nil)
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "rosa@acme.example")
-	w.setBreakGlass("acme", "rosa@acme.example", "bo@acme.example")
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	o := env.newOutbox(nil)
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "rosa@acme.example")
+	env.setBreakGlass("acme", "rosa@acme.example", "bo@acme.example")
 	for range 5 {
-		w.runOutbox(o)
-		w.Advance(time.Second)
+		env.runOutbox(o)
+		env.Advance(time.Second)
 	}
 	// The first change is emailed to the current list. The second is emailed to the current list and the previous one.
-	w.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example",
+	env.checkRecipients("in the end", "ana@acme.example", "bo@acme.example", "bo@acme.example", "rosa@acme.example",
 		"rosa@acme.example")
-	if w.pendingMessages() != 0 || len(o.deliveries) != 0 || w.ackCommands.Load() != 1 {
-		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", w.pendingMessages(),
-			len(o.deliveries), w.ackCommands.Load())
+	if env.pendingMessages() != 0 || len(o.deliveries) != 0 || env.ackCommands.Load() != 1 {
+		t.Errorf("%d messages are pending, %d are tracked, %d commands acknowledged them", env.pendingMessages(),
+			len(o.deliveries), env.ackCommands.Load())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeDelivered)); n != 2 {
 		t.Errorf("%v counted as delivered", n)
@@ -151,30 +151,30 @@ func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 // The enrollment email for a new local sign-in address is retried until it is accepted. It is dropped if the address is
 // no longer eligible.
 func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
+	env := newTestEnv(t)
+	defer env.startMailServer()()
 	var calls []string
 	results := []error{
 		directory.Unavailable(time.Second, nil, "no mail server"),
 		nil,
 		directory.Errorf(directory.KindInvalid, "email", "an outsider"),
 	}
-	o := w.newOutbox(func(d *Deps) {
+	o := env.newOutbox(func(d *Deps) {
 		d.Setup = func(_ context.Context, organization directory.OrganizationID, address string) error {
 			calls = append(calls, string(organization)+" "+address)
 			return results[len(calls)-1]
 		}
 	})
-	w.createOrganization("acme", "rosa@acme.example")
+	env.createOrganization("acme", "rosa@acme.example")
 	eventually(t, "it is acknowledged", func() bool {
-		w.runOutbox(o)
-		w.Advance(time.Second)
-		return w.pendingMessages() == 0
+		env.runOutbox(o)
+		env.Advance(time.Second)
+		return env.pendingMessages() == 0
 	})
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
 	eventually(t, "the second address is processed", func() bool {
-		w.runOutbox(o)
-		w.Advance(time.Second)
+		env.runOutbox(o)
+		env.Advance(time.Second)
 		return len(calls) == 3
 	})
 	if want := []string{
@@ -187,26 +187,26 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 // The root user's previous address is notified of the change that it can undo. The message is dropped once the change
 // cannot be undone.
 func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	w.MustApply("acme", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}})
-	w.MustApply("acme", &command.MoveRoot{
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.MustApply("acme", &command.PutRecovery{Email: "rosa@acme.example", Handle: "h", Hashes: []directory.Hash{{1}}})
+	env.MustApply("acme", &command.MoveRoot{
 		From: "rosa@acme.example", To: "it@acme.example", Challenge: directory.Hash{2},
-		ChallengeExpiry: toLedgerTime(w.Now().Add(time.Minute)),
+		ChallengeExpiry: toLedgerTime(env.Now().Add(time.Minute)),
 	})
-	o, _ := w.FSM.View().Organization("acme")
+	o, _ := env.FSM.View().Organization("acme")
 	var seqs []uint64
-	jobs := w.newOutbox(func(d *Deps) {
+	jobs := env.newOutbox(func(d *Deps) {
 		d.Moved = func(_ context.Context, _ directory.OrganizationID, seq uint64) error {
 			seqs = append(seqs, seq)
 			return directory.Errorf(directory.KindNotFound, "", "taken back already")
 		}
 	})
 	eventually(t, "it is acknowledged", func() bool {
-		w.runOutbox(jobs)
-		w.Advance(time.Second)
-		return w.pendingMessages() == 0
+		env.runOutbox(jobs)
+		env.Advance(time.Second)
+		return env.pendingMessages() == 0
 	})
 	if want := o.Record().RootMoves[0].Seq; len(seqs) != 1 || seqs[0] != want {
 		t.Errorf("Moved was called with %v, want %d", seqs, want)
@@ -216,21 +216,21 @@ func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 // Messages that have no sender or no recipient are counted as not sent, and are acknowledged in batches of limited
 // size.
 func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
-	w := newTestEnv(t)
-	w.createOrganization("acme", "")
+	env := newTestEnv(t)
+	env.createOrganization("acme", "")
 	for i := range command.MaxMessageIDs + 1 {
-		w.setBreakGlass("acme", "", fmt.Sprintf("a%d@acme.example", i%2))
+		env.setBreakGlass("acme", "", fmt.Sprintf("a%d@acme.example", i%2))
 	}
-	w.createApplications("shop")
-	w.queueLogouts("shop", 1)
-	w.address = "127.0.0.1:1"
-	o := w.newOutbox(func(d *Deps) { d.Mailer = nil })
+	env.createApplications("shop")
+	env.queueLogouts("shop", 1)
+	env.address = "127.0.0.1:1"
+	o := env.newOutbox(func(d *Deps) { d.Mailer = nil })
 	eventually(t, "all are acknowledged", func() bool {
-		w.runOutbox(o)
-		return w.pendingMessages() == 0
+		env.runOutbox(o)
+		return env.pendingMessages() == 0
 	})
-	if w.ackCommands.Load() != 3 { // each list change also queues an email to the new address
-		t.Errorf("%d commands acknowledged %d messages", w.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
+	if env.ackCommands.Load() != 3 { // each list change also queues an email to the new address
+		t.Errorf("%d commands acknowledged %d messages", env.ackCommands.Load(), 2*(command.MaxMessageIDs+1)+1)
 	}
 	lists := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeNotSent))
 	logouts := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeNotSent))
@@ -242,14 +242,14 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 // If a leader delivered a message but could not acknowledge it, the next one delivers it again. Nothing is lost, and nothing is
 // delivered once it is acknowledged.
 func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
-	w := newTestEnv(t)
-	w.address = "127.0.0.1:1"
+	env := newTestEnv(t)
+	env.address = "127.0.0.1:1"
 	shop := newReceiver(t)
-	w.createApplications("shop")
-	sids := w.queueLogouts("shop", 20)
+	env.createApplications("shop")
+	sids := env.queueLogouts("shop", 20)
 	var leader atomic.Int64
 	node := func(number int64) *Scheduler {
-		deps := w.deps()
+		deps := env.deps()
 		deps.Mailer, deps.Logout = nil, newLogoutFunc(map[directory.ApplicationID]*receiver{"shop": shop, "wiki": shop})
 		deps.IsLeader = func() bool { return leader.Load() == number }
 		return newFastScheduler(deps)
@@ -259,20 +259,20 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	for number := range int64(2) {
 		running.Go(func() { node(number + 1).Run(ctx) })
 	}
-	w.BeforeApply(failUnavailable)
+	env.BeforeApply(failUnavailable)
 	leader.Store(1)
 	eventually(t, "the first leader delivers", func() bool { return len(shop.receivedSIDs()) == 20 })
 	leader.Store(2)
-	w.BeforeApply(nil)
-	eventually(t, "the second leader acknowledges it", func() bool { return w.pendingMessages() == 0 })
+	env.BeforeApply(nil)
+	eventually(t, "the second leader acknowledges it", func() bool { return env.pendingMessages() == 0 })
 	twice := shop.receivedSIDs()
 	if got := slices.Compact(slices.Clone(twice)); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || len(twice) != 40 {
 		t.Errorf("%d deliveries of %v", len(twice), got)
 	}
 	leader.Store(1)
-	w.createApplications("wiki")
-	w.queueLogouts("wiki", 1)
-	eventually(t, "the first leader takes over again", func() bool { return w.pendingMessages() == 0 })
+	env.createApplications("wiki")
+	env.queueLogouts("wiki", 1)
+	eventually(t, "the first leader takes over again", func() bool { return env.pendingMessages() == 0 })
 	if n := len(shop.receivedSIDs()); n != 41 {
 		t.Errorf("%d deliveries in the end", n)
 	}
@@ -282,15 +282,15 @@ func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 
 // An application that never responds does not delay other applications, emails or the shutdown of the node.
 func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
-	w := newTestEnv(t)
-	defer w.startMailServer()()
+	env := newTestEnv(t)
+	defer env.startMailServer()()
 	slow, quick := newReceiver(t), newReceiver(t)
 	slow.stuck = make(chan struct{})
-	w.createApplications("slow", "quick")
-	w.queueLogouts("slow", 50)
-	sids := w.queueLogouts("quick", 50)
-	w.setBreakGlass("acme", "", "ana@acme.example")
-	deps := w.deps()
+	env.createApplications("slow", "quick")
+	env.queueLogouts("slow", 50)
+	sids := env.queueLogouts("quick", 50)
+	env.setBreakGlass("acme", "", "ana@acme.example")
+	deps := env.deps()
 	deps.Logout = newLogoutFunc(map[directory.ApplicationID]*receiver{"slow": slow, "quick": quick})
 	c := newFastScheduler(deps)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -300,7 +300,7 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 		close(done)
 	}()
 	eventually(t, "the other messages are delivered, and the slow receiver gets requests", func() bool {
-		return len(quick.receivedSIDs()) == len(sids) && len(w.sink.Messages()) == 1 && w.pendingMessages() == 50 &&
+		return len(quick.receivedSIDs()) == len(sids) && len(env.sink.Messages()) == 1 && env.pendingMessages() == 50 &&
 			slow.requests.Load() >= queueWorkers
 	})
 	if n := slow.requests.Load(); n != queueWorkers || len(slow.receivedSIDs()) != 0 {
@@ -314,20 +314,20 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 // A failing receiver is retried with exponential backoff, regardless of how many messages are pending. It gets all of
 // them when it recovers.
 func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
-	w := newTestEnv(t)
-	w.address = "127.0.0.1:1"
+	env := newTestEnv(t)
+	env.address = "127.0.0.1:1"
 	shop := newReceiver(t)
 	shop.broken.Store(true)
-	w.createApplications("shop")
-	sids := w.queueLogouts("shop", 30)
+	env.createApplications("shop")
+	sids := env.queueLogouts("shop", 30)
 	var log strings.Builder
-	o := w.newOutbox(func(d *Deps) {
+	o := env.newOutbox(func(d *Deps) {
 		d.Logout = newLogoutFunc(map[directory.ApplicationID]*receiver{"shop": shop})
 		d.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	})
 	for range 3600 {
-		w.runOutbox(o)
-		w.Advance(time.Second)
+		env.runOutbox(o)
+		env.Advance(time.Second)
 	}
 	// There are queueWorkers immediate requests, then one after 1, 2, 4 … 512 seconds, and then one every ten minutes.
 	if n := shop.requests.Load(); n < 12 || n > 25 {
@@ -337,13 +337,13 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 		t.Errorf("%v failures counted of %d", n, shop.requests.Load())
 	}
 	shop.broken.Store(false)
-	w.Advance(2 * maxRetryDelay)
+	env.Advance(2 * maxRetryDelay)
 	for range 3 {
-		w.runOutbox(o)
-		w.Advance(time.Second)
+		env.runOutbox(o)
+		env.Advance(time.Second)
 	}
-	if got := shop.receivedSIDs(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || w.pendingMessages() != 0 {
-		t.Errorf("%d of %d arrived, %d are pending", len(got), len(sids), w.pendingMessages())
+	if got := shop.receivedSIDs(); !slices.Equal(got, slices.Sorted(slices.Values(sids))) || env.pendingMessages() != 0 {
+		t.Errorf("%d of %d arrived, %d are pending", len(got), len(sids), env.pendingMessages())
 	}
 	if !strings.Contains(log.String(), "application=shop") || !strings.Contains(log.String(), "kind=logout") {
 		t.Errorf("unexpected log output:\n%.1000s", log.String())
@@ -352,24 +352,24 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 
 // No email is lost while the mail server is down, and the log contains no personal data.
 func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
-	w := newTestEnv(t)
-	stop := w.startMailServer()
+	env := newTestEnv(t)
+	stop := env.startMailServer()
 	stop()
 	var log strings.Builder
-	w.createOrganization("acme", "rosa@acme.example")
-	o := w.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.createOrganization("acme", "rosa@acme.example")
+	o := env.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
 	for range 60 {
-		w.runOutbox(o)
-		w.Advance(time.Second)
+		env.runOutbox(o)
+		env.Advance(time.Second)
 	}
-	defer w.startMailServer()()
-	w.Advance(2 * maxRetryDelay)
-	w.runOutbox(o)
-	w.runOutbox(o)
-	w.checkRecipients("when the server is back", "ana@acme.example", "rosa@acme.example")
-	if w.pendingMessages() != 0 {
-		t.Errorf("%d messages are still pending", w.pendingMessages())
+	defer env.startMailServer()()
+	env.Advance(2 * maxRetryDelay)
+	env.runOutbox(o)
+	env.runOutbox(o)
+	env.checkRecipients("when the server is back", "ana@acme.example", "rosa@acme.example")
+	if env.pendingMessages() != 0 {
+		t.Errorf("%d messages are still pending", env.pendingMessages())
 	}
 	if text := log.String(); strings.Contains(text, "@") || strings.Contains(text, "The acme") ||
 		!strings.Contains(text, "organization=acme") {
@@ -379,35 +379,35 @@ func TestOutbox_deliversAfterMailServerOutage(t *testing.T) {
 
 // A rejected address does not delay other addresses or messages, and is abandoned after two days.
 func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	refused := 0
-	w.sink.Reject = func(to string) *smtp.SMTPError {
+	env.sink.Reject = func(to string) *smtp.SMTPError {
 		if to != "gone@acme.example" {
 			return nil
 		}
 		refused++
 		return &smtp.SMTPError{Code: 550, Message: "no such person as " + to}
 	}
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
 	var log strings.Builder
-	o := w.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	w.setBreakGlass("acme", "rosa@acme.example", "gone@acme.example")
+	o := env.newOutbox(func(d *Deps) { d.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	env.setBreakGlass("acme", "rosa@acme.example", "gone@acme.example")
 	for range 47 * 12 {
-		w.runOutbox(o)
-		w.Advance(5 * time.Minute)
+		env.runOutbox(o)
+		env.Advance(5 * time.Minute)
 	}
-	if w.pendingMessages() != 1 {
-		t.Errorf("%d messages are pending after 47 hours", w.pendingMessages())
+	if env.pendingMessages() != 1 {
+		t.Errorf("%d messages are pending after 47 hours", env.pendingMessages())
 	}
 	for range 12 {
-		w.runOutbox(o)
-		w.Advance(5 * time.Minute)
+		env.runOutbox(o)
+		env.Advance(5 * time.Minute)
 	}
-	w.checkRecipients("with one rejected address", "rosa@acme.example")
-	if refused != 7 || w.pendingMessages() != 0 {
+	env.checkRecipients("with one rejected address", "rosa@acme.example")
+	if refused != 7 || env.pendingMessages() != 0 {
 		// immediately, after delays of 1, 2, 4, 8 and 16 hours, and just before expiry
-		t.Errorf("tried %d times, %d messages are pending", refused, w.pendingMessages())
+		t.Errorf("tried %d times, %d messages are pending", refused, env.pendingMessages())
 	}
 	if n := counterValue(t, o.Metrics.messages.WithLabelValues("break_glass_list", outcomeGivenUp)); n != 1 {
 		t.Errorf("%v counted as given up", n)
@@ -419,12 +419,12 @@ func TestOutbox_givesUpOnRejectedAddressAfterTwoDays(t *testing.T) {
 
 // A panic during delivery is treated as a failure of the receiver.
 func TestOutbox_retriesAfterPanic(t *testing.T) {
-	w := newTestEnv(t)
-	w.address = "127.0.0.1:1"
-	w.createApplications("shop")
-	w.queueLogouts("shop", 1)
+	env := newTestEnv(t)
+	env.address = "127.0.0.1:1"
+	env.createApplications("shop")
+	env.queueLogouts("shop", 1)
 	broken := true
-	o := w.newOutbox(func(d *Deps) {
+	o := env.newOutbox(func(d *Deps) {
 		d.Logout = func(context.Context, *directory.Message) error {
 			if broken {
 				panic("no")
@@ -432,12 +432,12 @@ func TestOutbox_retriesAfterPanic(t *testing.T) {
 			return nil
 		}
 	})
-	w.runOutbox(o)
+	env.runOutbox(o)
 	broken = false
-	w.Advance(2 * time.Second)
-	w.runOutbox(o)
-	w.runOutbox(o)
-	if w.pendingMessages() != 0 {
+	env.Advance(2 * time.Second)
+	env.runOutbox(o)
+	env.runOutbox(o)
+	if env.pendingMessages() != 0 {
 		t.Error("the message was not delivered after a panic")
 	}
 }

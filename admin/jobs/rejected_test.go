@@ -14,19 +14,19 @@ import (
 var errBadRequest = directory.Errorf(directory.KindInvalid, "", "answered 400")
 
 // newLogoutOutbox returns an outbox that delivers logouts by calling logout.
-func (w *testEnv) newLogoutOutbox(logout func(sid string) error) *outbox {
-	w.address = "127.0.0.1:1" // never dialed
-	return w.newOutbox(func(d *Deps) {
+func (env *testEnv) newLogoutOutbox(logout func(sid string) error) *outbox {
+	env.address = "127.0.0.1:1" // never dialed
+	return env.newOutbox(func(d *Deps) {
 		d.Mailer, d.Logout = nil, func(_ context.Context, m *directory.Message) error { return logout(m.Detail) }
 	})
 }
 
 func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
-	w := newTestEnv(t)
-	w.createApplications("shop")
-	w.queueLogouts("shop", 2)
+	env := newTestEnv(t)
+	env.createApplications("shop")
+	env.queueLogouts("shop", 2)
 	var rejected, delivered atomic.Int64
-	o := w.newLogoutOutbox(func(sid string) error {
+	o := env.newLogoutOutbox(func(sid string) error {
 		if strings.HasPrefix(sid, "later") {
 			delivered.Add(1)
 			return nil
@@ -36,24 +36,24 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 	})
 	runForMinutes := func(n int) {
 		for range n {
-			w.runOutbox(o)
-			w.Advance(time.Minute)
+			env.runOutbox(o)
+			env.Advance(time.Minute)
 		}
 	}
 	runForMinutes(47 * 60)
-	w.queueLogoutsWithPrefix("shop", "later", 1)
+	env.queueLogoutsWithPrefix("shop", "later", 1)
 	runForMinutes(1)
 	if delivered.Load() != 1 {
 		t.Error("a later logout was not delivered at once")
 	}
 	runForMinutes(1)
-	if n := rejected.Load() / 2; w.pendingMessages() != 2 || n < 47*5 || n > 47*7 {
+	if n := rejected.Load() / 2; env.pendingMessages() != 2 || n < 47*5 || n > 47*7 {
 		t.Errorf("%d messages are pending, each was tried %d times; want an attempt about every ten minutes",
-			w.pendingMessages(), n)
+			env.pendingMessages(), n)
 	}
 	runForMinutes(58)
-	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || w.pendingMessages() != 0 {
-		t.Errorf("after two days, %v messages were abandoned and %d are pending", n, w.pendingMessages())
+	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || env.pendingMessages() != 0 {
+		t.Errorf("after two days, %v messages were abandoned and %d are pending", n, env.pendingMessages())
 	}
 }
 
@@ -61,13 +61,13 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 // slow to reject them.
 func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 	const many = 2000
-	w := newTestEnv(t)
-	w.createApplications("shop")
-	w.queueLogouts("shop", many)
+	env := newTestEnv(t)
+	env.createApplications("shop")
+	env.queueLogouts("shop", many)
 	var slow atomic.Bool
 	var rejected, delivered atomic.Int64
 	release := make(chan struct{})
-	o := w.newLogoutOutbox(func(sid string) error {
+	o := env.newLogoutOutbox(func(sid string) error {
 		if strings.HasPrefix(sid, "later") {
 			delivered.Add(1)
 			return nil
@@ -77,9 +77,9 @@ func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 		}
 		return errBadRequest
 	})
-	w.runOutbox(o)
+	env.runOutbox(o)
 	slow.Store(true)
-	w.Advance(time.Minute)
+	env.Advance(time.Minute)
 	poll := func() {
 		if err := o.run(t.Context()); err != nil {
 			t.Error(err)
@@ -89,7 +89,7 @@ func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 		poll()
 		return rejected.Load() > many
 	})
-	w.queueLogoutsWithPrefix("shop", "later", 1)
+	env.queueLogoutsWithPrefix("shop", "later", 1)
 	eventually(t, "the new logout is delivered", func() bool {
 		poll()
 		return delivered.Load() == 1
@@ -106,15 +106,15 @@ func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 
 // A new leader does not know which messages were rejected before.
 func TestOutbox_newLeaderDeliversNewLogoutsFirst(t *testing.T) {
-	w := newTestEnv(t)
-	w.createApplications("shop")
-	w.queueLogouts("shop", 100)
-	w.Advance(time.Hour)
-	w.queueLogoutsWithPrefix("shop", "later", 1)
+	env := newTestEnv(t)
+	env.createApplications("shop")
+	env.queueLogouts("shop", 100)
+	env.Advance(time.Hour)
+	env.queueLogoutsWithPrefix("shop", "later", 1)
 	delivered := make(chan struct{})
 	done := sync.OnceFunc(func() { close(delivered) })
 	var first atomic.Bool
-	o := w.newLogoutOutbox(func(sid string) error {
+	o := env.newLogoutOutbox(func(sid string) error {
 		if strings.HasPrefix(sid, "later") {
 			first.Store(true)
 			done()

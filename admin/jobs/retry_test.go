@@ -16,14 +16,14 @@ import (
 
 // greylist makes the mail sink defer one address until the given time, and reject gone@acme.example as unknown. It
 // returns a counter of the attempts for the unknown address.
-func (w *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int64) {
+func (env *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int64) {
 	unknown = new(atomic.Int64)
-	w.sink.Reject = func(to string) *smtp.SMTPError {
+	env.sink.Reject = func(to string) *smtp.SMTPError {
 		if to == "gone@acme.example" {
 			unknown.Add(1)
 			return &smtp.SMTPError{Code: 550, EnhancedCode: smtp.EnhancedCode{5, 1, 1}, Message: "no such person"}
 		}
-		if to != address || !w.Now().Before(until) {
+		if to != address || !env.Now().Before(until) {
 			return nil
 		}
 		return &smtp.SMTPError{Code: 450, EnhancedCode: smtp.EnhancedCode{4, 2, 0}, Message: "greylisted"}
@@ -34,45 +34,45 @@ func (w *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int
 // A deferred address gets its email once the mail server accepts it. It does not delay other recipients of the message
 // or other messages.
 func TestOutbox_retriesGreylistedAddress(t *testing.T) {
-	w := newTestEnv(t)
-	unknown := w.greylist("ana@acme.example", w.Now().Add(5*time.Minute))
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	w.createOrganization("beta", "bo@beta.example")
-	o := w.newOutbox(nil)
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "gone@acme.example")
-	w.setBreakGlass("beta", "bo@beta.example", "bea@beta.example")
-	w.runOutbox(o)
-	w.checkRecipients("at once", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
+	env := newTestEnv(t)
+	unknown := env.greylist("ana@acme.example", env.Now().Add(5*time.Minute))
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.createOrganization("beta", "bo@beta.example")
+	o := env.newOutbox(nil)
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example", "gone@acme.example")
+	env.setBreakGlass("beta", "bo@beta.example", "bea@beta.example")
+	env.runOutbox(o)
+	env.checkRecipients("at once", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
 	for range 12 * 60 {
-		w.Advance(time.Second)
-		w.runOutbox(o)
+		env.Advance(time.Second)
+		env.runOutbox(o)
 	}
-	w.checkRecipients("after the greylisting", "ana@acme.example", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
-	if w.pendingMessages() != 1 || unknown.Load() != 1 {
-		t.Errorf("%d messages are pending, and the unknown address was tried %d times", w.pendingMessages(), unknown.Load())
+	env.checkRecipients("after the greylisting", "ana@acme.example", "bea@beta.example", "bo@beta.example", "rosa@acme.example")
+	if env.pendingMessages() != 1 || unknown.Load() != 1 {
+		t.Errorf("%d messages are pending, and the unknown address was tried %d times", env.pendingMessages(), unknown.Load())
 	}
 }
 
 // An owner whose email is deferred is notified once the mail server accepts it. Other owners are notified immediately.
 func TestFailureNotifier_retriesGreylistedAddress(t *testing.T) {
-	w := newTestEnv(t)
-	w.greylist("rosa@acme.example", w.Now().Add(5*time.Minute))
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	w.createOrganization("beta", "bo@beta.example")
-	f := &failureNotifier{Deps: w.deps()}
-	w.addFailures("acme", directory.SyncRow{})
-	w.addFailures("beta", directory.SyncRow{})
-	w.runNotifier(f)
-	w.Advance(time.Minute)
-	w.runNotifier(f)
-	w.checkRecipients("at once", "bo@beta.example")
+	env := newTestEnv(t)
+	env.greylist("rosa@acme.example", env.Now().Add(5*time.Minute))
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.createOrganization("beta", "bo@beta.example")
+	f := &failureNotifier{Deps: env.deps()}
+	env.addFailures("acme", directory.SyncRow{})
+	env.addFailures("beta", directory.SyncRow{})
+	env.runNotifier(f)
+	env.Advance(time.Minute)
+	env.runNotifier(f)
+	env.checkRecipients("at once", "bo@beta.example")
 	for range 60 {
-		w.Advance(jobPollInterval)
-		w.runNotifier(f)
+		env.Advance(jobPollInterval)
+		env.runNotifier(f)
 	}
-	w.checkRecipients("after the greylisting", "bo@beta.example", "rosa@acme.example")
+	env.checkRecipients("after the greylisting", "bo@beta.example", "rosa@acme.example")
 }
 
 // startDisconnectingServer starts a mail server that reads each email and then disconnects without confirming it. It
@@ -113,18 +113,18 @@ func startDisconnectingServer(t *testing.T) (address string, received *atomic.In
 }
 
 // If the mail server does not confirm an email, the email is resent only a few times a day, not every few minutes.
-func TestEmails_unconfirmedAreRarelyResent(t *testing.T) {
-	w := newTestEnv(t)
+func TestEmails_limitResendsIfUnconfirmed(t *testing.T) {
+	env := newTestEnv(t)
 	address, received := startDisconnectingServer(t)
-	w.address = address
-	w.createOrganization("acme", "rosa@acme.example")
-	o, f := w.newOutbox(nil), &failureNotifier{Deps: w.deps()}
-	w.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
-	w.addFailures("acme", directory.SyncRow{})
+	env.address = address
+	env.createOrganization("acme", "rosa@acme.example")
+	o, f := env.newOutbox(nil), &failureNotifier{Deps: env.deps()}
+	env.setBreakGlass("acme", "rosa@acme.example", "ana@acme.example")
+	env.addFailures("acme", directory.SyncRow{})
 	for range 24 * 60 {
-		w.Advance(time.Minute)
-		w.runOutbox(o)
-		w.runNotifier(f)
+		env.Advance(time.Minute)
+		env.runOutbox(o)
+		env.runNotifier(f)
 	}
 	// Each email is sent immediately and after delays of 1, 2, 4 and 8 hours.
 	if n := received.Load(); n != 3*5 {
@@ -136,14 +136,14 @@ func TestEmails_unconfirmedAreRarelyResent(t *testing.T) {
 // mail server.
 func TestOutbox_delaysRateLimitedEnrollmentEmail(t *testing.T) {
 	err := directory.Errorf(directory.KindTooLarge, "email", "too many")
-	w := newTestEnv(t)
-	defer w.startMailServer()()
-	w.createOrganization("acme", "rosa@acme.example")
-	o := w.newOutbox(func(d *Deps) {
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	o := env.newOutbox(func(d *Deps) {
 		d.Setup = func(_ context.Context, _ directory.OrganizationID, _ string) error { return err }
 	})
-	w.runOutbox(o)
-	if w.pendingMessages() != 1 || o.queues[""].wait != 0 {
-		t.Errorf("%d messages are pending, and the mail server backoff is %v", w.pendingMessages(), o.queues[""].wait)
+	env.runOutbox(o)
+	if env.pendingMessages() != 1 || o.queues[""].wait != 0 {
+		t.Errorf("%d messages are pending, and the mail server backoff is %v", env.pendingMessages(), o.queues[""].wait)
 	}
 }

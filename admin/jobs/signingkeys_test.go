@@ -13,10 +13,10 @@ import (
 )
 
 // newSigningKeysJob returns a signing key job that increments *created for each key that it creates.
-func (w *testEnv) newSigningKeysJob(created *int) signingKeys {
-	w.Helper()
-	w.address = "127.0.0.1:1"
-	deps := w.deps()
+func (env *testEnv) newSigningKeysJob(created *int) signingKeys {
+	env.Helper()
+	env.address = "127.0.0.1:1"
+	deps := env.deps()
 	deps.NewKey = func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 		*created++
 		return &command.PutSigningKey{
@@ -26,25 +26,25 @@ func (w *testEnv) newSigningKeysJob(created *int) signingKeys {
 	return signingKeys{deps}
 }
 
-func (w *testEnv) keyCount(use directory.KeyUse) int { return len(w.FSM.View().SigningKeys(use)) }
+func (env *testEnv) keyCount(use directory.KeyUse) int { return len(env.FSM.View().SigningKeys(use)) }
 
 // A key is created immediately for each use, and again whenever the newest key is due for rotation.
 func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	created := 0
-	k := w.newSigningKeysJob(&created)
+	k := env.newSigningKeysJob(&created)
 	for range 61 { // days
 		for range 3 {
 			if err := k.run(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
-		w.Advance(24 * time.Hour)
+		env.Advance(24 * time.Hour)
 	}
 	for use, want := range map[directory.KeyUse]int{
 		directory.KeyIDToken: 3, directory.KeyIDTokenRSA: 3, directory.KeyClientAssertion: 3, directory.KeyCertificate: 1,
 	} {
-		if n := w.keyCount(use); n != want {
+		if n := env.keyCount(use); n != want {
 			t.Errorf("%d keys for %s after 61 days, want %d", n, use, want)
 		}
 	}
@@ -55,30 +55,30 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 
 // If another leader creates a key first, that key is kept and the job succeeds.
 func TestSigningKeys_keepsKeyOfOtherLeader(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	created := 0
-	k := w.newSigningKeysJob(&created)
+	k := env.newSigningKeysJob(&created)
 	inner, raced := k.NewKey, false
 	k.NewKey = func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 		if !raced {
 			raced = true
-			w.MustApply("", &command.PutSigningKey{ID: "theirs", Use: use, Private: seal.Sealed("sealed"), Public: "{}"})
+			env.MustApply("", &command.PutSigningKey{ID: "theirs", Use: use, Private: seal.Sealed("sealed"), Public: "{}"})
 		}
 		return inner(use, expect)
 	}
 	if err := k.run(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if keys := w.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) != 1 || keys[0].ID != "theirs" {
+	if keys := env.FSM.View().SigningKeys(directory.KeyIDToken); len(keys) != 1 || keys[0].ID != "theirs" {
 		t.Errorf("keys are %v", keys)
 	}
 }
 
 // A failure for one key use is reported and does not delay the other uses.
 func TestSigningKeys_continuesAfterFailure(t *testing.T) {
-	w := newTestEnv(t)
+	env := newTestEnv(t)
 	created := 0
-	k := w.newSigningKeysJob(&created)
+	k := env.newSigningKeysJob(&created)
 	inner, broken := k.NewKey, errors.New("no randomness")
 	k.NewKey = func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
 		if use == directory.KeyIDToken {
@@ -86,32 +86,32 @@ func TestSigningKeys_continuesAfterFailure(t *testing.T) {
 		}
 		return inner(use, expect)
 	}
-	if err := k.run(t.Context()); !errors.Is(err, broken) || w.keyCount(directory.KeyClientAssertion) != 1 {
-		t.Errorf("%d keys, error %v", w.keyCount(directory.KeyClientAssertion), err)
+	if err := k.run(t.Context()); !errors.Is(err, broken) || env.keyCount(directory.KeyClientAssertion) != 1 {
+		t.Errorf("%d keys, error %v", env.keyCount(directory.KeyClientAssertion), err)
 	}
 }
 
 // A key is not created while the region has nodes whose release does not support its use.
 func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
-	w := newTestEnv(t)
-	w.resetLedger(1)
+	env := newTestEnv(t)
+	env.resetLedger(1)
 	created := 0
-	k := w.newSigningKeysJob(&created)
+	k := env.newSigningKeysJob(&created)
 	if err := k.run(t.Context()); err != nil || created != 0 {
 		t.Errorf("%d keys created, error %v", created, err)
 	}
-	w.MustApply("", &command.RaiseLevel{Level: command.SeventhLevel})
-	if err := k.run(t.Context()); err != nil || created != 3 || w.keyCount(directory.KeyIDTokenRSA) != 0 {
+	env.MustApply("", &command.RaiseLevel{Level: command.SeventhLevel})
+	if err := k.run(t.Context()); err != nil || created != 3 || env.keyCount(directory.KeyIDTokenRSA) != 0 {
 		t.Errorf("at level 7: %d keys created, error %v", created, err)
 	}
 }
 
 // A new region gets its keys as soon as its level allows, without waiting for the next scheduled run.
 func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
-	w := newTestEnv(t)
-	w.resetLedger(1)
+	env := newTestEnv(t)
+	env.resetLedger(1)
 	created := 0
-	c := New(w.newSigningKeysJob(&created).Deps)
+	c := New(env.newSigningKeysJob(&created).Deps)
 	c.poll = time.Millisecond
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
@@ -122,8 +122,8 @@ func TestSigningKeys_areCreatedWhenLevelRises(t *testing.T) {
 	eventually(t, "the job has run", func() bool {
 		return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0
 	})
-	w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
-	eventually(t, "the keys exist", func() bool { return w.keyCount(directory.KeyIDToken) == 1 })
+	env.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	eventually(t, "the keys exist", func() bool { return env.keyCount(directory.KeyIDToken) == 1 })
 	stop()
 	<-done
 }

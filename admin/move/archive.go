@@ -28,22 +28,22 @@ func (s *Service) createArchive(ctx context.Context, call api.Call, in api.Archi
 	if err != nil {
 		return api.Download{}, err
 	}
-	note := &command.NoteArchive{For: move.Other, Copy: in.CopyFor != nil}
+	note := &command.NoteArchive{Destination: move.Other, Copy: in.CopyFor != nil}
 	if note.Copy {
-		if note.For, err = s.parseDestination(*in.CopyFor); err != nil {
+		if note.Destination, err = s.parseDestination(*in.CopyFor); err != nil {
 			return api.Download{}, err
 		}
 	}
 	if _, err := s.Propose(ctx, call, note); err != nil {
 		return api.Download{}, err
 	}
-	c, err := s.prepareArchive(ctx, call, note)
+	a, err := s.prepareArchive(ctx, call, note)
 	if err != nil {
 		return api.Download{}, err
 	}
-	send, err := s.newSender(call.Organization, c.index.From.Key, &note.For)
-	return api.Download{Name: c.o.Record().Slug + ".archive", Write: func(_ context.Context, to io.WriteCloser) error {
-		return c.write(json.NewEncoder(to), send, in.Have)
+	send, err := s.newSender(call.Organization, a.index.From.Key, &note.Destination)
+	return api.Download{Name: a.o.Record().Slug + ".archive", Write: func(_ context.Context, to io.WriteCloser) error {
+		return a.write(json.NewEncoder(to), send, in.Have)
 	}}, err
 }
 
@@ -58,39 +58,39 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		return nil, err
 	}
 	fork, o := view.ForkOrganization(live)
-	c := &outgoingArchive{
+	a := &outgoingArchive{
 		o: o, index: index{
 			From: toAPIDestination(s.localCluster()), Created: s.Now().UTC(), Level: view.Level(), Copy: note.Copy,
 		},
 	}
-	c.index.OfCopy = live.IsTestCopy()
+	a.index.OfCopy = live.IsTestCopy()
 	if note.Copy {
 		anonymize(fork, o)
 	} else {
-		move, to := view.Move(o.Record().ID), &note.For.Region
-		if move.CheckConsent() != nil || move.Other != note.For {
+		move, to := view.Move(o.Record().ID), &note.Destination.Region
+		if move.CheckConsent() != nil || move.Other != note.Destination {
 			return nil, conflict("the move was canceled")
 		}
 		if view.QuietSince() != 0 {
 			return nil, errQuiet
 		}
 		if move.State == directory.MoveFrozen { // the data is the same no matter when the archive is written
-			c.index.Created = move.Modified.UTC()
+			a.index.Created = move.Modified.UTC()
 		}
-		c.scope, c.index.Frozen, c.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live,
+		a.scope, a.index.Frozen, a.index.Tasks = archiveScope(&s.Region, to), move.Frozen, manualTasks(view, live,
 			&s.Region, to)
 		prepareWebhooks(fork, o, to.ID != s.Region.ID)
-		if c.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
+		if a.index.Secrets, err = s.decryptSecrets(view, live); err != nil {
 			return nil, err
 		}
 	}
-	c.view = fork.Publish()
-	if c.index.Frozen == 0 {
+	a.view = fork.Publish()
+	if a.index.Frozen == 0 {
 		// Check the size while the response can still be an error. Skip this for a frozen organization to keep the
 		// downtime short.
-		_, err = Parts(c.view, o, c.scope, func(directory.PartID, []byte) error { return ctx.Err() })
+		_, err = Parts(a.view, o, a.scope, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
-	return c, err
+	return a, err
 }
 
 // archiveScope returns the kinds of data that remain valid after a move between the given regions.
@@ -134,10 +134,10 @@ func (s *Service) decryptSecrets(view *state.View, o *state.Organization) (all [
 }
 
 // write writes the parts that the destination does not have yet, followed by the index.
-func (c *outgoingArchive) write(lines *json.Encoder, send sender, have []string) error {
+func (a *outgoingArchive) write(lines *json.Encoder, send sender, have []string) error {
 	slices.Sort(have)
-	_, err := Parts(c.view, c.o, c.scope, func(id directory.PartID, content []byte) error {
-		c.index.Parts = append(c.index.Parts, id[:]...)
+	_, err := Parts(a.view, a.o, a.scope, func(id directory.PartID, content []byte) error {
+		a.index.Parts = append(a.index.Parts, id[:]...)
 		name := encoding.EncodeToString(id[:])
 		if _, has := slices.BinarySearch(have, name); has {
 			return nil
@@ -147,7 +147,7 @@ func (c *outgoingArchive) write(lines *json.Encoder, send sender, have []string)
 	if err != nil {
 		return err
 	}
-	last, err := send.sealJSON(api.EnvelopeIndex, c.index)
+	last, err := send.sealJSON(api.EnvelopeIndex, a.index)
 	if err != nil {
 		return err
 	}

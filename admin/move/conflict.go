@@ -17,12 +17,12 @@ const maxListedConflicts = 20
 // ID in both clusters. The ledger reports this as a conflict of clients or credentials, and its error messages cannot
 // change. Other errors are returned unchanged.
 func explainIDConflict(view *state.View, c command.Command, refusal error) error {
-	p, ok := c.Payload.(*command.Arrive)
+	arr, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {
 		return refusal
 	}
 	var parts []io.Reader
-	for _, id := range p.Parts {
+	for _, id := range arr.Parts {
 		if part, ok := view.Part(c.Organization, id); ok {
 			parts = append(parts, strings.NewReader(part.Content))
 		}

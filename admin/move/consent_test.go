@@ -11,7 +11,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestConsent_existingKeysCountIfAnOwnerCreatedThem(t *testing.T) {
+func TestConsent_acceptsExistingKeysCreatedByOwner(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
 		us, eu := newCluster(t, "us", "one"), newCluster(t, "eu", "two")
 		us.log = fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.NinthLevel)

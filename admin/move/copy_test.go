@@ -24,7 +24,7 @@ func TestCopy_doesNotReplaceItsDeletedOriginal(t *testing.T) {
 	}
 }
 
-func TestCopy_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
+func TestCopy_secondGenerationCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
 	home := newSourceCluster(t, 0)
 	staging := newCluster(t, "us", "two")
 	development := newCluster(t, "us", "three")
@@ -53,7 +53,7 @@ func TestMove_transfersErasureRecords(t *testing.T) {
 	}
 }
 
-func TestMove_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
+func TestMove_movedCopyDoesNotReplaceDeletedOriginal(t *testing.T) {
 	home := newSourceCluster(t, 0)
 	staging := newCluster(t, "us", "two")
 	development := newCluster(t, "us", "three")
@@ -70,7 +70,7 @@ func TestMove_ofACopyDoesNotReplaceTheDeletedOriginal(t *testing.T) {
 	}
 }
 
-func TestMove_importDoesNotCreateTheOrganizationAgain(t *testing.T) {
+func TestMove_importDoesNotRecreateOrganization(t *testing.T) {
 	us := newSourceCluster(t, 0)
 	o, _ := us.view().Organization(acme)
 	fields := command.OrganizationFields(o.Record().OrganizationFields)

@@ -374,8 +374,8 @@ func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 // quietLedger makes a ledger appear to be in quiet mode, as in a restored region.
 type quietLedger struct{ *fsmtest.Ledger }
 
-func (d quietLedger) View(context.Context, state.Freshness) (*state.View, error) {
-	return d.FSM.View().WithQuiet(1), nil
+func (q quietLedger) View(context.Context, state.Freshness) (*state.View, error) {
+	return q.FSM.View().WithQuiet(1), nil
 }
 
 func TestMove_isRejectedInQuietMode(t *testing.T) {

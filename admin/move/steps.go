@@ -45,18 +45,18 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.MoveS
 // transition advances a move to the state p.To. It does nothing if the move is already in that state, so every request
 // is idempotent. The check function may reject the transition based on the current state.
 func (s *Service) transition(
-	ctx context.Context, call api.Call, p command.StepMove, check func(*directory.Move) error,
+	ctx context.Context, call api.Call, m command.StepMove, check func(*directory.Move) error,
 ) (api.MoveStatus, error) {
 	err := ledger.RetryIfStale(func() error {
 		_, _, move, err := s.findMove(ctx, call)
 		if err != nil {
 			return err
 		}
-		if err := check(move); err != nil || move.State == p.To {
+		if err := check(move); err != nil || move.State == m.To {
 			return err
 		}
-		p.ExpectVersion = move.Version
-		_, err = s.Propose(ctx, call, &p)
+		m.ExpectVersion = move.Version
+		_, err = s.Propose(ctx, call, &m)
 		return err
 	})
 	if err != nil {

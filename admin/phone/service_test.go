@@ -209,7 +209,7 @@ func TestConfirm_limitsAttempts(t *testing.T) {
 
 // If several requests submit the correct code at once, one succeeds and the others fail because the code is already
 // used.
-func TestConfirm_acceptsConcurrentCodeOnce(t *testing.T) {
+func TestConfirm_onlyOneConcurrentRequestSucceeds(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{})
 	challenge, code := h.requestCode("ada", provided)
 	errs := make(chan error, 4)
@@ -232,7 +232,7 @@ func TestConfirm_acceptsConcurrentCodeOnce(t *testing.T) {
 	}
 }
 
-func TestSendCode_bounded(t *testing.T) {
+func TestSendCode_isRateLimited(t *testing.T) {
 	h := newHarness(t, directory.PhonePolicy{})
 	for range 5 {
 		h.requestCode("ada", provided)

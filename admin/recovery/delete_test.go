@@ -57,7 +57,7 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 	}
 }
 
-func TestRecover_restoreOfDeletedOrganizationFromOlderBackupCanBeUndone(t *testing.T) {
+func TestRecover_canUndoRestoringDeletedOrganizationFromOlderBackup(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describe(), w.backup()
 	w.damage()
@@ -264,7 +264,7 @@ func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.MustApply(acme, &command.Arrive{Why: kind, Parts: parts})
+		w.MustApply(acme, &command.Arrive{Reason: kind, Parts: parts})
 	}
 	arrive(0, directory.ArrivalCopied)
 	name := w.backup()

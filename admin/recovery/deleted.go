@@ -135,7 +135,7 @@ func (r *recovery) recreate(
 		return now, err
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
-	if now, err = r.commit(ctx, now, &command.Arrive{Why: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
+	if now, err = r.commit(ctx, now, &command.Arrive{Reason: directory.ArrivalRestored, From: here, Parts: parts}); err != nil {
 		return nil, err
 	}
 	r.result.Done++

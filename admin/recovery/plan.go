@@ -66,7 +66,7 @@ func (p *planner) run() {
 
 func (p *planner) wants(part string) bool { return len(p.parts) == 0 || slices.Contains(p.parts, part) }
 
-func (p *planner) atTenthLevel() bool { return p.now.region.Level() >= command.TenthLevel }
+func (p *planner) hasTenthLevel() bool { return p.now.region.Level() >= command.TenthLevel }
 
 func (p *planner) applyStep(s step) {
 	s.Part = p.part
@@ -158,7 +158,7 @@ func (p *planner) restoreTeams() {
 		}
 		s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
 			ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
-			ShareName: p.atTenthLevel() && !p.nameTakenSinceBackup(old),
+			ShareName: p.hasTenthLevel() && !p.nameTakenSinceBackup(old),
 		})
 		if !exists {
 			s.Change = changeRestore

@@ -167,8 +167,8 @@ func (w *world) describe() (all []string) {
 	for t := range o.Tokens() {
 		add("token %s %x %s", t.ID, t.Hash, t.Name)
 	}
-	for c := range o.SCIMClients() {
-		add("client %s %x %s", c.ID, c.SecretHash, c.Name)
+	for scimclient := range o.SCIMClients() {
+		add("client %s %x %s", scimclient.ID, scimclient.SecretHash, scimclient.Name)
 	}
 	for h := range view.WebhooksOf(acme) {
 		add("webhook %s %+v %s", h.ID, h.WebhookFields, h.Secret)

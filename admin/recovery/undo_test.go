@@ -83,7 +83,7 @@ func TestRecover_exactModeKeepsATeamWhoseGroupWasDeleted(t *testing.T) {
 	}
 }
 
-func TestRecover_deletingAProvisionedUserKeepsTheInvitationToTheirAddress(t *testing.T) {
+func TestRecover_deletingProvisionedUserKeepsInvitation(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, createUserCommand("dan", directory.SourceInvited))
 	name := w.backup()
@@ -109,7 +109,7 @@ func TestRecover_restoresTeamWhoseNameWasAlreadyShared(t *testing.T) {
 	}
 }
 
-func TestRecover_restoresTeamNamedLikeTheTeamOfADeletedGroup(t *testing.T) {
+func TestRecover_restoresTeamThatSharesADeletedGroupName(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutAccess{ExpectVersion: orZero(w.view().Organization(acme)).Rules().Settings().Version})
 	twin := &command.PutTeam{ID: "twin", TeamFields: directory.TeamFields{Name: "Devs"}, NameKey: "devs", ShareName: true}
@@ -142,7 +142,7 @@ func TestRecover_errorForFrozenOrganizationMentionsTheMove(t *testing.T) {
 	}
 }
 
-func TestDelete_withoutACopyForgetsAPersonWhoCameAndWasErasedAfterTheBackup(t *testing.T) {
+func TestDelete_withoutACopyForgetsPersonAddedAndErasedAfterBackup(t *testing.T) {
 	w := newWorld(t)
 	const address = "late@acme.example"
 	w.MustApply(acme, &command.RecordRefusals{Rows: []directory.SignIn{

@@ -83,7 +83,7 @@ func (p *planner) removeUsers() {
 			}
 		}
 		s := userStep(changeRemove, current, &command.DeleteUser{
-			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.atTenthLevel(),
+			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.hasTenthLevel(),
 		})
 		if !deleted && current.Source != directory.SourceInvited { // An identity provider cannot restore a deleted user.
 			s = s.requireOptIn("this user came from the identity provider")

@@ -129,7 +129,7 @@ func TestRecover_lowersARoleOnlyInExactMode(t *testing.T) {
 	}
 }
 
-func TestRecover_accessRestoredFromALossStaysEnded(t *testing.T) {
+func TestRecover_doesNotReviveTemporaryAccessAfterLoss(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		w := newWorld(t)
 		w.MustApply(acme, &command.PutAccess{

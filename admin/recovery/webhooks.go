@@ -18,7 +18,7 @@ func (p *planner) restoreWebhooks() {
 			continue
 		}
 		put := webhookFields(old)
-		put.Moves, put.From = true, move.StaleCursor
+		put.SetCursor, put.From = true, move.StaleCursor
 		s := webhookStep(changeRestore, old, &put)
 		s.Widens = !old.Paused
 		if row, ok := p.unchangedUntilDeleted("webhook", string(old.ID)); !ok || !old.Paused && wasSet(row, "paused") {
@@ -60,7 +60,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		return webhookFields(latest())
 	}, func(next fields) command.Payload {
 		if next.ExpectVersion = latest().Version; next.URL != latest().URL {
-			next.Moves, next.From = true, move.StaleCursor
+			next.SetCursor, next.From = true, move.StaleCursor
 		}
 		return &next
 	})

@@ -28,73 +28,73 @@ func (s *Service) downloadReport(ctx context.Context, call api.Call, none api.No
 type reportWriter struct{ bytes.Buffer }
 
 func formatReport(r *api.Residency) []byte {
-	var p reportWriter
-	p.writeTable(api.ResidencyTitle, [][]any{
+	var w reportWriter
+	w.writeTable(api.ResidencyTitle, [][]any{
 		{"as of", r.At}, {"region", r.Region + ", " + r.Name}, {"cluster", r.Cluster},
 		{"organizations", r.Organizations}, {"nodes", len(r.Nodes)},
 	})
 	for _, node := range r.Nodes {
-		p.writeNode(&node)
+		w.writeNode(&node)
 	}
-	p.writeTable("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any {
+	w.writeTable("Scheduled backups", collections.Map(r.Backups, func(b api.Backup) []any {
 		return []any{b.At, b.Name}
 	}), "TAKEN", "FILE")
-	p.writeTable("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
+	w.writeTable("Keys that encrypt the data", collections.Map(r.Keyring.Keys, func(k api.SealingKey) []any {
 		return []any{k.ID, k.Active, k.Secrets, k.Backups}
 	}), "KEY", "ACTIVE ON", "SECRETS", "BACKUPS")
-	p.writeTable("Nodes and backups that could not be checked",
+	w.writeTable("Nodes and backups that could not be checked",
 		collections.Map(r.Keyring.Unknown, func(name string) []any { return []any{name} }))
-	p.writeTable("Region administrators, in addition to holders of the operator token",
+	w.writeTable("Region administrators, in addition to holders of the operator token",
 		collections.Map(r.Administrators, func(a api.RegionAdmin) []any {
 			return []any{
 				a.ID, a.Name, cmp.Or(strings.Join(a.Rights, ", "), "all"),
 				cmp.Or(strings.Join(a.Organizations, ", "), "all"), a.LastUsed, a.LastIP,
 			}
 		}), "KEY", "NAME", "RIGHTS", "ORGANIZATIONS", "LAST USED", "FROM")
-	p.writeTable("Backups and archives that were manually exported or imported in the last year",
+	w.writeTable("Backups and archives that were manually exported or imported in the last year",
 		collections.Map(r.Transfers, func(t api.Transfer) []any {
 			return []any{t.At, t.Actor, t.Event, t.Subject, t.Cluster}
 		}), "AT", "ACTOR", "EVENT", "SUBJECT", "OTHER CLUSTER")
-	p.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")
-	return p.Bytes()
+	w.WriteString("Check the signature below with: domicile residency verify FILE --ca ca.pem\n")
+	return w.Bytes()
 }
 
-func (p *reportWriter) writeNode(n *api.NodeReport) {
+func (w *reportWriter) writeNode(n *api.NodeReport) {
 	if n.Problem != "" {
-		p.writeTable("Node "+n.Node, [][]any{{"address", n.Address}, {"UNKNOWN", n.Problem}})
+		w.writeTable("Node "+n.Node, [][]any{{"address", n.Address}, {"UNKNOWN", n.Problem}})
 		return
 	}
-	p.writeTable("Node "+n.Node, [][]any{
+	w.writeTable("Node "+n.Node, [][]any{
 		{"address", n.Address}, {"machine", n.Machine}, {"release", n.Version}, {"volume", n.Volume},
 		{"key ring", n.KeyringFrom},
 		{"takes the operator's token", n.OperatorToken},
 	})
-	p.writeTable(n.Node+" may connect to", collections.Map(n.Allowed, func(a api.Allowed) []any {
+	w.writeTable(n.Node+" may connect to", collections.Map(n.Allowed, func(a api.Allowed) []any {
 		return []any{a.Kind, a.Gets, cmp.Or(a.To, "nobody")}
 	}), "KIND", "GETS", "WHERE")
 	slices.SortFunc(n.Called, func(a, b api.Called) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Address, b.Address))
 	})
-	p.writeTable(n.Node+" has made these connections since "+formatCell(n.Since),
+	w.writeTable(n.Node+" has made these connections since "+formatCell(n.Since),
 		collections.Map(n.Called, func(c api.Called) []any {
 			return []any{c.Kind, c.Host, c.Address, c.Count, c.First, c.Last}
 		}), "KIND", "HOST", "ADDRESS", "TIMES", "FIRST", "LAST")
 }
 
-func (p *reportWriter) writeTable(title string, rows [][]any, headers ...any) {
+func (w *reportWriter) writeTable(title string, rows [][]any, headers ...any) {
 	switch {
 	case len(rows) == 0:
 		rows = [][]any{{"none"}}
 	case len(headers) > 0:
 		rows = slices.Insert(rows, 0, headers)
 	}
-	p.WriteString(title + "\n")
-	columns := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
+	w.WriteString(title + "\n")
+	columns := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		fmt.Fprintln(columns, "  "+strings.Join(collections.Map(row, formatCell), "\t"))
 	}
 	_ = columns.Flush() // writes to a buffer cannot fail
-	p.WriteString("\n")
+	w.WriteString("\n")
 }
 
 // formatCell formats a value for a table. It escapes control characters, so that a value cannot inject a line or a

@@ -109,9 +109,9 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 		return api.Keyring{}, err
 	}
 	for _, owner := range view.SecretOwners() {
-		if p := s.buildReseal(view, owner); len(p.Secrets) > 0 {
+		if r := s.buildReseal(view, owner); len(r.Secrets) > 0 {
 			if _, err := s.ProposeCommand(ctx,
-				command.Command{Organization: owner, Actor: call.Actor, Payload: p}); err != nil {
+				command.Command{Organization: owner, Actor: call.Actor, Payload: r}); err != nil {
 				return api.Keyring{}, err
 			}
 		}
@@ -122,7 +122,7 @@ func (s *Service) reseal(ctx context.Context, call api.Call, none api.None) (api
 // buildReseal returns a command that re-encrypts an organization's secrets with the active key. A secret that cannot be
 // decrypted is left unchanged, and is still counted under its old key.
 func (s *Service) buildReseal(view *state.View, owner directory.OrganizationID) *command.Reseal {
-	p := new(command.Reseal)
+	r := new(command.Reseal)
 	for _, old := range view.Secrets(owner) {
 		location := old.Row.SealContext(view.Identity().Region, view.Identity().Cluster, owner)
 		plaintext, err := s.Keyring.Open(location, *old.Sealed)
@@ -130,8 +130,8 @@ func (s *Service) buildReseal(view *state.View, owner directory.OrganizationID) 
 			continue
 		}
 		if sealed, err := s.Keyring.Seal(location, plaintext); err == nil {
-			p.Secrets = append(p.Secrets, directory.Resealed{Old: *old.Sealed, New: sealed})
+			r.Secrets = append(r.Secrets, directory.Resealed{Old: *old.Sealed, New: sealed})
 		}
 	}
-	return p
+	return r
 }

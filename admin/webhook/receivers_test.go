@@ -33,51 +33,51 @@ type dedupReceiver struct {
 }
 
 func newDedupReceiver(t *testing.T) (*dedupReceiver, *receiver) {
-	k := &dedupReceiver{seen: make(map[string]bool), active: make(map[string]bool)}
-	server := httptest.NewServer(k)
+	d := &dedupReceiver{seen: make(map[string]bool), active: make(map[string]bool)}
+	server := httptest.NewServer(d)
 	t.Cleanup(server.Close)
-	return k, &receiver{Server: server}
+	return d, &receiver{Server: server}
 }
 
-func (k *dedupReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (d *dedupReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	var event api.Event
 	_ = json.Unmarshal(body, &event)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.reject != nil && k.reject(event) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.reject != nil && d.reject(event) {
 		w.WriteHeader(http.StatusInternalServerError)
 		return
 	}
 	id := r.Header.Get("Webhook-Id")
 	if id != event.ID {
-		k.changes = append(k.changes, "the header and the body have different IDs")
+		d.changes = append(d.changes, "the header and the body have different IDs")
 	}
-	if k.seen[id] {
+	if d.seen[id] {
 		return
 	}
-	k.seen[id] = true
-	k.last = event.Type + " " + event.User.ID
-	is, was := event.Type != "user.deleted" && *event.User.Active, k.active[event.User.ID]
+	d.seen[id] = true
+	d.last = event.Type + " " + event.User.ID
+	is, was := event.Type != "user.deleted" && *event.User.Active, d.active[event.User.ID]
 	if is != was {
-		k.changes = append(k.changes, strings.TrimSuffix(event.Type, "d")+"d "+event.User.ID)
+		d.changes = append(d.changes, strings.TrimSuffix(event.Type, "d")+"d "+event.User.ID)
 	}
-	k.active[event.User.ID] = is
+	d.active[event.User.ID] = is
 }
 
 // waitFor polls cond until it is true, and fails the test after 15 seconds.
-func (k *dedupReceiver) waitFor(t *testing.T, what string, cond func() bool) {
+func (d *dedupReceiver) waitFor(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	for range 1500 {
-		k.mu.Lock()
+		d.mu.Lock()
 		done := cond()
-		k.mu.Unlock()
+		d.mu.Unlock()
 		if done {
 			return
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Fatalf("timed out waiting until %s; last event: %s, changes: %q", what, k.last, k.changes)
+	t.Fatalf("timed out waiting until %s; last event: %s, changes: %q", what, d.last, d.changes)
 }
 
 func (w *world) replaceUser(name, title string, active bool) {
@@ -90,9 +90,9 @@ func (w *world) replaceUser(name, title string, active bool) {
 // own ID and the event is sent again in order.
 func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	w := newWorld(t)
-	k, r := newDedupReceiver(t)
+	d, r := newDedupReceiver(t)
 	poison := map[string]bool{"poison": true, "venom": true}
-	k.reject = func(e api.Event) bool { return poison[e.User.ID] }
+	d.reject = func(e api.Event) bool { return poison[e.User.ID] }
 	w.createUser("ada")
 	w.createUser("alan")
 	w.create(t, r, "user.")
@@ -104,19 +104,19 @@ func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	w.replaceUser("ada", "Ada", false)
 	w.replaceUser("alan", "Alan", true) // reactivated, so his deactivation must not be expedited
 	w.startSenders(t)
-	k.waitFor(t, "the deactivation overtakes the rejected event", func() bool { return k.last == "user.deactivated ada" })
-	k.mu.Lock()
+	d.waitFor(t, "the deactivation overtakes the rejected event", func() bool { return d.last == "user.deactivated ada" })
+	d.mu.Lock()
 	delete(poison, "poison")
-	k.mu.Unlock()
+	d.mu.Unlock()
 	// The older event briefly reactivates her. Because the next event is rejected, the deactivation is expedited again.
-	k.waitFor(t, "the older event arrives", func() bool { return slices.Contains(k.changes, "user.updated ada") })
-	k.waitFor(t, "the deactivation is expedited again", func() bool { return !k.active["ada"] })
-	k.mu.Lock()
+	d.waitFor(t, "the older event arrives", func() bool { return slices.Contains(d.changes, "user.updated ada") })
+	d.waitFor(t, "the deactivation is expedited again", func() bool { return !d.active["ada"] })
+	d.mu.Lock()
 	delete(poison, "venom")
-	k.mu.Unlock()
-	k.waitFor(t, "all events arrive", func() bool { return k.last == "user.activated alan" })
-	if k.active["ada"] || !k.active["alan"] || !k.active["poison"] || !k.active["venom"] {
-		t.Errorf("final state: %v after %q", k.active, k.changes)
+	d.mu.Unlock()
+	d.waitFor(t, "all events arrive", func() bool { return d.last == "user.activated alan" })
+	if d.active["ada"] || !d.active["alan"] || !d.active["poison"] || !d.active["venom"] {
+		t.Errorf("final state: %v after %q", d.active, d.changes)
 	}
 }
 

@@ -147,7 +147,7 @@ func (s *Service) sendBatch(ctx context.Context, w *directory.Webhook, expedited
 			if ctx.Err() != nil {
 				return s.timestamp() // this node is stopping; the next leader will retry
 			}
-			ack.Tries = append(ack.Tries, attempt)
+			ack.Attempts = append(ack.Attempts, attempt)
 			if !isAccepted(attempt) {
 				if ack.Failing = w.Failing; ack.Failing == 0 || ack.Cursor != w.Cursor {
 					ack.Failing = attempt.At
@@ -200,26 +200,26 @@ type expediteState struct {
 	rescanEnd directory.EventPosition  // up to this position, only events of outdated users are resent
 }
 
-func (p *expediteState) isThrottled(now time.Time) bool { return now.Before(p.retryAt.UTC()) }
+func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
 
 // prepareScan sets up the scan for events to expedite after the event at the given position was rejected.
-func (p *expediteState) prepareScan(rejected directory.EventPosition) {
-	if p.rescanEnd.Before(p.upTo) {
-		p.rescanEnd = p.upTo
+func (s *expediteState) prepareScan(rejected directory.EventPosition) {
+	if s.rescanEnd.Before(s.upTo) {
+		s.rescanEnd = s.upTo
 	}
-	if len(p.outdated) > 0 || p.upTo.Before(rejected) {
-		p.upTo = rejected
+	if len(s.outdated) > 0 || s.upTo.Before(rejected) {
+		s.upTo = rejected
 	}
 }
 
 // visit advances the scan to event. It reports whether the event is new to the scan or must be sent again.
-func (p *expediteState) visit(event *events.PositionedEvent) bool {
-	p.upTo = event.Position
-	if p.rescanEnd.Before(event.Position) {
-		clear(p.outdated)
+func (s *expediteState) visit(event *events.PositionedEvent) bool {
+	s.upTo = event.Position
+	if s.rescanEnd.Before(event.Position) {
+		clear(s.outdated)
 		return true
 	}
-	return event.User != nil && p.outdated[event.User.ID]
+	return event.User != nil && s.outdated[event.User.ID]
 }
 
 // endsAccess reports whether an event ends a user's access and that access has not been restored since. The second
@@ -265,7 +265,7 @@ func (s *Service) expedite(
 	defer func() {
 		if len(attempts) > 0 && ctx.Err() == nil {
 			s.acknowledge(ctx, w, &command.AckWebhook{
-				ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Failing, Tries: attempts,
+				ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Failing, Attempts: attempts,
 			}, expedited)
 		}
 	}()
@@ -331,7 +331,7 @@ func (s *Service) deliver(
 	if expedited.retryAt = 0; !isAccepted(attempt) && resp.RetryAfter > 0 {
 		expedited.retryAt = directory.Time(s.Now().Add(min(resp.RetryAfter, maxRetryAfter)).UnixMicro())
 	}
-	attempt.Took = int(s.Now().Sub(began).Milliseconds())
+	attempt.DurationMillis = int(s.Now().Sub(began).Milliseconds())
 	return attempt
 }
 

@@ -234,9 +234,9 @@ type hookedViewer struct {
 	do func()
 }
 
-func (r hookedViewer) View(ctx context.Context, fresh state.Freshness) (*state.View, error) {
-	r.do()
-	return r.Viewer.View(ctx, fresh)
+func (v hookedViewer) View(ctx context.Context, fresh state.Freshness) (*state.View, error) {
+	v.do()
+	return v.Viewer.View(ctx, fresh)
 }
 
 // A deletion is expedited even if it happens after the sender has read the webhook and before it reads the feed.

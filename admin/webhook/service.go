@@ -75,7 +75,7 @@ func toAPIWebhook(w *directory.Webhook) api.Webhook {
 }
 
 func toAPIDelivery(d directory.Delivery) api.Delivery {
-	out := api.Delivery{Type: d.Type, Time: d.At.UTC(), Status: d.Status, Took: d.Took, Problem: d.Problem}
+	out := api.Delivery{Type: d.Type, Time: d.At.UTC(), Status: d.Status, Took: d.DurationMillis, Problem: d.Problem}
 	if d.Type != typeTest {
 		out.Event = events.Cursor(d.Event)
 	}
@@ -192,7 +192,7 @@ func (s *Service) put(
 		ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous,
 	}
 	if from != nil {
-		p.Moves, p.From = true, *from
+		p.SetCursor, p.From = true, *from
 	}
 	return s.Propose(ctx, call, p)
 }

@@ -20,7 +20,7 @@ func TestHistory_returnsChecksumsOnlyWithinRecordedRange(t *testing.T) {
 	}
 }
 
-func TestHistory_bounded(t *testing.T) {
+func TestHistory_limitsItsSize(t *testing.T) {
 	var h History
 	const last = 5*historySize + 1
 	for index := range uint64(last + 1) {

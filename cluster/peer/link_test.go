@@ -38,25 +38,25 @@ func newTestCA(t *testing.T, region string) *testCA {
 }
 
 // listen starts a Link for a node. The Link sends each incoming call connection to calls.
-func (a *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
-	a.t.Helper()
-	cert, key, err := seal.IssueNode(a.cert, a.key, node, nil, time.Now(), time.Hour)
+func (c *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
+	c.t.Helper()
+	cert, key, err := seal.IssueNode(c.cert, c.key, node, nil, time.Now(), time.Hour)
 	if err != nil {
-		a.t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	dir := a.t.TempDir()
-	for name, content := range map[string][]byte{"crt": cert, "key": []byte(key.Reveal()), "ca": a.cert} {
+	dir := c.t.TempDir()
+	for name, content := range map[string][]byte{"crt": cert, "key": []byte(key.Reveal()), "ca": c.cert} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			a.t.Fatal(err)
+			c.t.Fatal(err)
 		}
 	}
 	creds, err := seal.PeerTLS(filepath.Join(dir, "crt"), filepath.Join(dir, "key"), filepath.Join(dir, "ca"))
 	if err != nil {
-		a.t.Fatal(err)
+		c.t.Fatal(err)
 	}
-	listener, err := new(net.ListenConfig).Listen(a.t.Context(), "tcp", "127.0.0.1:0")
+	listener, err := new(net.ListenConfig).Listen(c.t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
-		a.t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	l := NewLink(Config{
 		Self:        Address{ID: NewServerID(node, incarnation), Host: listener.Addr().String()},
@@ -65,15 +65,15 @@ func (a *testCA) listen(node, incarnation string, calls chan<- Conn) *Link {
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		},
-		Resolve:  a.resolve,
+		Resolve:  c.resolve,
 		Logger:   slog.New(slog.DiscardHandler),
-		OnReject: func() { a.rejected.Add(1) },
+		OnReject: func() { c.rejected.Add(1) },
 	})
 	l.Serve(func(from Conn) {
 		calls <- from
 		_, _ = io.Copy(io.Discard, from)
 	}, func(Conn) {})
-	a.t.Cleanup(func() {
+	c.t.Cleanup(func() {
 		l.Fence()
 		l.Wait()
 	})

@@ -34,10 +34,10 @@ type observedVotes struct {
 }
 
 // Set implements raft.StableStore.
-func (s observedVotes) Set(key, value []byte) error {
-	err := s.StableStore.Set(key, value)
+func (v observedVotes) Set(key, value []byte) error {
+	err := v.StableStore.Set(key, value)
 	if string(key) == keyVoteCandidate {
-		s.transport.voted.Store(new(time.Now()))
+		v.transport.voted.Store(new(time.Now()))
 	}
 	return err
 }

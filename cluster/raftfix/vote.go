@@ -24,18 +24,18 @@ type orderedVotes struct {
 }
 
 // SetUint64 implements raft.StableStore.
-func (s *orderedVotes) SetUint64(key []byte, value uint64) error {
+func (v *orderedVotes) SetUint64(key []byte, value uint64) error {
 	if string(key) == keyVoteTerm {
-		s.pendingTerm = value
+		v.pendingTerm = value
 		return nil
 	}
-	return s.StableStore.SetUint64(key, value)
+	return v.StableStore.SetUint64(key, value)
 }
 
 // Set implements raft.StableStore.
-func (s *orderedVotes) Set(key, value []byte) error {
-	if err := s.StableStore.Set(key, value); err != nil || string(key) != keyVoteCandidate {
+func (v *orderedVotes) Set(key, value []byte) error {
+	if err := v.StableStore.Set(key, value); err != nil || string(key) != keyVoteCandidate {
 		return err
 	}
-	return s.StableStore.SetUint64([]byte(keyVoteTerm), s.pendingTerm)
+	return v.StableStore.SetUint64([]byte(keyVoteTerm), v.pendingTerm)
 }

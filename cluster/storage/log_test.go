@@ -159,21 +159,21 @@ func TestSealedLog_rejectsMovedRecords(t *testing.T) {
 // singleRecordStore is a raft.LogStore that returns the same record for every index, to simulate a tampered file.
 type singleRecordStore struct{ record *raft.Log }
 
-func (m *singleRecordStore) FirstIndex() (uint64, error) { return 1, nil }
-func (m *singleRecordStore) LastIndex() (uint64, error)  { return 9, nil }
-func (m *singleRecordStore) GetLog(_ uint64, log *raft.Log) error {
-	*log = *m.record
+func (s *singleRecordStore) FirstIndex() (uint64, error) { return 1, nil }
+func (s *singleRecordStore) LastIndex() (uint64, error)  { return 9, nil }
+func (s *singleRecordStore) GetLog(_ uint64, log *raft.Log) error {
+	*log = *s.record
 	return nil
 }
-func (m *singleRecordStore) StoreLog(log *raft.Log) error {
-	m.record = log
+func (s *singleRecordStore) StoreLog(log *raft.Log) error {
+	s.record = log
 	return nil
 }
-func (m *singleRecordStore) StoreLogs(logs []*raft.Log) error {
-	m.record = logs[0]
+func (s *singleRecordStore) StoreLogs(logs []*raft.Log) error {
+	s.record = logs[0]
 	return nil
 }
-func (m *singleRecordStore) DeleteRange(uint64, uint64) error { return nil }
+func (s *singleRecordStore) DeleteRange(uint64, uint64) error { return nil }
 
 func TestSealedLog_isBoundToRegionClusterAndKey(t *testing.T) {
 	ring := seal.GenerateKeyring()

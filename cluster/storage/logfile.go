@@ -28,7 +28,7 @@ type logFile struct {
 
 // openLogFile opens raft.db, creating it if necessary.
 func openLogFile(config Config) (*logFile, error) {
-	keys, err := stableKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
+	keys, err := readStableStoreKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -39,9 +39,9 @@ func openLogFile(config Config) (*logFile, error) {
 	return &logFile{store: store, replaced: make(chan struct{}), journal: &journal{keys: keys}}, nil
 }
 
-// stableKeys returns the keys of the stable store in the file at path, which must not be open. A log copy must include
+// readStableStoreKeys returns the keys of the stable store in the file at path, which must not be open. A log copy must include
 // keys that this process has never written, and raft-boltdb has no method to list them.
-func stableKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
+func readStableStoreKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
 	keys := make(map[string]bool)
 	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
 		return keys, nil

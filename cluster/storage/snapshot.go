@@ -253,69 +253,69 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 // log's fsyncs, and therefore all writes, would have to wait for the whole snapshot.
 const snapshotSyncBytes = 4 << 20
 
-func (k *sealedSink) writeSealed(p []byte) (int, error) {
-	n, err := k.inner.Write(p)
-	before := k.sealed / snapshotSyncBytes
-	if k.sealed += int64(n); err == nil && k.sealed/snapshotSyncBytes > before {
-		err = k.file.Sync()
+func (ss *sealedSink) writeSealed(p []byte) (int, error) {
+	n, err := ss.inner.Write(p)
+	before := ss.sealed / snapshotSyncBytes
+	if ss.sealed += int64(n); err == nil && ss.sealed/snapshotSyncBytes > before {
+		err = ss.file.Sync()
 	}
 	return n, err
 }
 
 // ID implements raft.SnapshotSink.
-func (k *sealedSink) ID() string { return k.inner.ID() }
+func (ss *sealedSink) ID() string { return ss.inner.ID() }
 
 // Write implements raft.SnapshotSink.
-func (k *sealedSink) Write(p []byte) (int, error) {
-	n, err := k.stream.Write(p)
-	k.plain += int64(n)
+func (ss *sealedSink) Write(p []byte) (int, error) {
+	n, err := ss.stream.Write(p)
+	ss.plain += int64(n)
 	return n, err
 }
 
 // Close implements raft.SnapshotSink. Afterward, the snapshot is either complete and durable, or discarded. Like
 // Cancel, Close may be called more than once.
-func (k *sealedSink) Close() error {
-	if !k.closed {
-		k.closed = true
-		k.err = k.finish()
+func (ss *sealedSink) Close() error {
+	if !ss.closed {
+		ss.closed = true
+		ss.err = ss.finish()
 	}
-	return k.err
+	return ss.err
 }
 
-func (k *sealedSink) finish() error {
-	defer k.file.Close()
-	if err := k.stream.Close(); err != nil {
-		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
+func (ss *sealedSink) finish() error {
+	defer ss.file.Close()
+	if err := ss.stream.Close(); err != nil {
+		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
-	if size, ok := plainSize(k.sealed); !ok || size != k.plain {
+	if size, ok := plainSize(ss.sealed); !ok || size != ss.plain {
 		err := fmt.Errorf("%d plaintext bytes produced %d encrypted bytes, which corresponds to %d plaintext bytes",
-			k.plain, k.sealed, size)
-		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
+			ss.plain, ss.sealed, size)
+		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
 	// raft syncs the snapshot's two files and the parent directory, but not the snapshot's own directory (raft issue
 	// 744).
-	if err := k.store.syncDirectory(filepath.Dir(k.file.Name())); err != nil {
-		return fmt.Errorf("close snapshot: %w", errors.Join(err, k.inner.Cancel()))
+	if err := ss.store.syncDirectory(filepath.Dir(ss.file.Name())); err != nil {
+		return fmt.Errorf("close snapshot: %w", errors.Join(err, ss.inner.Cancel()))
 	}
-	if err := k.inner.Close(); err != nil {
+	if err := ss.inner.Close(); err != nil {
 		return fmt.Errorf("close snapshot: %w", err)
 	}
-	took := time.Since(k.start)
-	k.store.tally.markCovered(k.mark)
-	k.store.metrics.snapshotBytes.Set(float64(k.plain))
-	k.store.metrics.snapshotSeconds.Observe(took.Seconds())
-	k.store.logger.Info("wrote a snapshot", "snapshot", k.ID(), "bytes", k.plain, "took", took)
+	took := time.Since(ss.start)
+	ss.store.tally.markCovered(ss.mark)
+	ss.store.metrics.snapshotBytes.Set(float64(ss.plain))
+	ss.store.metrics.snapshotSeconds.Observe(took.Seconds())
+	ss.store.logger.Info("wrote a snapshot", "snapshot", ss.ID(), "bytes", ss.plain, "took", took)
 	return nil
 }
 
 // Cancel implements raft.SnapshotSink.
-func (k *sealedSink) Cancel() error {
-	if k.closed {
+func (ss *sealedSink) Cancel() error {
+	if ss.closed {
 		return nil
 	}
-	k.closed = true
-	k.err = errors.New("close snapshot: already canceled")
-	return errors.Join(k.file.Close(), k.inner.Cancel())
+	ss.closed = true
+	ss.err = errors.New("close snapshot: already canceled")
+	return errors.Join(ss.file.Close(), ss.inner.Cancel())
 }
 
 // These sizes describe the stream format written by seal.Box.NewWriter. Each time a snapshot is written, the result of

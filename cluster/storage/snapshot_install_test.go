@@ -21,52 +21,52 @@ type concatFSM struct {
 	applied  int // entries applied since the last restore
 }
 
-func (j *concatFSM) Apply(log *raft.Log) any {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.state = append(j.state, log.Data...)
-	j.applied++
+func (f *concatFSM) Apply(log *raft.Log) any {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.state = append(f.state, log.Data...)
+	f.applied++
 	return nil
 }
 
-func (j *concatFSM) Snapshot() (raft.FSMSnapshot, error) {
-	return concatSnapshot(j.content()), nil
+func (f *concatFSM) Snapshot() (raft.FSMSnapshot, error) {
+	return concatSnapshot(f.content()), nil
 }
 
-func (j *concatFSM) Restore(in io.ReadCloser) error {
+func (f *concatFSM) Restore(in io.ReadCloser) error {
 	state, err := io.ReadAll(in)
 	if err != nil {
 		return err
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.state = state
-	j.restores++
-	j.applied = 0
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.state = state
+	f.restores++
+	f.applied = 0
 	return nil
 }
 
-func (j *concatFSM) content() []byte {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return slices.Clone(j.state)
+func (f *concatFSM) content() []byte {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.state)
 }
 
 // restoresWithoutProgress returns the number of restored snapshots, or 0 if an entry has been applied since the last
 // restore.
-func (j *concatFSM) restoresWithoutProgress() int {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.applied > 0 {
+func (f *concatFSM) restoresWithoutProgress() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.applied > 0 {
 		return 0
 	}
-	return j.restores
+	return f.restores
 }
 
-func (j *concatFSM) restoreCount() int {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.restores
+func (f *concatFSM) restoreCount() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.restores
 }
 
 type concatSnapshot []byte
@@ -110,21 +110,21 @@ func startRaft(t *testing.T, bench *fixture, name raft.ServerID, trailing uint64
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &testRaftNode{Raft: node, machine: machine, storage: s, id: name, addr: transport.LocalAddr()}
-	t.Cleanup(func() { b.stop(t) })
-	return b
+	trn := &testRaftNode{Raft: node, machine: machine, storage: s, id: name, addr: transport.LocalAddr()}
+	t.Cleanup(func() { trn.stop(t) })
+	return trn
 }
 
-func (b *testRaftNode) stop(t *testing.T) {
+func (trn *testRaftNode) stop(t *testing.T) {
 	t.Helper()
-	if b.stopped {
+	if trn.stopped {
 		return
 	}
-	b.stopped = true
-	if err := b.Shutdown().Error(); err != nil {
+	trn.stopped = true
+	if err := trn.Shutdown().Error(); err != nil {
 		t.Error(err)
 	}
-	closeStorage(t, b.storage)
+	closeStorage(t, trn.storage)
 }
 
 // startLeader starts a single-node cluster in which most entries have been compacted into a snapshot.
@@ -144,27 +144,27 @@ func startLeader(t *testing.T, bench *fixture) *testRaftNode {
 	return leader
 }
 
-func (b *testRaftNode) applyEntries(t *testing.T, n int) {
+func (trn *testRaftNode) applyEntries(t *testing.T, n int) {
 	t.Helper()
 	for range n {
 		entry := bytes.Repeat([]byte(marker), 500)
-		if err := b.Apply(entry, 10*time.Second).Error(); err != nil {
+		if err := trn.Apply(entry, 10*time.Second).Error(); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-func (b *testRaftNode) join(t *testing.T, other *testRaftNode) {
+func (trn *testRaftNode) join(t *testing.T, other *testRaftNode) {
 	t.Helper()
-	if err := b.AddNonvoter(other.id, other.addr, 0, 10*time.Second).Error(); err != nil {
+	if err := trn.AddNonvoter(other.id, other.addr, 0, 10*time.Second).Error(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func waitForEqualStates(t *testing.T, a, b *testRaftNode) {
+func waitForEqualStates(t *testing.T, a, trn *testRaftNode) {
 	t.Helper()
 	pollUntil(t, "the same state on both nodes", func() bool {
-		return bytes.Equal(a.machine.content(), b.machine.content())
+		return bytes.Equal(a.machine.content(), trn.machine.content())
 	})
 }
 

@@ -337,8 +337,8 @@ func TestSnapshot_isDiscardedAfterWriteError(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := sink.(*sealedSink)
-	k.inner = failingSink{k.inner}
+	ss := sink.(*sealedSink)
+	ss.inner = failingSink{ss.inner}
 	if _, err := sink.Write(make([]byte, 1<<20)); !errors.Is(err, io.ErrShortWrite) {
 		t.Errorf("Write returned %v, want io.ErrShortWrite", err)
 	}

@@ -58,19 +58,19 @@ func newFixture(t *testing.T) *fixture {
 	}
 }
 
-func (b *fixture) tryOpen() (*Storage, error) {
+func (f *fixture) tryOpen() (*Storage, error) {
 	return Open(Config{
-		Reseal: b.reseal,
-		Dir:    b.dir, Keyring: b.ring, Identity: b.id, OnStall: b.onStall, Stall: b.stall, Restore: b.restore,
-		OnFailure: func(op string, _ error) { b.failed = append(b.failed, op) },
-		Logger:    slog.New(slog.NewTextHandler(b.log, nil)), Settings: b.settings,
+		Reseal: f.reseal,
+		Dir:    f.dir, Keyring: f.ring, Identity: f.id, OnStall: f.onStall, Stall: f.stall, Restore: f.restore,
+		OnFailure: func(op string, _ error) { f.failed = append(f.failed, op) },
+		Logger:    slog.New(slog.NewTextHandler(f.log, nil)), Settings: f.settings,
 	})
 }
 
 // open opens the storage and fails the test on error. The caller should close it with closeStorage.
-func (b *fixture) open(t *testing.T) *Storage {
+func (f *fixture) open(t *testing.T) *Storage {
 	t.Helper()
-	s, err := b.tryOpen()
+	s, err := f.tryOpen()
 	if err != nil {
 		t.Fatal(err)
 	}

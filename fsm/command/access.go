@@ -26,7 +26,7 @@ func (p *PutRole) fields(f wire.Fields) {
 type DeleteRole struct{ ID directory.RoleID }
 
 func (*DeleteRole) Kind() Kind             { return KindDeleteRole }
-func (p *DeleteRole) fields(f wire.Fields) { wire.Text(f, &p.ID) }
+func (r *DeleteRole) fields(f wire.Fields) { wire.Text(f, &r.ID) }
 
 // PutTeam creates a team manually, or renames a team.
 type PutTeam struct {
@@ -52,7 +52,7 @@ func (p *PutTeam) fields(f wire.Fields) {
 type DeleteTeam struct{ ID directory.TeamID }
 
 func (*DeleteTeam) Kind() Kind             { return KindDeleteTeam }
-func (p *DeleteTeam) fields(f wire.Fields) { wire.Text(f, &p.ID) }
+func (d *DeleteTeam) fields(f wire.Fields) { wire.Text(f, &d.ID) }
 
 // ChangeGrants atomically removes and adds manual grants. A new grant replaces an existing grant for the same user and
 // team or role. Removing a grant that does not exist is not an error.
@@ -71,9 +71,9 @@ type Grant struct {
 }
 
 func (*ChangeGrants) Kind() Kind { return KindChangeGrants }
-func (p *ChangeGrants) fields(f wire.Fields) {
-	wire.List(f, &p.Drop, grantFields)
-	wire.List(f, &p.Put, grantFields)
+func (g *ChangeGrants) fields(f wire.Fields) {
+	wire.List(f, &g.Drop, grantFields)
+	wire.List(f, &g.Put, grantFields)
 }
 
 func grantFields(f wire.Fields, g *Grant) {

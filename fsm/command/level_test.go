@@ -86,7 +86,7 @@ var releasedLevels = struct {
 	},
 }
 
-func TestLevels_areClosed(t *testing.T) {
+func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	for _, kind := range command.Kinds() {
 		want := uint64(len(releasedLevels.lastKind)) + 1
 		for level := want - 1; level > 0; level-- {

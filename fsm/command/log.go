@@ -14,7 +14,7 @@ func noteFields(f wire.Fields, n *directory.SyncNote) {
 	wire.Text(f, &n.Operations)
 	wire.Texts(f, &n.Changes)
 	wire.Texts(f, &n.Quirks)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &n.LeftOut) })
+	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &n.Ignored) })
 }
 
 // writeNote writes a command's note with a length prefix. A nil note is written as length zero.
@@ -45,8 +45,8 @@ func readNote(r *wire.Reader) (*directory.SyncNote, error) {
 type AppendSyncLog struct{ Rows []directory.SyncRow }
 
 func (*AppendSyncLog) Kind() Kind { return KindAppendSyncLog }
-func (p *AppendSyncLog) fields(f wire.Fields) {
-	wire.List(f, &p.Rows, func(f wire.Fields, row *directory.SyncRow) {
+func (a *AppendSyncLog) fields(f wire.Fields) {
+	wire.List(f, &a.Rows, func(f wire.Fields, row *directory.SyncRow) {
 		wire.Int(f, &row.At)
 		wire.Text(f, &row.Actor)
 		wire.Text(f, &row.Resource)
@@ -67,7 +67,7 @@ func (p *AppendSyncLog) fields(f wire.Fields) {
 type MarkNotified struct{ Failures uint64 }
 
 func (*MarkNotified) Kind() Kind             { return KindMarkNotified }
-func (p *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &p.Failures) }
+func (n *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &n.Failures) }
 
 // RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets At, Way, Reason, Reference,
 // More, Connection, User, Email, Agent, Address and Measures, and the ledger sets the other fields.
@@ -80,8 +80,8 @@ func (p *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &p.Failures) }
 type RecordRefusals struct{ Rows []directory.SignIn }
 
 func (*RecordRefusals) Kind() Kind { return KindRecordRefusals }
-func (p *RecordRefusals) fields(f wire.Fields) {
-	wire.List(f, &p.Rows, func(f wire.Fields, row *directory.SignIn) {
+func (r *RecordRefusals) fields(f wire.Fields) {
+	wire.List(f, &r.Rows, func(f wire.Fields, row *directory.SignIn) {
 		wire.Int(f, &row.At)
 		wire.Uint(f, &row.Method)
 		wire.Text(f, &row.Reason)

@@ -8,19 +8,19 @@ import (
 // RestoreLoss restores the access that users lost. Group memberships are stored separately from the identity provider's
 // data, and everything else is restored as manual grants.
 type RestoreLoss struct {
-	Loss  uint64
-	Users []directory.ResourceID
-	Part  directory.LossSelector
+	Loss     uint64
+	Users    []directory.ResourceID
+	Selector directory.LossSelector
 }
 
 func (*RestoreLoss) Kind() Kind { return KindRestoreLoss }
-func (p *RestoreLoss) fields(f wire.Fields) {
-	wire.Uint(f, &p.Loss)
-	wire.Texts(f, &p.Users)
+func (r *RestoreLoss) fields(f wire.Fields) {
+	wire.Uint(f, &r.Loss)
+	wire.Texts(f, &r.Users)
 	f.Later(wire.SixthLevel, func(f wire.Fields) {
-		wire.Uints(f, &p.Part.Groups)
-		wire.Int(f, &p.Part.From)
-		wire.Int(f, &p.Part.Until)
+		wire.Uints(f, &r.Selector.Groups)
+		wire.Int(f, &r.Selector.From)
+		wire.Int(f, &r.Selector.Until)
 	})
 }
 
@@ -31,7 +31,7 @@ type EndRestored struct {
 }
 
 func (*EndRestored) Kind() Kind { return KindEndRestored }
-func (p *EndRestored) fields(f wire.Fields) {
-	wire.Uint(f, &p.Loss)
-	wire.Texts(f, &p.Users)
+func (r *EndRestored) fields(f wire.Fields) {
+	wire.Uint(f, &r.Loss)
+	wire.Texts(f, &r.Users)
 }

@@ -15,23 +15,23 @@ type StepMove struct {
 }
 
 func (*StepMove) Kind() Kind { return KindStepMove }
-func (p *StepMove) fields(f wire.Fields) {
-	wire.Uint(f, &p.ExpectVersion)
-	wire.Uint(f, &p.To)
-	record.Cluster(f, &p.Destination)
-	wire.Text(f, &p.Slug)
+func (m *StepMove) fields(f wire.Fields) {
+	wire.Uint(f, &m.ExpectVersion)
+	wire.Uint(f, &m.To)
+	record.Cluster(f, &m.Destination)
+	wire.Text(f, &m.Slug)
 }
 
 // NoteArchive records in the audit logs that an archive of the organization is being exported.
 type NoteArchive struct {
-	For  directory.Cluster
-	Copy bool // whether the archive is for a test copy
+	Destination directory.Cluster
+	Copy        bool // whether the archive is for a test copy
 }
 
 func (*NoteArchive) Kind() Kind { return KindNoteArchive }
-func (p *NoteArchive) fields(f wire.Fields) {
-	record.Cluster(f, &p.For)
-	f.Bool(&p.Copy)
+func (a *NoteArchive) fields(f wire.Fields) {
+	record.Cluster(f, &a.Destination)
+	f.Bool(&a.Copy)
 }
 
 // StagePart stores part of an archive for a later Arrive command.
@@ -56,7 +56,7 @@ func (*DropParts) fields(wire.Fields) {}
 // organization is compatible with the region. The proposer must use a dry run to check that its records are consistent
 // (see state.View.CheckOrganization).
 type Arrive struct {
-	Why     directory.ArrivalKind
+	Reason  directory.ArrivalKind
 	From    directory.Cluster
 	Frozen  uint64 // see directory.Move
 	Slug    string // empty to keep the archive's slug
@@ -65,11 +65,11 @@ type Arrive struct {
 }
 
 func (*Arrive) Kind() Kind { return KindArrive }
-func (p *Arrive) fields(f wire.Fields) {
-	wire.Uint(f, &p.Why)
-	record.Cluster(f, &p.From)
-	wire.Uint(f, &p.Frozen)
-	wire.Text(f, &p.Slug)
-	wire.List(f, &p.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
-	wire.List(f, &p.Secrets, resealedFields)
+func (arr *Arrive) fields(f wire.Fields) {
+	wire.Uint(f, &arr.Reason)
+	record.Cluster(f, &arr.From)
+	wire.Uint(f, &arr.Frozen)
+	wire.Text(f, &arr.Slug)
+	wire.List(f, &arr.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
+	wire.List(f, &arr.Secrets, resealedFields)
 }

@@ -9,16 +9,16 @@ import (
 )
 
 // A note requires level 3 only if LeftOut is set.
-func TestNote_leftOutNeedsLevelThree(t *testing.T) {
+func TestNote_ignoredFieldNeedsLevelThree(t *testing.T) {
 	c := sampleCommand(&command.DeleteUser{ID: "user-1"})
 	_, without := c.EncodeWithLevel()
-	c.Note = &directory.SyncNote{Method: directory.SyncPost, LeftOut: []string{"shoeSize", `members[value eq "7"]`}}
+	c.Note = &directory.SyncNote{Method: directory.SyncPost, Ignored: []string{"shoeSize", `members[value eq "7"]`}}
 	encoded, with := c.EncodeWithLevel()
 	if without >= command.ThirdLevel || with != command.ThirdLevel {
 		t.Errorf("level is %d without LeftOut and %d with it", without, with)
 	}
 	decoded, err := command.Decode(string(encoded))
-	if err != nil || !slices.Equal(decoded.Note.LeftOut, c.Note.LeftOut) {
+	if err != nil || !slices.Equal(decoded.Note.Ignored, c.Note.Ignored) {
 		t.Errorf("decoded as %+v, %v", decoded.Note, err)
 	}
 }

@@ -10,34 +10,34 @@ import (
 type RaiseLevel struct{ Level uint64 }
 
 func (*RaiseLevel) Kind() Kind             { return KindRaiseLevel }
-func (p *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &p.Level) }
+func (r *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &r.Level) }
 
 // OrganizationFields holds the configurable fields of an organization. The SCIM state can change only as
 // directory.ProvisioningState.May allows.
 type OrganizationFields directory.OrganizationFields
 
-func (v *OrganizationFields) fields(f wire.Fields) {
-	wire.Text(f, &v.Slug)
-	wire.Text(f, &v.Name)
-	wire.Texts(f, &v.Domains)
-	wire.Text(f, &v.RootEmail)
-	wire.Text(f, &v.Profile)
-	wire.Uint(f, &v.SCIM)
-	f.Bool(&v.SCIMPaused)
-	wire.Text(f, &v.Principal)
-	wire.Uint(f, &v.DeletePolicy)
-	f.Bool(&v.SingleToken)
-	wire.Text(f, &v.Plan)
+func (o *OrganizationFields) fields(f wire.Fields) {
+	wire.Text(f, &o.Slug)
+	wire.Text(f, &o.Name)
+	wire.Texts(f, &o.Domains)
+	wire.Text(f, &o.RootEmail)
+	wire.Text(f, &o.Profile)
+	wire.Uint(f, &o.SCIM)
+	f.Bool(&o.SCIMPaused)
+	wire.Text(f, &o.Principal)
+	wire.Uint(f, &o.DeletePolicy)
+	f.Bool(&o.SingleToken)
+	wire.Text(f, &o.Plan)
 	f.Later(wire.SecondLevel, func(f wire.Fields) {
-		wire.Int(f, &v.SignIn.SessionLifetime)
-		wire.Int(f, &v.SignIn.SessionIdle)
-		f.Bool(&v.SignIn.RequireSSO)
-		wire.Texts(f, &v.BreakGlass)
-		f.Bool(&v.Phone.MayChange)
-		f.Bool(&v.Phone.MustConfirm)
+		wire.Int(f, &o.SignIn.SessionLifetime)
+		wire.Int(f, &o.SignIn.SessionIdle)
+		f.Bool(&o.SignIn.RequireSSO)
+		wire.Texts(f, &o.BreakGlass)
+		f.Bool(&o.Phone.MayChange)
+		f.Bool(&o.Phone.MustConfirm)
 		f.Later(wire.FifthLevel, func(f wire.Fields) {
-			f.Bool(&v.Suspended)
-			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(v))
+			f.Bool(&o.Suspended)
+			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(o))
 		})
 	})
 }
@@ -47,7 +47,7 @@ func (v *OrganizationFields) fields(f wire.Fields) {
 type CreateOrganization struct{ OrganizationFields }
 
 func (*CreateOrganization) Kind() Kind             { return KindCreateOrganization }
-func (p *CreateOrganization) fields(f wire.Fields) { p.OrganizationFields.fields(f) }
+func (o *CreateOrganization) fields(f wire.Fields) { o.OrganizationFields.fields(f) }
 
 // UpdateOrganization replaces the organization's fields.
 type UpdateOrganization struct {
@@ -56,9 +56,9 @@ type UpdateOrganization struct {
 }
 
 func (*UpdateOrganization) Kind() Kind { return KindUpdateOrganization }
-func (p *UpdateOrganization) fields(f wire.Fields) {
-	wire.Uint(f, &p.ExpectVersion)
-	p.OrganizationFields.fields(f)
+func (u *UpdateOrganization) fields(f wire.Fields) {
+	wire.Uint(f, &u.ExpectVersion)
+	u.OrganizationFields.fields(f)
 }
 
 // DeleteOrganization deletes the organization with all of its data, including users, groups, tokens, connections and
@@ -69,10 +69,10 @@ type DeleteOrganization struct {
 }
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
-func (p *DeleteOrganization) fields(f wire.Fields) {
+func (d *DeleteOrganization) fields(f wire.Fields) {
 	f.Later(wire.TenthLevel, func(f wire.Fields) {
-		wire.Text(f, &p.Copy)
-		wire.Uint(f, &p.Frozen)
+		wire.Text(f, &d.Copy)
+		wire.Uint(f, &d.Frozen)
 	})
 }
 
@@ -106,14 +106,14 @@ type MoveRoot struct {
 	// Challenge identifies the code that was emailed to the new address. The command consumes it.
 	Challenge       directory.Hash
 	ChallengeExpiry directory.Time
-	Back            uint64 // Seq of the change to revert; if set, all other fields are zero
+	RevertSeq       uint64 // Seq of the change to revert; if set, all other fields are zero
 }
 
 func (*MoveRoot) Kind() Kind { return KindMoveRoot }
-func (p *MoveRoot) fields(f wire.Fields) {
-	wire.Text(f, &p.From)
-	wire.Text(f, &p.To)
-	f.Fixed(p.Challenge[:])
-	wire.Int(f, &p.ChallengeExpiry)
-	wire.Uint(f, &p.Back)
+func (r *MoveRoot) fields(f wire.Fields) {
+	wire.Text(f, &r.From)
+	wire.Text(f, &r.To)
+	f.Fixed(r.Challenge[:])
+	wire.Int(f, &r.ChallengeExpiry)
+	wire.Uint(f, &r.RevertSeq)
 }

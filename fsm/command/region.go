@@ -26,19 +26,19 @@ type KeepNode struct{ Name string }
 type EndQuiet struct{ Drop bool }
 
 func (*NoteNodes) Kind() Kind             { return KindNoteNodes }
-func (p *NoteNodes) fields(f wire.Fields) { wire.Texts(f, &p.Names) }
+func (n *NoteNodes) fields(f wire.Fields) { wire.Texts(f, &n.Names) }
 
 func (*RemoveNode) Kind() Kind             { return KindRemoveNode }
-func (p *RemoveNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }
+func (n *RemoveNode) fields(f wire.Fields) { wire.Text(f, &n.Name) }
 
 func (*KeepNode) Kind() Kind             { return KindKeepNode }
-func (p *KeepNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }
+func (n *KeepNode) fields(f wire.Fields) { wire.Text(f, &n.Name) }
 
 func (*AllowNode) Kind() Kind             { return KindAllowNode }
-func (p *AllowNode) fields(f wire.Fields) { wire.Text(f, &p.Name) }
+func (n *AllowNode) fields(f wire.Fields) { wire.Text(f, &n.Name) }
 
 func (*EndQuiet) Kind() Kind             { return KindEndQuiet }
-func (p *EndQuiet) fields(f wire.Fields) { f.Bool(&p.Drop) }
+func (q *EndQuiet) fields(f wire.Fields) { f.Bool(&q.Drop) }
 
 // SettingsFields holds the region's settings, which the operator controls. See directory.Settings.
 type SettingsFields struct {
@@ -88,10 +88,10 @@ type NoteBackup struct {
 }
 
 func (*NoteBackup) Kind() Kind { return KindNoteBackup }
-func (p *NoteBackup) fields(f wire.Fields) {
-	wire.Int(f, &p.Began)
-	wire.Uint(f, &p.Seq)
-	wire.Uint(f, &p.Size)
+func (n *NoteBackup) fields(f wire.Fields) {
+	wire.Int(f, &n.Began)
+	wire.Uint(f, &n.Seq)
+	wire.Uint(f, &n.Size)
 }
 
 // MaxMessageIDs is the maximum number of messages that one command can acknowledge.
@@ -102,8 +102,8 @@ const MaxMessageIDs = 1000
 type AckMessages struct{ IDs []directory.MessageID }
 
 func (*AckMessages) Kind() Kind { return KindAckMessages }
-func (p *AckMessages) fields(f wire.Fields) {
-	wire.List(f, &p.IDs, func(f wire.Fields, id *directory.MessageID) {
+func (m *AckMessages) fields(f wire.Fields) {
+	wire.List(f, &m.IDs, func(f wire.Fields, id *directory.MessageID) {
 		wire.Uint(f, &id.Seq)
 		wire.Uint(f, &id.Ordinal)
 	})
@@ -114,7 +114,7 @@ func (p *AckMessages) fields(f wire.Fields) {
 type Reseal struct{ Secrets []directory.Resealed }
 
 func (*Reseal) Kind() Kind             { return KindReseal }
-func (p *Reseal) fields(f wire.Fields) { wire.List(f, &p.Secrets, resealedFields) }
+func (r *Reseal) fields(f wire.Fields) { wire.List(f, &r.Secrets, resealedFields) }
 
 func resealedFields(f wire.Fields, s *directory.Resealed) {
 	wire.Blob(f, &s.Old)

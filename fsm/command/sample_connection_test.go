@@ -27,7 +27,7 @@ var connectionSamples = []command.Payload{
 	},
 	&command.PutProvider{
 		Issuer: "https://idp.example", Document: directory.ProviderMetadata, Text: sampleMetadata, Fetched: start - 1,
-		Life: 3600_000_000,
+		TTL: 3600_000_000,
 	},
 	&command.PutConnection{
 		ID: "connection-2", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed"),

@@ -23,7 +23,7 @@ var eighthLevelSamples = []command.Payload{
 		Session: hash(12), Application: "application-1", Code: hash(14), CodeExpiry: start + 60_000_000, Chain: true,
 	},
 	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8},
-	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8, Turn: 5},
+	&command.RotateRefresh{Session: hash(12), Application: "application-1", Chain: 8, TokenIndex: 5},
 	&command.PutSigningKey{ID: "key-3", Use: directory.KeyIDTokenRSA, Private: seal.Sealed("k3"), Public: `{"kty":"RSA"}`},
 	&command.UpdateOrganization{
 		OrganizationFields: command.OrganizationFields{

@@ -11,7 +11,7 @@ var fifthLevelSamples = []command.Payload{
 	&command.CreateKey{ID: "key-1", Hash: hash(50), KeyFields: directory.KeyFields{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,
 	}},
-	&command.CreateKey{ID: "key-2", Hash: hash(51), For: directory.KeySetupLink, KeyFields: directory.KeyFields{
+	&command.CreateKey{ID: "key-2", Hash: hash(51), KeyKind: directory.KeySetupLink, KeyFields: directory.KeyFields{
 		Name: "it@acme.example", Hint: "p3Aa", Rights: []string{"sign-in:set-up"},
 		ReturnURL: "https://product.example/settings",
 		Expires:   start + 3_600_000_000,
@@ -29,12 +29,12 @@ var fifthLevelSamples = []command.Payload{
 	}},
 	&command.PutWebhook{ID: "hook-1", WebhookFields: directory.WebhookFields{
 		Name: "Product", URL: "https://product.example/events", Types: []string{"user.", "role.changed"},
-	}, Secret: []byte("sealed"), Previous: []byte("before"), Moves: true, From: directory.EventPosition{Seq: 3, Ordinal: 1}},
+	}, Secret: []byte("sealed"), Previous: []byte("before"), SetCursor: true, From: directory.EventPosition{Seq: 3, Ordinal: 1}},
 	&command.AckWebhook{
 		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4},
 		Failing: start,
-		Tries: []directory.Delivery{
-			{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 500, Took: 12},
+		Attempts: []directory.Delivery{
+			{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 500, DurationMillis: 12},
 		},
 	},
 	&command.DeleteWebhook{ID: "hook-1"},

@@ -52,7 +52,7 @@ var fourthLevelSamples = []command.Payload{
 	&command.MoveRoot{
 		From: "root@acme.example", To: "it@acme.example", Challenge: hash(25), ChallengeExpiry: start + 300_000_000,
 	},
-	&command.MoveRoot{Back: 8},
+	&command.MoveRoot{RevertSeq: 8},
 	&command.StepProvisioning{From: directory.SCIMOff, To: directory.SCIMRequested},
 	&command.StepProvisioning{
 		From: directory.SCIMRequested, To: directory.SCIMOff, Note: "Connect your identity provider first.",

@@ -33,7 +33,7 @@ var sessionSamples = []command.Payload{
 		Issuer: "https://idp.example", Subject: "subject-1", SessionDetails: command.SessionDetails{
 			Idle: 1800_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox on Linux", Address: "192.0.2.7",
 		},
-		ProviderSID: "sid-1", Context: "urn:mfa", Authed: start - 1_000_000, Algorithm: "RS256",
+		ProviderSID: "sid-1", Context: "urn:mfa", AuthTime: start - 1_000_000, Algorithm: "RS256",
 	},
 	&command.JoinSession{Session: hash(12), Application: "application-1", Code: hash(14), CodeExpiry: start + 60_000_000},
 	&command.TouchSessions{Uses: []command.SessionUse{{Hash: hash(12), At: start + 1_000_000}, {Hash: hash(99), At: start}}},

@@ -10,8 +10,8 @@ var sixthLevelWebhooks = []command.Payload{
 	&command.AckWebhook{
 		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4},
 		Failing: start, Resume: start + 60_000_000,
-		Tries: []directory.Delivery{
-			{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 410, Took: 12},
+		Attempts: []directory.Delivery{
+			{Event: directory.EventPosition{Seq: 5}, Type: "user.created", At: start, Status: 410, DurationMillis: 12},
 		},
 	},
 }

@@ -34,7 +34,7 @@ var thirdLevelSamples = []command.Payload{
 	},
 	&command.AppendSyncLog{Rows: []directory.SyncRow{{
 		At: start, Actor: "token:token-1", Resource: "User", ID: "user-3", Name: "jo@acme.example", Status: 200,
-		SyncNote: directory.SyncNote{LeftOut: []string{"emails[1]"}},
+		SyncNote: directory.SyncNote{Ignored: []string{"emails[1]"}},
 	}}},
 	&command.RecordRefusals{Rows: []directory.SignIn{{
 		At: start, Method: directory.SignInProvider, Reason: "provider_down", Reference: "4F2A9C01",

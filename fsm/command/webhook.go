@@ -12,10 +12,10 @@ type PutWebhook struct {
 	ID            directory.WebhookID
 	ExpectVersion uint64 // 0 if the webhook must not exist yet
 	directory.WebhookFields
-	Secret   []byte
-	Previous []byte
-	Moves    bool
-	From     directory.EventPosition
+	Secret    []byte
+	Previous  []byte
+	SetCursor bool
+	From      directory.EventPosition
 }
 
 func (*PutWebhook) Kind() Kind { return KindPutWebhook }
@@ -25,7 +25,7 @@ func (p *PutWebhook) fields(f wire.Fields) {
 	record.WebhookFields(f, &p.WebhookFields)
 	wire.Blob(f, &p.Secret)
 	wire.Blob(f, &p.Previous)
-	f.Bool(&p.Moves)
+	f.Bool(&p.SetCursor)
 	record.EventPosition(f, &p.From)
 }
 
@@ -33,25 +33,25 @@ func (p *PutWebhook) fields(f wire.Fields) {
 type DeleteWebhook struct{ ID directory.WebhookID }
 
 func (*DeleteWebhook) Kind() Kind             { return KindDeleteWebhook }
-func (p *DeleteWebhook) fields(f wire.Fields) { wire.Text(f, &p.ID) }
+func (w *DeleteWebhook) fields(f wire.Fields) { wire.Text(f, &w.ID) }
 
 // AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor is no longer at Before, for
 // example because a caller has moved it.
 type AckWebhook struct {
-	ID      directory.WebhookID
-	Before  directory.EventPosition // the cursor before these deliveries
-	Cursor  directory.EventPosition
-	Failing directory.Time
-	Tries   []directory.Delivery
-	Resume  directory.Time // the receiver asked for no deliveries before this time
+	ID       directory.WebhookID
+	Before   directory.EventPosition // the cursor before these deliveries
+	Cursor   directory.EventPosition
+	Failing  directory.Time
+	Attempts []directory.Delivery
+	Resume   directory.Time // the receiver asked for no deliveries before this time
 }
 
 func (*AckWebhook) Kind() Kind { return KindAckWebhook }
-func (p *AckWebhook) fields(f wire.Fields) {
-	wire.Text(f, &p.ID)
-	record.EventPosition(f, &p.Before)
-	record.EventPosition(f, &p.Cursor)
-	wire.Int(f, &p.Failing)
-	wire.List(f, &p.Tries, record.Delivery)
-	f.Later(wire.SixthLevel, func(f wire.Fields) { wire.Int(f, &p.Resume) })
+func (w *AckWebhook) fields(f wire.Fields) {
+	wire.Text(f, &w.ID)
+	record.EventPosition(f, &w.Before)
+	record.EventPosition(f, &w.Cursor)
+	wire.Int(f, &w.Failing)
+	wire.List(f, &w.Attempts, record.Delivery)
+	f.Later(wire.SixthLevel, func(f wire.Fields) { wire.Int(f, &w.Resume) })
 }

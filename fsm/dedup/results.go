@@ -24,53 +24,53 @@ type Results struct {
 }
 
 // Freeze returns a read-only copy for a view. The rows of the copy do not change when the writer appends.
-func (l *Results) Freeze() Results {
-	return Results{rows: l.rows[:len(l.rows):len(l.rows)], first: l.first}
+func (r *Results) Freeze() Results {
+	return Results{rows: r.rows[:len(r.rows):len(r.rows)], first: r.first}
 }
 
 // Find returns the result of the request with the given ID.
-func (l *Results) Find(id [16]byte) (Result, bool) {
-	index, ok := l.index[id]
+func (r *Results) Find(id [16]byte) (Result, bool) {
+	index, ok := r.index[id]
 	if !ok {
 		return Result{}, false
 	}
-	return l.rows[index-l.first], true
+	return r.rows[index-r.first], true
 }
 
 // Add appends a result to the queue.
-func (l *Results) Add(row Result) {
-	if l.index == nil {
-		l.index = make(map[[16]byte]int)
+func (r *Results) Add(row Result) {
+	if r.index == nil {
+		r.index = make(map[[16]byte]int)
 	}
-	l.index[row.ID] = l.first + len(l.rows)
-	l.rows = append(l.rows, row)
-	l.peak = max(l.peak, len(l.rows))
+	r.index[row.ID] = r.first + len(r.rows)
+	r.rows = append(r.rows, row)
+	r.peak = max(r.peak, len(r.rows))
 }
 
 // DropExpired removes up to limit rows from the head of the queue. It stops at the first row whose deadline has not
 // passed.
-func (l *Results) DropExpired(now directory.Time, limit int) {
+func (r *Results) DropExpired(now directory.Time, limit int) {
 	n := 0
-	for n < len(l.rows) && n < limit && l.rows[n].Deadline < now {
-		delete(l.index, l.rows[n].ID)
+	for n < len(r.rows) && n < limit && r.rows[n].Deadline < now {
+		delete(r.index, r.rows[n].ID)
 		n++
 	}
-	l.rows = l.rows[n:]
-	l.first += n
-	if l.peak > 1024 && len(l.rows) < l.peak/16 {
-		l.shrink()
+	r.rows = r.rows[n:]
+	r.first += n
+	if r.peak > 1024 && len(r.rows) < r.peak/16 {
+		r.shrink()
 	}
 }
 
 // All returns the stored results in the order in which their commands were applied.
-func (l *Results) All() []Result { return l.rows }
+func (r *Results) All() []Result { return r.rows }
 
 // shrink releases the memory that was allocated during a burst of commands.
-func (l *Results) shrink() {
-	l.rows = slices.Clone(l.rows)
-	l.index = make(map[[16]byte]int, len(l.rows))
-	for i := range l.rows {
-		l.index[l.rows[i].ID] = l.first + i
+func (r *Results) shrink() {
+	r.rows = slices.Clone(r.rows)
+	r.index = make(map[[16]byte]int, len(r.rows))
+	for i := range r.rows {
+		r.index[r.rows[i].ID] = r.first + i
 	}
-	l.peak = len(l.rows)
+	r.peak = len(r.rows)
 }

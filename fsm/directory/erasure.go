@@ -70,7 +70,7 @@ func (r *SyncRow) SearchKeys() []string {
 	for _, text := range []string{r.Detail, r.Document, r.Operations} {
 		keys = appendSearchKeys(keys, text)
 	}
-	for _, text := range r.LeftOut {
+	for _, text := range r.Ignored {
 		keys = appendSearchKeys(keys, text)
 	}
 	slices.Sort(keys)
@@ -104,7 +104,7 @@ func isEmailDelimiter(c rune) bool { return c <= ' ' || strings.ContainsRune(",;
 func (r *SyncRow) DropRequest() {
 	r.Document = ""
 	r.Operations = ""
-	r.LeftOut = nil
+	r.Ignored = nil
 }
 
 // DropMention removes an erased person's value from a row that is about another resource. Owners still need to know why

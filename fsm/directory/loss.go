@@ -71,12 +71,12 @@ type LossStep struct {
 }
 
 // IsCoveredBy reports whether a includes the revoked team or role, at the same or a higher rank.
-func (t *LossStep) IsCoveredBy(a Access) bool {
-	if t.Team == "" {
-		return slices.Contains(a.Roles, t.Role) || t.Role.Rank() > 0 && a.Role.Rank() >= t.Role.Rank()
+func (s *LossStep) IsCoveredBy(a Access) bool {
+	if s.Team == "" {
+		return slices.Contains(a.Roles, s.Role) || s.Role.Rank() > 0 && a.Role.Rank() >= s.Role.Rank()
 	}
 	return slices.ContainsFunc(a.Teams, func(team TeamAccess) bool {
-		return team.ID == t.Team && team.Role.Rank() >= t.Role.Rank()
+		return team.ID == s.Team && team.Role.Rank() >= s.Role.Rank()
 	})
 }
 
@@ -88,12 +88,12 @@ type LossSelector struct {
 }
 
 // Matches reports whether p selects the fact. If the fact's step was not recorded, the start time of the loss is used.
-func (p *LossSelector) Matches(loss *Loss, fact LossFact, step *LossStep) bool {
+func (s *LossSelector) Matches(loss *Loss, fact LossFact, step *LossStep) bool {
 	at, group := loss.Begun, fact.Group
 	if step != nil {
 		at, group = step.At, step.Group
 	}
-	return at >= p.From && (p.Until == 0 || at <= p.Until) && (len(p.Groups) == 0 || slices.Contains(p.Groups, group))
+	return at >= s.From && (s.Until == 0 || at <= s.Until) && (len(s.Groups) == 0 || slices.Contains(s.Groups, group))
 }
 
 // LossCause is the cause of a LossStep. The values are stored and must not be renumbered.
@@ -130,18 +130,18 @@ var LossFormats = [...]string{
 }
 
 // Describe returns the entry of LossFormats for the step's cause, and its arguments.
-func (t *LossStep) Describe() (format string, args []any) {
-	cause := t.Cause
+func (s *LossStep) Describe() (format string, args []any) {
+	cause := s.Cause
 	if int(cause) >= len(LossFormats) {
 		cause = LossOther
 	}
 	switch cause {
 	case LossLeft, LossGroupDeleted, LossMapping:
-		args = []any{t.GroupName}
+		args = []any{s.GroupName}
 	case LossRenamed:
-		args = []any{t.GroupName, t.NewGroupName, t.Filter}
+		args = []any{s.GroupName, s.NewGroupName, s.Filter}
 	case LossFilter:
-		args = []any{t.Filter, t.GroupName}
+		args = []any{s.Filter, s.GroupName}
 	}
 	return LossFormats[cause], args
 }

@@ -100,11 +100,11 @@ func (m *ProviderMove) Valid() bool {
 type StringList []string
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (t *StringList) UnmarshalJSON(raw []byte) error {
+func (s *StringList) UnmarshalJSON(raw []byte) error {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
-		*t = strings.Fields(text)
+		*s = strings.Fields(text)
 		return nil
 	}
-	return json.Unmarshal(raw, (*[]string)(t))
+	return json.Unmarshal(raw, (*[]string)(s))
 }

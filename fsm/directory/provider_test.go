@@ -31,7 +31,7 @@ func TestProviderDocument_ShouldTouch(t *testing.T) {
 	}
 }
 
-func TestProvider_copiesHashesAndMoves(t *testing.T) {
+func TestProvider_cachedCopiesAndEndpointMoves(t *testing.T) {
 	p := &directory.Provider{Metadata: directory.ProviderCopy{Text: "m"}, Keys: directory.ProviderCopy{Text: "k"}}
 	if p.CachedCopy(directory.ProviderMetadata).Text != "m" || p.CachedCopy(directory.ProviderKeys).Text != "k" ||
 		p.CachedCopy(0) != nil || p.CachedCopy(3) != nil {

@@ -18,24 +18,24 @@ const (
 type RefreshChain struct {
 	ID          uint64 // seq of the command that started the chain
 	Application ApplicationID
-	Turn        uint64 // index of the current, unused token, starting at 0
+	TokenIndex  uint64 // index of the current, unused token, starting at 0
 	Used        []Time // when the preceding tokens were used, oldest first
 }
 
 // Rotate returns the state of the chain after its current token is used.
 func (c RefreshChain) Rotate(now Time) RefreshChain {
 	recent := slices.DeleteFunc(slices.Clone(c.Used), func(used Time) bool { return now >= used+RefreshGrace })
-	c.Turn, c.Used = c.Turn+1, append(recent[max(0, len(recent)+1-maxRefreshUses):], now)
+	c.TokenIndex, c.Used = c.TokenIndex+1, append(recent[max(0, len(recent)+1-maxRefreshUses):], now)
 	return c
 }
 
 // InGracePeriod returns when the token with the given index was used, and reports whether that was less than
 // RefreshGrace ago.
-func (c RefreshChain) InGracePeriod(turn uint64, now Time) (Time, bool) {
-	if turn >= c.Turn || c.Turn-turn > uint64(len(c.Used)) {
+func (c RefreshChain) InGracePeriod(index uint64, now Time) (Time, bool) {
+	if index >= c.TokenIndex || c.TokenIndex-index > uint64(len(c.Used)) {
 		return 0, false
 	}
-	used := c.Used[uint64(len(c.Used))-(c.Turn-turn)]
+	used := c.Used[uint64(len(c.Used))-(c.TokenIndex-index)]
 	return used, now < used+RefreshGrace
 }
 

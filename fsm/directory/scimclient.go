@@ -27,11 +27,11 @@ type SCIMClient struct {
 }
 
 // Validate validates the client's name and redirect URIs.
-func (c *SCIMClient) Validate() error {
-	if c.Name == "" || len(c.Name) > maxNameLength {
+func (scimclient *SCIMClient) Validate() error {
+	if scimclient.Name == "" || len(scimclient.Name) > maxNameLength {
 		return Errorf(KindInvalid, "name", "%s must be 1 to %d characters long", "name", maxNameLength)
 	}
-	return validateRedirects("redirect_uris", c.RedirectURIs, validateRedirect)
+	return validateRedirects("redirect_uris", scimclient.RedirectURIs, validateRedirect)
 }
 
 // validateRedirects checks that there are at most MaxRedirectURIs URIs, and that each is unique and passes validate.
@@ -53,8 +53,8 @@ func validateRedirects(field string, uris []string, validate func(field, uri str
 }
 
 // HasRedirectURI reports whether uri exactly matches one of the client's redirect URIs (RFC 9700 §2.1).
-func (c *SCIMClient) HasRedirectURI(uri string) bool {
-	for _, known := range c.RedirectURIs {
+func (scimclient *SCIMClient) HasRedirectURI(uri string) bool {
+	for _, known := range scimclient.RedirectURIs {
 		if uri == known {
 			return true
 		}

@@ -38,8 +38,8 @@ func (r SecretRow) secretsIn(fields ...*seal.Sealed) (all []Secret) {
 func (c *Connection) Secrets() []Secret {
 	return c.ID.SecretRow().secretsIn(&c.ClientSecret, &c.PreviousSecret)
 }
-func (q *ConnectionRequest) Secrets() []Secret {
-	return q.Connection.SecretRow().secretsIn(&q.ClientSecret)
+func (cr *ConnectionRequest) Secrets() []Secret {
+	return cr.Connection.SecretRow().secretsIn(&cr.ClientSecret)
 }
 func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().secretsIn(&w.Secret, &w.Previous) }
 func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).secretsIn(&k.Private) }

@@ -40,7 +40,7 @@ type Session struct {
 	ProviderSID  string          // the IdP's session ID (OpenID Connect Back-Channel Logout §2.1)
 	Methods      []string        // amr (RFC 8176)
 	Context      string          // acr
-	Authed       Time            // when the user authenticated; 0 if unknown
+	AuthTime     Time            // when the user authenticated; 0 if unknown
 	Agent        string          // browser family, such as "Firefox on Linux"
 	Address      string          // IP address at sign-in
 	Applications []ApplicationID // applications to notify when the session ends, in the order in which they joined

@@ -66,23 +66,23 @@ const (
 )
 
 // IsRefusal reports whether the row records a refused sign-in.
-func (r *SignIn) IsRefusal() bool { return r.Reason != "" }
+func (s *SignIn) IsRefusal() bool { return s.Reason != "" }
 
 // generalReasons maps reason codes that were split off later to the original code, which API clients already know.
 var generalReasons = map[string]string{"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email"}
 
 // GeneralReason returns the row's reason code, or the more general code that it was split off from.
-func (r *SignIn) GeneralReason() string { return cmp.Or(generalReasons[r.Reason], r.Reason) }
+func (s *SignIn) GeneralReason() string { return cmp.Or(generalReasons[s.Reason], s.Reason) }
 
 // Truncate returns a copy of the row with its strings cut to their limit. The strings are cloned, so that they do not
 // keep larger buffers alive.
-func (r SignIn) Truncate() *SignIn {
+func (s SignIn) Truncate() *SignIn {
 	for _, text := range []*string{
-		&r.Reason, &r.Reference, (*string)(&r.Connection), (*string)(&r.User), (*string)(&r.Session), &r.Email,
-		&r.Agent, &r.Address, &r.Measures,
+		&s.Reason, &s.Reference, (*string)(&s.Connection), (*string)(&s.User), (*string)(&s.Session), &s.Email,
+		&s.Agent, &s.Address, &s.Measures,
 	} {
 		*text = strings.Clone(Truncate(*text, MaxSessionText))
 	}
-	r.More = max(r.More, 0)
-	return &r
+	s.More = max(s.More, 0)
+	return &s
 }

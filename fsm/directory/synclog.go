@@ -88,7 +88,7 @@ type SyncNote struct {
 	Operations string   // parsed PATCH operations in canonical form, at most 2 KiB
 	Changes    []string // names of attributes that changed, at most 30
 	Quirks     []string // deviations from the RFCs that were tolerated, at most 20
-	LeftOut    []string // unknown attribute names and members that were ignored, at most 20
+	Ignored    []string // unknown attribute names and members that were ignored, at most 20
 }
 
 // SyncRow is a row in an organization's sync log. It records a write or a failed request of the IdP, or an action of an
@@ -139,7 +139,7 @@ func (n SyncNote) Truncate() SyncNote {
 	n.Operations = Truncate(n.Operations, maxSyncOperations)
 	n.Changes = truncateList(n.Changes, maxSyncChanges)
 	n.Quirks = truncateList(n.Quirks, maxSyncQuirks)
-	n.LeftOut = truncateList(n.LeftOut, maxSyncLeftOut)
+	n.Ignored = truncateList(n.Ignored, maxSyncLeftOut)
 	return n
 }
 
@@ -176,7 +176,7 @@ func (r SyncRow) Clone() SyncRow {
 	} {
 		*text = strings.Clone(*text)
 	}
-	r.Changes, r.Quirks, r.LeftOut = cloneStrings(r.Changes), cloneStrings(r.Quirks), cloneStrings(r.LeftOut)
+	r.Changes, r.Quirks, r.Ignored = cloneStrings(r.Changes), cloneStrings(r.Quirks), cloneStrings(r.Ignored)
 	return r
 }
 
@@ -210,12 +210,12 @@ type SyncCommon struct {
 	Client   string
 	Changes  []string
 	Quirks   []string
-	LeftOut  []string
+	Ignored  []string
 }
 
 // Common returns the fields that the row can share with other rows.
 func (r *SyncRow) Common() SyncCommon {
-	return SyncCommon{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.LeftOut}
+	return SyncCommon{r.Actor, r.Resource, r.Status, r.Changed, r.ScimType, r.Method, r.Client, r.Changes, r.Quirks, r.Ignored}
 }
 
 // Outcome returns the result of the request.
@@ -235,7 +235,7 @@ func (c *SyncCommon) Equal(d *SyncCommon) bool {
 		c.ScimType == d.ScimType &&
 		c.Method == d.Method && c.Client == d.Client && slices.Equal(c.Changes, d.Changes) &&
 		slices.Equal(c.Quirks, d.Quirks) &&
-		slices.Equal(c.LeftOut, d.LeftOut)
+		slices.Equal(c.Ignored, d.Ignored)
 }
 
 // Clone returns a deep copy of c, which does not keep the buffers of the original strings alive.
@@ -243,7 +243,7 @@ func (c SyncCommon) Clone() *SyncCommon {
 	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
 		*text = strings.Clone(*text)
 	}
-	c.Changes, c.Quirks, c.LeftOut = cloneStrings(c.Changes), cloneStrings(c.Quirks), cloneStrings(c.LeftOut)
+	c.Changes, c.Quirks, c.Ignored = cloneStrings(c.Changes), cloneStrings(c.Quirks), cloneStrings(c.Ignored)
 	return &c
 }
 

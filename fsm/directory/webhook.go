@@ -45,12 +45,12 @@ type WebhookProgress struct {
 
 // Delivery is one attempt to deliver an event.
 type Delivery struct {
-	Event   EventPosition
-	Type    string
-	At      Time
-	Status  int    // HTTP status; 0 if there was no response
-	Took    int    // duration in milliseconds
-	Problem string // why there was no response
+	Event          EventPosition
+	Type           string
+	At             Time
+	Status         int    // HTTP status; 0 if there was no response
+	DurationMillis int    // duration in milliseconds
+	Problem        string // why there was no response
 }
 
 const (

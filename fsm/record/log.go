@@ -31,7 +31,7 @@ func SyncRow(f wire.Fields, row *directory.SyncRow) {
 	wire.Texts(f, &row.Changes)
 	wire.Texts(f, &row.Quirks)
 	wire.Text(f, &row.Document)
-	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &row.LeftOut) })
+	f.Later(wire.ThirdLevel, func(f wire.Fields) { wire.Texts(f, &row.Ignored) })
 }
 
 func SignIn(f wire.Fields, row *directory.SignIn) {

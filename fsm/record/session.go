@@ -23,7 +23,7 @@ func Session(f wire.Fields, s *directory.Session) {
 		wire.Text(f, &s.ProviderSID)
 		wire.Texts(f, &s.Methods)
 		wire.Text(f, &s.Context)
-		wire.Int(f, &s.Authed)
+		wire.Int(f, &s.AuthTime)
 		wire.Text(f, &s.Agent)
 		wire.Text(f, &s.Address)
 		wire.Texts(f, &s.Applications)
@@ -35,6 +35,6 @@ func Session(f wire.Fields, s *directory.Session) {
 func refreshChain(f wire.Fields, c *directory.RefreshChain) {
 	wire.Uint(f, &c.ID)
 	wire.Text(f, &c.Application)
-	wire.Uint(f, &c.Turn)
+	wire.Uint(f, &c.TokenIndex)
 	wire.List(f, &c.Used, wire.Int[directory.Time])
 }

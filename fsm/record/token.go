@@ -19,14 +19,14 @@ func Token(f wire.Fields, t *directory.Token) {
 	wire.Text(f, &t.LastIP)
 }
 
-func SCIMClient(f wire.Fields, c *directory.SCIMClient) {
-	wire.Text(f, &c.ID)
-	wire.Text(f, &c.Organization)
-	wire.Text(f, &c.Name)
-	f.Fixed(c.SecretHash[:])
-	wire.Texts(f, &c.RedirectURIs)
-	wire.Int(f, &c.Created)
-	wire.Uint(f, &c.Version)
+func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
+	wire.Text(f, &scimclient.ID)
+	wire.Text(f, &scimclient.Organization)
+	wire.Text(f, &scimclient.Name)
+	f.Fixed(scimclient.SecretHash[:])
+	wire.Texts(f, &scimclient.RedirectURIs)
+	wire.Int(f, &scimclient.Created)
+	wire.Uint(f, &scimclient.Version)
 }
 
 func Key(f wire.Fields, k *directory.Key) {

@@ -41,6 +41,6 @@ func Delivery(f wire.Fields, d *directory.Delivery) {
 	wire.Text(f, &d.Type)
 	wire.Int(f, &d.At)
 	wire.Uint(f, &d.Status)
-	wire.Uint(f, &d.Took)
+	wire.Uint(f, &d.DurationMillis)
 	wire.Text(f, &d.Problem)
 }

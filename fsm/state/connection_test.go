@@ -95,7 +95,7 @@ func TestConnection_queries(t *testing.T) {
 		},
 		"requests": {
 			fmt.Sprint(mapToStrings(slices.Collect(o.ConnectionRequests()),
-				func(q *directory.ConnectionRequest) string { return string(q.ID) })), "[later request]",
+				func(cr *directory.ConnectionRequest) string { return string(cr.ID) })), "[later request]",
 		},
 		"request": {fmt.Sprint(request.State, missing, ConnectionRequests.Count(o)), "active false 2"},
 		"domains": {
@@ -291,8 +291,8 @@ func TestRestore_preservesConnectionData(t *testing.T) {
 		for c := range v.AllConnections() {
 			text += fmt.Sprintf("\n%+v %q %q", *c, string(c.ClientSecret), string(c.PreviousSecret))
 		}
-		for q := range o.ConnectionRequests() {
-			text += fmt.Sprintf("\n%+v %q", *q, string(q.ClientSecret))
+		for cr := range o.ConnectionRequests() {
+			text += fmt.Sprintf("\n%+v %q", *cr, string(cr.ClientSecret))
 		}
 		for domain := range o.Domains() {
 			text += fmt.Sprintf("\n%+v", *domain)
@@ -317,7 +317,7 @@ func TestRestore_preservesConnectionData(t *testing.T) {
 }
 
 // When signing keys or audit rows exceed their limit, the oldest are dropped.
-func TestSigningKeysAndAuditLog_bounded(t *testing.T) {
+func TestSigningKeysAndAuditLog_dropOldestAtLimit(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range directory.MaxSigningKeys + 2 {
 		s.PutSigningKey(&directory.SigningKey{ID: fmt.Sprint(i), Use: directory.KeyIDToken, Created: directory.Time(1000 + i)})

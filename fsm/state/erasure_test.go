@@ -4,7 +4,7 @@ import "testing"
 
 func (t *table[P]) declaresErasure() bool     { return (t.onErase != nil) != (t.nothingToErase != "") }
 func (t customTable) declaresErasure() bool   { return t.onErase != nil }
-func (o customPart[P]) declaresErasure() bool { return o.onErase != nil }
+func (p customPart[P]) declaresErasure() bool { return p.onErase != nil }
 
 func TestParts_declareHowTheyEraseAPerson(t *testing.T) {
 	for _, p := range allParts {

@@ -80,7 +80,7 @@ func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Lo
 // LossSteps iterates over the steps of a loss, oldest first.
 func (o *Organization) LossSteps(loss uint64) iter.Seq[*directory.LossStep] {
 	return tree.While(tree.From(o.losses.steps, &directory.LossStep{Loss: loss}),
-		func(t *directory.LossStep) bool { return t.Loss == loss })
+		func(s *directory.LossStep) bool { return s.Loss == loss })
 }
 
 // LossStep returns a step of a loss. Steps were not stored before level 6.

@@ -54,20 +54,20 @@ func lossFields(f wire.Fields, l *lossFrame) {
 	})
 }
 
-func lossStepFields(f wire.Fields, t *directory.LossStep) {
-	wire.Uint(f, &t.Number)
-	wire.Int(f, &t.At)
-	wire.Text(f, &t.Actor)
-	wire.Text(f, &t.Request)
-	wire.Uint(f, &t.Cause)
-	wire.Uint(f, &t.Group)
-	wire.Text(f, &t.GroupName)
-	wire.Text(f, &t.NewGroupName)
-	wire.Text(f, &t.Filter)
-	wire.Text(f, &t.Team)
-	wire.Text(f, &t.TeamName)
-	wire.Text(f, &t.TeamKey)
-	wire.Text(f, &t.Role)
+func lossStepFields(f wire.Fields, s *directory.LossStep) {
+	wire.Uint(f, &s.Number)
+	wire.Int(f, &s.At)
+	wire.Text(f, &s.Actor)
+	wire.Text(f, &s.Request)
+	wire.Uint(f, &s.Cause)
+	wire.Uint(f, &s.Group)
+	wire.Text(f, &s.GroupName)
+	wire.Text(f, &s.NewGroupName)
+	wire.Text(f, &s.Filter)
+	wire.Text(f, &s.Team)
+	wire.Text(f, &s.TeamName)
+	wire.Text(f, &s.TeamKey)
+	wire.Text(f, &s.Role)
 }
 
 // addTo adds the decoded loss, with its steps and facts, to an organization.

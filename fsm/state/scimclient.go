@@ -13,7 +13,7 @@ var (
 		frame: frameSCIMClient, fields: record.SCIMClient,
 		order:        lessSCIMClient,
 		indexes:      []*index[*directory.SCIMClient]{scimClientsByID},
-		organization: func(c *directory.SCIMClient) directory.OrganizationID { return c.Organization },
+		organization: func(scimclient *directory.SCIMClient) directory.OrganizationID { return scimclient.Organization },
 
 		nothingToErase: "It contains only credentials of identity providers.",
 	})

@@ -23,7 +23,7 @@ func addSessionData(s *State, o *Organization) {
 		ID: "named", Hash: directory.Hash{21}, Organization: "acme", User: "user-1", UserNumber: 2, Connection: "connection",
 		Created: 900, Expires: 9999, Idle: 500, Seen: 950, Subject: "subject", ProviderSID: "sid",
 		Methods: []string{"pwd"}, Context: "acr",
-		Authed: 899, Agent: "Firefox", Address: "192.0.2.7", Applications: []directory.ApplicationID{"gone", "told"}, Seq: 1,
+		AuthTime: 899, Agent: "Firefox", Address: "192.0.2.7", Applications: []directory.ApplicationID{"gone", "told"}, Seq: 1,
 	})
 	s.PutCredentials(o, &directory.Credentials{
 		Organization: "acme", Email: "glass@acme.example", Handle: "handle", Created: 900, Modified: 901, Version: 1,

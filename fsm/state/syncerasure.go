@@ -27,8 +27,8 @@ func newSyncIndex() syncIndex {
 	})}
 }
 
-func (x *syncIndex) covers(seq uint64, ordinal uint32) bool {
-	return seq < x.seq || seq == x.seq && ordinal < x.ordinal
+func (s *syncIndex) covers(seq uint64, ordinal uint32) bool {
+	return seq < s.seq || seq == s.seq && ordinal < s.ordinal
 }
 
 // addToIndex adds a row to the index, unless the row is beyond the indexed range.
@@ -51,19 +51,19 @@ func (l *syncLog) removeFromIndex(row *syncRow) {
 
 // rowsMentioning brings the index up to date and returns the rows that mention a value, oldest first.
 func (l *syncLog) rowsMentioning(value string) (rows []*syncRow) {
-	x := &l.index
+	s := &l.index
 	var added []syncMention
-	for row := range tree.From(l.rows, &syncRow{seq: x.seq, ordinal: x.ordinal}) {
+	for row := range tree.From(l.rows, &syncRow{seq: s.seq, ordinal: s.ordinal}) {
 		for _, key := range l.expand(row).SearchKeys() {
 			added = append(added, syncMention{key, row})
 		}
-		x.seq, x.ordinal = row.seq, row.ordinal+1
+		s.seq, s.ordinal = row.seq, row.ordinal+1
 	}
 	if len(added) > 0 {
-		tree.Fill(&x.mentions, added, func(m syncMention) uint64 { return tree.Rank(m.key) })
+		tree.Fill(&s.mentions, added, func(m syncMention) uint64 { return tree.Rank(m.key) })
 	}
 	key := directory.SearchKey(value)
-	for m := range tree.From(x.mentions, syncMention{key, new(syncRow)}) {
+	for m := range tree.From(s.mentions, syncMention{key, new(syncRow)}) {
 		if m.key != key {
 			break
 		}

@@ -61,8 +61,8 @@ func declareTable[T any](t table[*T]) *table[*T] {
 		t.byExpiry = t.newExpiryIndex()
 		t.indexes = append(t.indexes, t.byExpiry)
 	}
-	for i, x := range t.indexes {
-		x.position = i
+	for i, ind := range t.indexes {
+		ind.position = i
 	}
 	t.newSet = func() *recordSet[*T] { return newRecordSet(&t) }
 	t.emptySet = t.newSet()
@@ -124,8 +124,8 @@ func (o *Organization) regionSets() *recordSets { return o.parentSets }
 
 func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	s := &recordSet[P]{rows: tree.New(t.order), indexes: make([]tree.Of[P], len(t.indexes))}
-	for i, x := range t.indexes {
-		s.indexes[i] = tree.New(x.less)
+	for i, ind := range t.indexes {
+		s.indexes[i] = tree.New(ind.less)
 	}
 	if t.hashes != nil {
 		s.hashes = tree.New(func(a, b hashRow) bool { return lessHash(a.hash, b.hash) })
@@ -163,13 +163,13 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 func (t *table[P]) Put(st writableStore, record P) {
 	old, had := tree.Set(&t.writableSet(st.ownSets()).rows, record)
 	if had {
-		t.removeFromIndexes(st, old, func(x *index[P]) bool {
-			return x.includes(record) && !x.less(old, record) && !x.less(record, old)
+		t.removeFromIndexes(st, old, func(ind *index[P]) bool {
+			return ind.includes(record) && !ind.less(old, record) && !ind.less(record, old)
 		})
 	}
-	for i, x := range t.indexes {
-		if x.includes(record) {
-			tree.Set(&t.setForIndex(st, x).indexes[i], record)
+	for i, ind := range t.indexes {
+		if ind.includes(record) {
+			tree.Set(&t.setForIndex(st, ind).indexes[i], record)
 		}
 	}
 	if t.hashes != nil {
@@ -193,9 +193,9 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 // removeFromIndexes removes old from the table's indexes. If willOverwrite is not nil, it skips the indexes for which
 // willOverwrite returns true, because a new record replaces the entry there.
 func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
-	for i, x := range t.indexes {
-		if x.includes(old) && (willOverwrite == nil || !willOverwrite(x)) {
-			tree.Delete(&t.setForIndex(st, x).indexes[i], old)
+	for i, ind := range t.indexes {
+		if ind.includes(old) && (willOverwrite == nil || !willOverwrite(ind)) {
+			tree.Delete(&t.setForIndex(st, ind).indexes[i], old)
 		}
 	}
 	if t.hashes != nil {
@@ -206,12 +206,12 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 	}
 }
 
-func (x *index[P]) includes(record P) bool { return x.filter == nil || x.filter(record) }
+func (ind *index[P]) includes(record P) bool { return ind.filter == nil || ind.filter(record) }
 
 // setForIndex returns the writable set that holds index x for the records in st. For a region-wide index, that is the
 // region's set.
-func (t *table[P]) setForIndex(st writableStore, x *index[P]) *recordSet[P] {
-	if x.regionWide {
+func (t *table[P]) setForIndex(st writableStore, ind *index[P]) *recordSet[P] {
+	if ind.regionWide {
 		return t.writableSet(st.regionSets())
 	}
 	return t.writableSet(st.ownSets())
@@ -219,7 +219,7 @@ func (t *table[P]) setForIndex(st writableStore, x *index[P]) *recordSet[P] {
 
 // hasRegionWideIndex reports whether the table has a hash index or another index that covers all organizations.
 func (t *table[P]) hasRegionWideIndex() bool {
-	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(x *index[P]) bool { return x.regionWide })
+	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(ind *index[P]) bool { return ind.regionWide })
 }
 
 // clear removes all records of an organization. It discards the organization's trees, which is much cheaper than
@@ -282,8 +282,8 @@ func (t *table[P]) from(st store, key P) iter.Seq[P] {
 }
 
 // byIndex returns the tree of index x. For a region-wide index, st must be the region.
-func (t *table[P]) byIndex(st store, x *index[P]) tree.Of[P] {
-	return t.readSet(st.ownSets()).indexes[x.position]
+func (t *table[P]) byIndex(st store, ind *index[P]) tree.Of[P] {
+	return t.readSet(st.ownSets()).indexes[ind.position]
 }
 
 // firstExpired returns the record that expires first, and reports whether it has expired by now.
@@ -363,12 +363,12 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 	own, region := t.readSet(st.ownSets()), t.readSet(&v.sets)
 	counts := make([]int, len(t.indexes))
 	for row := range own.rows.All() {
-		for i, x := range t.indexes {
-			if !x.includes(row) {
+		for i, ind := range t.indexes {
+			if !ind.includes(row) {
 				continue
 			}
 			counts[i]++
-			if x.regionWide {
+			if ind.regionWide {
 				assertIndexed(c, t.frame, region.indexes[i], row)
 			} else {
 				assertIndexed(c, t.frame, own.indexes[i], row)
@@ -386,9 +386,9 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 		}
 		c.assert(t.version == nil || t.version(row) <= v.seq, "a record of frame %d has a future version", t.frame)
 	}
-	for i, x := range t.indexes {
-		if x.regionWide {
-			c.regionWideCounts[x] += counts[i]
+	for i, ind := range t.indexes {
+		if ind.regionWide {
+			c.regionWideCounts[ind] += counts[i]
 		} else {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), own.indexes[i].Len(), counts[i])
 		}
@@ -400,9 +400,9 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 // checkRegionWide compares the size of each region-wide index with the number of records that check counted.
 func (t *table[P]) checkRegionWide(c *checker, v *View) {
 	region := t.readSet(&v.sets)
-	for i, x := range t.indexes {
-		if x.regionWide {
-			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), region.indexes[i].Len(), c.regionWideCounts[x])
+	for i, ind := range t.indexes {
+		if ind.regionWide {
+			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), region.indexes[i].Len(), c.regionWideCounts[ind])
 		}
 	}
 	if t.hashes != nil {

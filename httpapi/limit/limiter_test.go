@@ -14,14 +14,14 @@ import (
 // fakeClock is a clock that tests advance manually.
 type fakeClock struct{ offset atomic.Int64 }
 
-func (h *fakeClock) now() time.Time          { return time.Unix(1_800_000_000, h.offset.Load()) }
-func (h *fakeClock) advance(d time.Duration) { h.offset.Add(int64(d)) }
+func (c *fakeClock) now() time.Time          { return time.Unix(1_800_000_000, c.offset.Load()) }
+func (c *fakeClock) advance(d time.Duration) { c.offset.Add(int64(d)) }
 
 func newTestLimiter() (*Limiter, *fakeClock) {
-	h := new(fakeClock)
-	l := New(h.now, prometheus.NewRegistry())
+	c := new(fakeClock)
+	l := New(c.now, prometheus.NewRegistry())
 	l.pause = 0
-	return l, h
+	return l, c
 }
 
 // countAdmitted sends n requests and returns how many were allowed.

@@ -87,18 +87,18 @@ func (s *Schema) Decode(body []byte, v any) error {
 	if !utf8.Valid(body) { // encoding/json would silently replace the invalid bytes
 		return directory.Errorf(directory.KindInvalid, "", "the request body must be valid UTF-8")
 	}
-	c := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
-	c.dec.UseNumber()
-	if err := c.validateValue(s, ""); err != nil {
+	val := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
+	val.dec.UseNumber()
+	if err := val.validateValue(s, ""); err != nil {
 		return err
 	}
-	if _, err := c.dec.Token(); !errors.Is(err, io.EOF) {
+	if _, err := val.dec.Token(); !errors.Is(err, io.EOF) {
 		return directory.Errorf(directory.KindInvalid, "", "unexpected data after the JSON value")
 	}
-	if len(c.errs) > 0 {
-		return directory.JoinErrors(c.errs...)
+	if len(val.errs) > 0 {
+		return directory.JoinErrors(val.errs...)
 	}
-	if err := json.Unmarshal(append(c.normalized, body[c.copied:]...), v); err != nil {
+	if err := json.Unmarshal(append(val.normalized, body[val.copied:]...), v); err != nil {
 		// The schema allows a value that the Go type cannot hold, such as a number that is out of range.
 		return &directory.Error{Kind: directory.KindInvalid, Detail: "the request body contains an invalid value", Err: err}
 	}
@@ -123,82 +123,82 @@ type validator struct {
 }
 
 // addError records a validation error for a field.
-func (c *validator) addError(field, format string, args ...any) {
-	if len(c.errs) < maxErrors {
-		c.errs = append(c.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
+func (val *validator) addError(field, format string, args ...any) {
+	if len(val.errs) < maxErrors {
+		val.errs = append(val.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
 	}
 }
 
-func (c *validator) nextToken() (json.Token, error) {
-	token, err := c.dec.Token()
+func (val *validator) nextToken() (json.Token, error) {
+	token, err := val.dec.Token()
 	if err != nil {
-		return nil, c.syntaxError()
+		return nil, val.syntaxError()
 	}
 	return token, nil
 }
 
-func (c *validator) syntaxError() error {
-	return directory.Errorf(directory.KindInvalid, "", "the request body is not valid JSON at byte %d", c.dec.InputOffset())
+func (val *validator) syntaxError() error {
+	return directory.Errorf(directory.KindInvalid, "", "the request body is not valid JSON at byte %d", val.dec.InputOffset())
 }
 
 // validateValue reads the next value and validates it against s. If s has no type, any value is accepted.
-func (c *validator) validateValue(s *Schema, field string) error {
+func (val *validator) validateValue(s *Schema, field string) error {
 	if len(s.Type) == 0 {
 		var value json.RawMessage
-		if err := c.dec.Decode(&value); err != nil {
-			return c.syntaxError()
+		if err := val.dec.Decode(&value); err != nil {
+			return val.syntaxError()
 		}
 		return nil
 	}
-	before := c.dec.InputOffset()
-	token, err := c.nextToken()
+	before := val.dec.InputOffset()
+	token, err := val.nextToken()
 	if err != nil {
 		return err
 	}
 	if input, isString := token.(string); isString && s.seconds {
 		duration, err := text.ParseDuration(input)
 		if err != nil {
-			c.addError(field, "%v", err)
+			val.addError(field, "%v", err)
 			return nil
 		}
 		token = json.Number(strconv.FormatInt(int64(duration/time.Second), 10))
-		c.replaceValue(before, token)
+		val.replaceValue(before, token)
 	}
 	if kind := jsonType(token); !slices.Contains(s.Type, kind) && !(kind == "integer" && slices.Contains(s.Type, "number")) {
-		c.addError(field, "%s must be %s, not %s", fieldOrBody(field), strings.Join(s.Type, " or "), kind)
-		return c.skipValue(token)
+		val.addError(field, "%s must be %s, not %s", fieldOrBody(field), strings.Join(s.Type, " or "), kind)
+		return val.skipValue(token)
 	}
 	switch token := token.(type) {
 	case json.Delim:
 		if token == '{' {
-			return c.validateObject(s, field)
+			return val.validateObject(s, field)
 		}
 		if s.Items.allowsMultiple() {
-			return c.validateStringList(s, field)
+			return val.validateStringList(s, field)
 		}
-		return c.validateArray(s, field)
+		return val.validateArray(s, field)
 	case string:
-		if normalized := c.validateString(s, token, field, false); len(normalized) == 1 && normalized[0] != token {
-			c.replaceValue(before, normalized[0])
+		if normalized := val.validateString(s, token, field, false); len(normalized) == 1 && normalized[0] != token {
+			val.replaceValue(before, normalized[0])
 		}
 	case json.Number:
 		number, err := token.Float64()
 		if s.Maximum > s.Minimum && (err != nil || number < float64(s.Minimum) || number > float64(s.Maximum)) {
-			c.addError(field, "%s must be between %d and %d", fieldOrBody(field), s.Minimum, s.Maximum)
+			val.addError(field, "%s must be between %d and %d", fieldOrBody(field), s.Minimum, s.Maximum)
 		}
 	}
 	return nil
 }
 
 // replaceValue replaces the value that was just read, which starts after the given offset.
-func (c *validator) replaceValue(after int64, value any) {
-	start := after + int64(bytes.IndexAny(c.body[after:], `"[`)) // skip the comma or colon, and white space
-	c.normalized = append(append(c.normalized, c.body[c.copied:start]...), mustMarshal(value)...)
-	c.copied = c.dec.InputOffset()
+func (val *validator) replaceValue(after int64, value any) {
+	start := after + int64(bytes.IndexAny(val.body[after:], `"[`)) // skip the comma or colon, and white space
+	val.normalized = append(append(val.normalized, val.body[val.copied:start]...), mustMarshal(value)...)
+	val.copied = val.dec.InputOffset()
 }
 
 // skipValue skips the rest of the value that starts with token.
-func (c *validator) skipValue(token json.Token) (err error) {
+func (val *validator) skipValue(token json.Token) (err error) {
 	for depth := 0; ; {
 		switch token {
 		case json.Delim('{'), json.Delim('['):
@@ -209,16 +209,16 @@ func (c *validator) skipValue(token json.Token) (err error) {
 		if depth == 0 {
 			return nil
 		}
-		if token, err = c.nextToken(); err != nil {
+		if token, err = val.nextToken(); err != nil {
 			return err
 		}
 	}
 }
 
-func (c *validator) validateObject(s *Schema, field string) error {
+func (val *validator) validateObject(s *Schema, field string) error {
 	seen := make(map[string]bool)
-	for c.dec.More() {
-		token, err := c.nextToken()
+	for val.dec.More() {
+		token, err := val.nextToken()
 		if err != nil {
 			return err
 		}
@@ -227,60 +227,60 @@ func (c *validator) validateObject(s *Schema, field string) error {
 		property, known := s.Properties[key]
 		switch {
 		case !known && !s.Open:
-			c.addError(truncateInput(name), "unknown field %q", truncateInput(name))
+			val.addError(truncateInput(name), "unknown field %q", truncateInput(name))
 		case seen[key]:
-			c.addError(truncateInput(name), "%s is specified more than once", truncateInput(name))
+			val.addError(truncateInput(name), "%s is specified more than once", truncateInput(name))
 		}
 		if !known || seen[key] {
 			property = schemaAny
 		}
 		seen[key] = true
-		if err := c.validateValue(property, name); err != nil {
+		if err := val.validateValue(property, name); err != nil {
 			return err
 		}
 	}
 	for _, key := range s.Required {
 		if !seen[key] {
-			c.addError(joinFieldPath(field, key), "%s is required", joinFieldPath(field, key))
+			val.addError(joinFieldPath(field, key), "%s is required", joinFieldPath(field, key))
 		}
 	}
-	_, err := c.nextToken()
+	_, err := val.nextToken()
 	return err
 }
 
-func (c *validator) validateArray(s *Schema, field string) error {
-	for i := 0; c.dec.More(); i++ {
+func (val *validator) validateArray(s *Schema, field string) error {
+	for i := 0; val.dec.More(); i++ {
 		item := s.Items
 		if s.MaxItems > 0 && i >= s.MaxItems {
 			item = schemaAny
 		}
 		if s.MaxItems > 0 && i == s.MaxItems {
-			c.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
+			val.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
 		}
-		if err := c.validateValue(item, fmt.Sprintf("%s[%d]", field, i)); err != nil {
+		if err := val.validateValue(item, fmt.Sprintf("%s[%d]", field, i)); err != nil {
 			return err
 		}
 	}
-	_, err := c.nextToken()
+	_, err := val.nextToken()
 	return err
 }
 
 // validateStringList is like validateArray for arrays in which each string may contain several values. It removes
 // duplicates after normalizing the values.
-func (c *validator) validateStringList(s *Schema, field string) error {
-	before := c.dec.InputOffset() - 1
+func (val *validator) validateStringList(s *Schema, field string) error {
+	before := val.dec.InputOffset() - 1
 	var given, normalized []string
 	seen := make(map[string]bool)
-	for i := 0; c.dec.More(); i++ {
-		token, err := c.nextToken()
+	for i := 0; val.dec.More(); i++ {
+		token, err := val.nextToken()
 		if err != nil {
 			return err
 		}
 		str, isString := token.(string)
 		if !isString {
 			item := fmt.Sprintf("%s[%d]", field, i)
-			c.addError(item, "%s must be %s, not %s", item, "string", jsonType(token))
-			if err := c.skipValue(token); err != nil {
+			val.addError(item, "%s must be %s, not %s", item, "string", jsonType(token))
+			if err := val.skipValue(token); err != nil {
 				return err
 			}
 			continue
@@ -288,7 +288,7 @@ func (c *validator) validateStringList(s *Schema, field string) error {
 		if given = append(given, str); s.MaxItems > 0 && len(normalized) > s.MaxItems {
 			continue
 		}
-		for _, text := range c.validateString(s.Items, str, fmt.Sprintf("%s[%d]", field, i), true) {
+		for _, text := range val.validateString(s.Items, str, fmt.Sprintf("%s[%d]", field, i), true) {
 			if !seen[text] {
 				normalized = append(normalized, text)
 			}
@@ -296,22 +296,22 @@ func (c *validator) validateStringList(s *Schema, field string) error {
 		}
 	}
 	if s.MaxItems > 0 && len(normalized) > s.MaxItems {
-		c.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
+		val.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
 	}
-	if _, err := c.nextToken(); err != nil {
+	if _, err := val.nextToken(); err != nil {
 		return err
 	}
 	if !slices.Equal(given, normalized) {
-		c.replaceValue(before, normalized)
+		val.replaceValue(before, normalized)
 	}
 	return nil
 }
 
 // validateString returns the normalized values in a string. If the string is invalid, it records an error and returns
 // nil.
-func (c *validator) validateString(s *Schema, input, field string, multiple bool) []string {
+func (val *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
-		c.addError(field,
+		val.addError(field,
 			"%s contains a redacted value; send the actual secret, or omit the field to keep the current one",
 			fieldOrBody(field))
 		return nil
@@ -322,11 +322,11 @@ func (c *validator) validateString(s *Schema, input, field string, multiple bool
 	case err == nil && !slices.ContainsFunc(values, tooLong):
 		return values
 	case err == nil || !multiple && tooLong(input):
-		c.addError(field, "%s must be at most %d bytes", fieldOrBody(field), s.MaxLength)
+		val.addError(field, "%s must be at most %d bytes", fieldOrBody(field), s.MaxLength)
 	case len(s.Enum) > 0:
-		c.addError(field, "%s must be one of %s", fieldOrBody(field), strings.Join(s.Enum, ", "))
+		val.addError(field, "%s must be one of %s", fieldOrBody(field), strings.Join(s.Enum, ", "))
 	default:
-		c.addError(field, "%v", err)
+		val.addError(field, "%v", err)
 	}
 	return nil
 }

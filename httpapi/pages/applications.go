@@ -30,8 +30,8 @@ type applicationList struct {
 	api.ApplicationFields
 }
 
-func showApplications(v *Request) (any, error) {
-	all, err := runOp(v, api.Do.ListApplications, api.None{})
+func showApplications(req *Request) (any, error) {
+	all, err := runOp(req, api.Do.ListApplications, api.None{})
 	return applicationList{Applications: all}, err
 }
 
@@ -47,16 +47,16 @@ func showApplicationSecret(created api.CreatedApplication, err error) (Result, e
 	}, err
 }
 
-func createApplication(v *Request) (Result, error) {
-	return showApplicationSecret(runForm(v, api.Do.CreateApplication, v.Form))
+func createApplication(req *Request) (Result, error) {
+	return showApplicationSecret(runForm(req, api.Do.CreateApplication, req.Form))
 }
 
-func showApplication(v *Request) (any, error) {
-	return runOp(v, api.Do.GetApplication, api.None{}, v.ID)
+func showApplication(req *Request) (any, error) {
+	return runOp(req, api.Do.GetApplication, api.None{}, req.ID)
 }
 
-func rotateApplication(v *Request) (Result, error) {
-	return showApplicationSecret(runOp(v, api.Do.RotateApplicationSecret, api.None{}, v.ID))
+func rotateApplication(req *Request) (Result, error) {
+	return showApplicationSecret(runOp(req, api.Do.RotateApplicationSecret, api.None{}, req.ID))
 }
 
 var deleteApplicationPrompt = confirmPrompt{

@@ -30,8 +30,8 @@ type attributeRow struct {
 	AsCustom       bool   // withheld because all custom attributes are; cannot be released individually
 }
 
-func showAttributes(v *Request) (any, error) {
-	all, err := runOp(v, api.Do.ListAttributes, api.None{})
+func showAttributes(req *Request) (any, error) {
+	all, err := runOp(req, api.Do.ListAttributes, api.None{})
 	page := attributesPage{CustomWithheld: slices.Contains(all.Withheld, directory.CustomAttributes)}
 	for _, a := range all.Attributes {
 		if i := strings.LastIndexByte(a.Name, ':'); i >= 0 {
@@ -48,12 +48,12 @@ func showAttributes(v *Request) (any, error) {
 // setWithheld returns an action that adds one name to the organization's withheld attributes, or removes it. Other
 // entries are left unchanged.
 func setWithheld(add bool, attributeMessage, customMessage string) Action {
-	return func(v *Request) (Result, error) {
-		all, err := runOp(v, api.Do.ListAttributes, api.None{})
+	return func(req *Request) (Result, error) {
+		all, err := runOp(req, api.Do.ListAttributes, api.None{})
 		if err != nil {
 			return Result{}, err
 		}
-		name := v.Form.Get("name")
+		name := req.Form.Get("name")
 		withheld := slices.DeleteFunc(append([]string{}, all.Withheld...), func(listed string) bool {
 			return strings.EqualFold(listed, name)
 		})
@@ -64,7 +64,7 @@ func setWithheld(add bool, attributeMessage, customMessage string) Action {
 		}
 		patch, err := api.NewPatch[api.OrganizationChange](map[string][]string{"withheld_attributes": withheld})
 		if err == nil {
-			_, err = runOp(v, api.Do.UpdateOrganization, patch)
+			_, err = runOp(req, api.Do.UpdateOrganization, patch)
 		}
 		if name == directory.CustomAttributes {
 			return Result{Text: customMessage}, err
@@ -80,13 +80,13 @@ type attributeView struct {
 	Person      actorView // for the manager attribute, the user that it refers to, if known
 }
 
-func (v *Request) loadUserAttributes(user string) ([]attributeView, error) {
-	list, err := runOp(v, api.Do.ListUserAttributes, api.None{}, user)
+func (req *Request) loadUserAttributes(user string) ([]attributeView, error) {
+	list, err := runOp(req, api.Do.ListUserAttributes, api.None{}, user)
 	views := make([]attributeView, len(list.Attributes))
 	for i, a := range list.Attributes {
 		views[i] = attributeView{Name: a.Name, Value: a.Text(), Withheld: a.Withheld}
 		if a.Name == "manager" {
-			views[i].Person = v.lookupActor("user:"+views[i].Value, map[string]actorView{})
+			views[i].Person = req.lookupActor("user:"+views[i].Value, map[string]actorView{})
 		}
 	}
 	return views, err

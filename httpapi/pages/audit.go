@@ -26,26 +26,26 @@ type phrase struct {
 	Change *api.AuditChange // old and new value of the field that Words names
 }
 
-func showAuditLog(v *Request) (any, error) {
+func showAuditLog(req *Request) (any, error) {
 	list := api.Do.ListAudit
-	if v.Organization.ID == "" {
+	if req.Organization.ID == "" {
 		list = api.Do.ListRegionAudit
 	}
-	log, err := runForm(v, list, v.Query)
+	log, err := runForm(req, list, req.Query)
 	rows := make([]auditRow, len(log.Rows))
 	for i := range log.Rows {
-		rows[i] = v.newAuditRow(&log.Rows[i])
+		rows[i] = req.newAuditRow(&log.Rows[i])
 	}
-	page := newLogPage(v, "/audit", rows, log.NextPage)
+	page := newLogPage(req, "/audit", rows, log.NextPage)
 	page.Oldest = log.Oldest
 	return page, err
 }
 
-func (v *Request) newAuditRow(row *api.AuditRow) auditRow {
+func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 	view := auditRow{AuditRow: *row, Who: newActorView(row.Actor), What: cmp.Or(auditEvents[row.Event], row.Event)}
 	known := make(map[string]phrase, len(row.Mentions))
 	for _, m := range row.Mentions {
-		known[m.ID] = v.mentionPhrase(m)
+		known[m.ID] = req.mentionPhrase(m)
 	}
 	if _, id, _ := strings.Cut(row.Actor, ":"); view.Who.Kind != "provider" && known[id].URL != "" {
 		view.Who = actorView{Name: known[id].Name, URL: known[id].URL}
@@ -81,7 +81,7 @@ func (v *Request) newAuditRow(row *api.AuditRow) auditRow {
 		}
 		isMentioned := func(p phrase) bool { return p.Name != "" && p.Name == change.Old+change.New }
 		if !slices.ContainsFunc(view.About, isMentioned) { // do not repeat the name of a created or deleted resource
-			view.About = append(view.About, v.changePhrase(change))
+			view.About = append(view.About, req.changePhrase(change))
 		}
 	}
 	view.About = slices.DeleteFunc(view.About, func(p phrase) bool { return p == phrase{} })
@@ -89,27 +89,27 @@ func (v *Request) newAuditRow(row *api.AuditRow) auditRow {
 }
 
 // changePhrase returns the phrase for a changed field, with booleans translated to yes or no.
-func (v *Request) changePhrase(c api.AuditChange) phrase {
+func (req *Request) changePhrase(c api.AuditChange) phrase {
 	for _, value := range []*string{&c.Old, &c.New} {
 		switch *value {
 		case "true":
-			*value = v.Language.Text("yes")
+			*value = req.Language.Text("yes")
 		case "false":
-			*value = v.Language.Text("no")
+			*value = req.Language.Text("no")
 		}
 	}
 	return phrase{Words: c.Field, Change: &c}
 }
 
 // mentionPhrase returns a phrase with the name of a mentioned resource and the URL of its page.
-func (v *Request) mentionPhrase(m api.Mention) phrase {
+func (req *Request) mentionPhrase(m api.Mention) phrase {
 	if m.Kind == "connection" || m.Kind == "connection_request" {
 		m.Name = providerForIssuer(m.Name).Name
 	}
 	if m.Kind == "deleted_team" {
 		return phrase{Name: m.Name}
 	}
-	return phrase{Name: m.Name, URL: v.URL(map[string]string{
+	return phrase{Name: m.Name, URL: req.URL(map[string]string{
 		"user": "/people/" + m.ID, "deleted_user": "/restore", "group": "/groups?prefix=" + url.QueryEscape(m.Name),
 		"team":       "/teams/" + m.ID,
 		"connection": "/sign-in", "connection_request": "/requests/" + m.ID, "token": "/directory-sync",

@@ -17,19 +17,19 @@ var brandPages = []Page{
 	},
 }
 
-func showBrand(v *Request) (any, error) { return runOp(v, api.Do.GetBrand, api.None{}) }
+func showBrand(req *Request) (any, error) { return runOp(req, api.Do.GetBrand, api.None{}) }
 
 // saveBrand updates the brand. It keeps the current logo if no file was chosen.
-func saveBrand(v *Request) (Result, error) {
-	if v.Form.Get("logo") == "" {
-		v.Form.Del("logo")
+func saveBrand(req *Request) (Result, error) {
+	if req.Form.Get("logo") == "" {
+		req.Form.Del("logo")
 	}
-	_, err := runForm(v, api.Do.UpdateBrand, v.Form)
+	_, err := runForm(req, api.Do.UpdateBrand, req.Form)
 	return Result{Text: "Saved."}, err
 }
 
-func removeLogo(v *Request) (Result, error) {
-	_, err := runForm(v, api.Do.UpdateBrand, url.Values{"logo": {""}})
+func removeLogo(req *Request) (Result, error) {
+	_, err := runForm(req, api.Do.UpdateBrand, url.Values{"logo": {""}})
 	return Result{Text: "The logo was removed."}, err
 }
 

@@ -47,16 +47,16 @@ type directorySyncData struct {
 	Guides   []idp.Provider
 }
 
-func showDirectorySync(v *Request) (any, error) {
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+func showDirectorySync(req *Request) (any, error) {
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	tokens, err := runOp(v, api.Do.ListScimTokens, api.None{})
+	tokens, err := runOp(req, api.Do.ListScimTokens, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	clients, err := runOp(v, api.Do.ListScimClients, api.None{})
+	clients, err := runOp(req, api.Do.ListScimClients, api.None{})
 	if err != nil {
 		return nil, err
 	}
@@ -70,14 +70,14 @@ func showDirectorySync(v *Request) (any, error) {
 			data.LastUsed = token.LastUsed
 		}
 	}
-	data.Provider, err = findSignInProvider(v)
+	data.Provider, err = findSignInProvider(req)
 	return data, err
 }
 
 // findSignInProvider returns the identity provider of the organization's first connection, or nil if there is no
 // connection.
-func findSignInProvider(v *Request) (*idp.Provider, error) {
-	connections, err := runOp(v, api.Do.ListConnections, api.None{})
+func findSignInProvider(req *Request) (*idp.Provider, error) {
+	connections, err := runOp(req, api.Do.ListConnections, api.None{})
 	if err != nil || len(connections.Connections) == 0 {
 		return nil, err
 	}
@@ -96,13 +96,13 @@ type newCredentials struct {
 // provider's own label.
 type Value struct{ Name, Text string }
 
-func createToken(v *Request) (Result, error) {
-	token, err := runForm(v, api.Do.CreateScimToken, v.Form)
+func createToken(req *Request) (Result, error) {
+	token, err := runForm(req, api.Do.CreateScimToken, req.Form)
 	if err != nil {
 		return Result{}, err
 	}
 	base, name := "SCIM base URL", "Token"
-	if provider, err := findSignInProvider(v); err == nil && provider != nil {
+	if provider, err := findSignInProvider(req); err == nil && provider != nil {
 		base, name = provider.Sync.Base, provider.Sync.Token
 	}
 	return Result{Created: true, File: "new-credentials", Data: newCredentials{
@@ -116,12 +116,12 @@ var revokeTokenPrompt = confirmPrompt{
 	Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke",
 }
 
-func createClient(v *Request) (Result, error) {
-	client, err := runForm(v, api.Do.CreateScimClient, v.Form)
+func createClient(req *Request) (Result, error) {
+	client, err := runForm(req, api.Do.CreateScimClient, req.Form)
 	if err != nil {
 		return Result{}, err
 	}
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return Result{}, err
 	}
@@ -142,17 +142,17 @@ type approvalCode struct {
 	Expires time.Time
 }
 
-func approveClient(v *Request) (Result, error) {
-	approval, err := runOp(v, api.Do.ApproveScimClient, api.None{}, v.Form.Get("id"))
+func approveClient(req *Request) (Result, error) {
+	approval, err := runOp(req, api.Do.ApproveScimClient, api.None{}, req.Form.Get("id"))
 	return Result{File: "approval", Data: approvalCode{string(approval.Code), approval.Expires}}, err
 }
 
-func pauseSync(v *Request) (Result, error) {
-	_, err := runForm(v, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
+func pauseSync(req *Request) (Result, error) {
+	_, err := runForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
 	return Result{Text: "Directory sync is paused. Your identity provider will try again later."}, err
 }
 
-func resumeSync(v *Request) (Result, error) {
-	_, err := runForm(v, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
+func resumeSync(req *Request) (Result, error) {
+	_, err := runForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
 	return Result{Text: "Directory sync has been resumed."}, err
 }

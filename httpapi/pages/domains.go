@@ -32,22 +32,22 @@ func (l domainList) LookFor(name string) *api.DomainLook {
 	return l.Look.Look
 }
 
-func showDomains(v *Request) (any, error) {
-	all, err := runOp(v, api.Do.ListDomains, api.None{})
+func showDomains(req *Request) (any, error) {
+	all, err := runOp(req, api.Do.ListDomains, api.None{})
 	return domainList{Domains: all}, err
 }
 
-func claimDomain(v *Request) (Result, error) {
-	domain, err := runForm(v, api.Do.ClaimDomain, v.Form)
+func claimDomain(req *Request) (Result, error) {
+	domain, err := runForm(req, api.Do.ClaimDomain, req.Form)
 	return Result{Text: "%s was added. Now create the DNS record to verify it.", Args: []any{domain.Name}}, err
 }
 
-func verifyDomain(v *Request) (Result, error) {
-	domain, err := runOp(v, api.Do.VerifyDomain, api.None{}, v.Form.Get("domain"))
+func verifyDomain(req *Request) (Result, error) {
+	domain, err := runOp(req, api.Do.VerifyDomain, api.None{}, req.Form.Get("domain"))
 	if err != nil {
 		return Result{}, err
 	}
-	all, err := runOp(v, api.Do.ListDomains, api.None{})
+	all, err := runOp(req, api.Do.ListDomains, api.None{})
 	return Result{File: "domains", Data: domainList{all, &domain}}, err
 }
 
@@ -65,17 +65,17 @@ type confirmPrompt struct {
 // withConfirmation wraps an action so that it runs only after the user has confirmed it, either on a confirmation page
 // or in a dialog shown by console.js.
 func withConfirmation(prompt confirmPrompt, action Action) Action {
-	return func(v *Request) (Result, error) {
-		if v.Form.Has("sure") {
-			return action(v)
+	return func(req *Request) (Result, error) {
+		if req.Form.Has("sure") {
+			return action(req)
 		}
 		prompt := prompt
-		prompt.Do = v.Form.Get("do")
+		prompt.Do = req.Form.Get("do")
 		if prompt.About == "" && strings.Contains(prompt.Title, "%s") {
-			prompt.About = v.Form.Get("name")
+			prompt.About = req.Form.Get("name")
 		}
-		for _, name := range slices.Sorted(maps.Keys(v.Form)) {
-			for _, value := range v.Form[name] {
+		for _, name := range slices.Sorted(maps.Keys(req.Form)) {
+			for _, value := range req.Form[name] {
 				if name != "do" {
 					prompt.Hidden = append(prompt.Hidden, Value{name, value})
 				}
@@ -87,26 +87,26 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 
 // requireSelection wraps an action so that it fails unless at least one user is selected in the given form field.
 func requireSelection(field string, action Action) Action {
-	return func(v *Request) (Result, error) {
-		if !v.Form.Has(field) {
+	return func(req *Request) (Result, error) {
+		if !req.Form.Has(field) {
 			return Result{}, directory.Errorf(directory.KindInvalid, field, "select at least one person")
 		}
-		return action(v)
+		return action(req)
 	}
 }
 
 // previewSignInChange returns the users that a change would lock out, or nil if the caller may not see the preview.
-func previewSignInChange(v *Request, change api.SignInTrial) (*api.SignInPreview, error) {
-	if !api.Do.PreviewSignIn.Allows(v.Caller) {
+func previewSignInChange(req *Request, change api.SignInTrial) (*api.SignInPreview, error) {
+	if !api.Do.PreviewSignIn.Allows(req.Caller) {
 		return nil, nil
 	}
-	preview, err := runOp(v, api.Do.PreviewSignIn, change)
+	preview, err := runOp(req, api.Do.PreviewSignIn, change)
 	return &preview, err
 }
 
-func confirmRemoveDomain(v *Request) (Result, error) {
-	name := v.Form.Get("domain")
-	preview, err := previewSignInChange(v, api.SignInTrial{Domain: name})
+func confirmRemoveDomain(req *Request) (Result, error) {
+	name := req.Form.Get("domain")
+	preview, err := previewSignInChange(req, api.SignInTrial{Domain: name})
 	return Result{File: "question", Data: confirmPrompt{
 		Title:   "Remove %s?",
 		About:   name,
@@ -118,8 +118,8 @@ func confirmRemoveDomain(v *Request) (Result, error) {
 	}}, err
 }
 
-func removeDomain(v *Request) (Result, error) {
-	name := v.Form.Get("domain")
-	_, err := runOp(v, api.Do.DeleteDomain, api.None{}, name)
+func removeDomain(req *Request) (Result, error) {
+	name := req.Form.Get("domain")
+	_, err := runOp(req, api.Do.DeleteDomain, api.None{}, name)
 	return Result{Text: "%s was removed.", Args: []any{name}}, err
 }

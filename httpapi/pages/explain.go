@@ -13,14 +13,14 @@ type accessExplanation struct {
 
 // explainAccess explains why the user does or does not have the named role or team. A role may also be given by its
 // translated name, as the page shows it.
-func (p *personData) explainAccess(v *Request, roleOrTeam string) (*accessExplanation, error) {
+func (p *personData) explainAccess(req *Request, roleOrTeam string) (*accessExplanation, error) {
 	query := api.ExplanationQuery{Of: roleOrTeam}
 	for _, role := range append([]string{"member"}, p.Roles...) {
-		if name := directory.Fold(roleOrTeam); name == role || name == directory.Fold(v.Language.Label(role)) {
+		if name := directory.Fold(roleOrTeam); name == role || name == directory.Fold(req.Language.Label(role)) {
 			query.Of = role
 			break
 		}
 	}
-	found, err := runOp(v, api.Do.ExplainUserAccess, query, v.ID)
+	found, err := runOp(req, api.Do.ExplainUserAccess, query, req.ID)
 	return &accessExplanation{found, roleOrTeam}, err
 }

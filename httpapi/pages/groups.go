@@ -16,13 +16,13 @@ type groupList struct {
 	Waiting bool // group mappings are on hold, so groups grant no access yet
 }
 
-func showGroups(v *Request) (any, error) {
-	found, err := runForm(v, api.Do.ListGroups, v.Query)
+func showGroups(req *Request) (any, error) {
+	found, err := runForm(req, api.Do.ListGroups, req.Query)
 	if err != nil {
 		return nil, err
 	}
-	mappings, err := runOp(v, api.Do.GetAccess, api.None{})
+	mappings, err := runOp(req, api.Do.GetAccess, api.None{})
 	return groupList{
-		Groups: found, Search: v.Query.Get("search"), Next: v.nextPageURL("/groups", found.NextPage), Waiting: mappings.Waiting,
+		Groups: found, Search: req.Query.Get("search"), Next: req.nextPageURL("/groups", found.NextPage), Waiting: mappings.Waiting,
 	}, err
 }

@@ -49,16 +49,16 @@ type keyToRevoke struct {
 func confirmRevokeKey(
 	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
 ) Action {
-	return func(v *Request) (Result, error) {
-		id := v.Form.Get("id")
-		created, err := runOp(v, list, api.None{}, id)
+	return func(req *Request) (Result, error) {
+		id := req.Form.Get("id")
+		created, err := runOp(req, list, api.None{}, id)
 		switch {
 		case err != nil:
 			return Result{}, err
 		case len(created.Descendants) > 0:
-			return Result{File: "revoke-key", Data: keyToRevoke{created, id, v.Form.Get("name"), v.Organization.ID == ""}}, nil
+			return Result{File: "revoke-key", Data: keyToRevoke{created, id, req.Form.Get("name"), req.Organization.ID == ""}}, nil
 		}
-		return withConfirmation(revokeKeyPrompt, revokeKey(revoke, false))(v)
+		return withConfirmation(revokeKeyPrompt, revokeKey(revoke, false))(req)
 	}
 }
 
@@ -67,8 +67,8 @@ func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) 
 	if cascade {
 		result = Result{Text: "The key and all keys and links that it created were revoked."}
 	}
-	return func(v *Request) (Result, error) {
-		_, err := runOp(v, revoke, api.KeyRevocation{Cascade: cascade}, v.Form.Get("id"))
+	return func(req *Request) (Result, error) {
+		_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, req.Form.Get("id"))
 		return result, err
 	}
 }
@@ -95,17 +95,17 @@ type keyList struct {
 	Links    *api.SetupLinks // nil on the region's page, which has no setup links
 }
 
-func showOrganizationKeys(v *Request) (any, error) {
-	keys, err := runOp(v, api.Do.ListOrganizationKeys, api.None{})
+func showOrganizationKeys(req *Request) (any, error) {
+	keys, err := runOp(req, api.Do.ListOrganizationKeys, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	links, err := runOp(v, api.Do.ListSetupLinks, api.None{})
+	links, err := runOp(req, api.Do.ListSetupLinks, api.None{})
 	return keyList{keys, permissionSubjects[:organizationSubjectCount], &links}, err
 }
 
-func showRegionKeys(v *Request) (any, error) {
-	keys, err := runOp(v, api.Do.ListKeys, api.None{})
+func showRegionKeys(req *Request) (any, error) {
+	keys, err := runOp(req, api.Do.ListKeys, api.None{})
 	return keyList{keys, permissionSubjects, nil}, err
 }
 
@@ -119,18 +119,18 @@ func showKey(created api.CreatedKey, err error) (Result, error) {
 	return Result{Data: keySecret{created.Name, string(created.Secret), false}, File: "key", Created: true}, err
 }
 
-func createOrganizationKey(v *Request) (Result, error) {
-	return showKey(runForm(v, api.Do.CreateOrganizationKey, v.Form))
+func createOrganizationKey(req *Request) (Result, error) {
+	return showKey(runForm(req, api.Do.CreateOrganizationKey, req.Form))
 }
 
-func createRegionKey(v *Request) (Result, error) {
-	return showKey(runForm(v, api.Do.CreateKey, v.Form))
+func createRegionKey(req *Request) (Result, error) {
+	return showKey(runForm(req, api.Do.CreateKey, req.Form))
 }
 
-func createSetupLink(v *Request) (Result, error) {
-	if !slices.ContainsFunc(v.Form["steps"], func(step string) bool { return step != "" }) {
+func createSetupLink(req *Request) (Result, error) {
+	if !slices.ContainsFunc(req.Form["steps"], func(step string) bool { return step != "" }) {
 		return Result{}, directory.Errorf(directory.KindInvalid, "steps", "choose at least one step")
 	}
-	link, err := runForm(v, api.Do.CreateSetupLink, v.Form)
+	link, err := runForm(req, api.Do.CreateSetupLink, req.Form)
 	return Result{Data: keySecret{link.Name, string(link.URL), true}, File: "key", Created: true}, err
 }

@@ -64,7 +64,7 @@ var regionLogPages = []Page{
 
 // downloadLog returns a function that downloads all log entries that match the page's filters.
 func downloadLog[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
-	return func(v *Request) (api.Download, error) { return runForm(v, o, v.Query) }
+	return func(req *Request) (api.Download, error) { return runForm(req, o, req.Query) }
 }
 
 // logPage is the data for one page of a log.
@@ -88,19 +88,19 @@ func (l logPage[T]) Searched() bool {
 	return false
 }
 
-func newLogPage[T any](v *Request, path string, rows []T, next api.NextPage) logPage[T] {
+func newLogPage[T any](req *Request, path string, rows []T, next api.NextPage) logPage[T] {
 	params, filters := map[string]string{}, url.Values{}
-	for name := range v.Query {
-		if params[name] = v.Query.Get(name); params[name] != "" && name != "page_token" {
+	for name := range req.Query {
+		if params[name] = req.Query.Get(name); params[name] != "" && name != "page_token" {
 			filters.Set(name, params[name])
 		}
 	}
 	return logPage[T]{
 		Rows:  rows,
-		Next:  v.nextPageURL(path, next),
-		First: !v.Query.Has("page_token"),
+		Next:  req.nextPageURL(path, next),
+		First: !req.Query.Has("page_token"),
 		Asked: params,
-		Save:  strings.TrimSuffix(v.URL(path)+".csv?"+filters.Encode(), "?"),
+		Save:  strings.TrimSuffix(req.URL(path)+".csv?"+filters.Encode(), "?"),
 	}
 }
 
@@ -112,21 +112,21 @@ type syncLogRow struct {
 
 // lookupSender returns the actor that sent a request. If the organization has set a name for its identity provider,
 // that name is taken from the entry.
-func (v *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
+func (req *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
 	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
 		return actorView{Name: row.Principal}
 	}
-	return v.lookupActor(row.Actor, cache)
+	return req.lookupActor(row.Actor, cache)
 }
 
-func showSyncLog(v *Request) (any, error) {
-	log, err := runForm(v, api.Do.ListSyncLog, v.Query)
+func showSyncLog(req *Request) (any, error) {
+	log, err := runForm(req, api.Do.ListSyncLog, req.Query)
 	rows := make([]syncLogRow, len(log.Rows))
 	cache := make(map[string]actorView)
 	for i := range log.Rows {
-		rows[i] = syncLogRow{log.Rows[i], v.lookupSender(&log.Rows[i], cache)}
+		rows[i] = syncLogRow{log.Rows[i], req.lookupSender(&log.Rows[i], cache)}
 	}
-	page := newLogPage(v, "/sync-log", rows, log.NextPage)
+	page := newLogPage(req, "/sync-log", rows, log.NextPage)
 	page.Counts = log.Counts
 	return page, err
 }
@@ -141,15 +141,15 @@ type syncRowData struct {
 	Answer   string             // response body of the dry run, as indented JSON
 }
 
-func showSyncRow(v *Request) (any, error) {
-	row, err := runOp(v, api.Do.GetSyncRow, api.None{}, v.ID)
+func showSyncRow(req *Request) (any, error) {
+	row, err := runOp(req, api.Do.GetSyncRow, api.None{}, req.ID)
 	if err != nil {
 		return nil, err
 	}
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	return syncRowData{
-		syncLogRow: syncLogRow{row, v.lookupSender(&row, make(map[string]actorView))},
-		About:      v.syncResourceURL(&row),
+		syncLogRow: syncLogRow{row, req.lookupSender(&row, make(map[string]actorView))},
+		About:      req.syncResourceURL(&row),
 		Document:   indentJSON(row.Document),
 		Curl:       curlCommand(row, organization.SCIMBase),
 	}, err
@@ -157,23 +157,23 @@ func showSyncRow(v *Request) (any, error) {
 
 // syncResourceURL returns the URL of the page for the user or group that a request affected, or "" if the resource no
 // longer exists.
-func (v *Request) syncResourceURL(row *api.SyncRow) string {
+func (req *Request) syncResourceURL(row *api.SyncRow) string {
 	if row.Resource != "Group" {
-		return v.lookupActor("user:"+row.ResourceID, make(map[string]actorView)).URL
+		return req.lookupActor("user:"+row.ResourceID, make(map[string]actorView)).URL
 	}
-	groups, err := runOp(v, api.Do.ListGroups, api.GroupQuery{Prefix: row.Name})
+	groups, err := runOp(req, api.Do.ListGroups, api.GroupQuery{Prefix: row.Name})
 	if err != nil || !slices.ContainsFunc(groups.Groups, func(g api.Group) bool { return g.ID == row.ResourceID }) {
 		return ""
 	}
-	return v.URL("/groups?prefix=" + url.QueryEscape(row.Name))
+	return req.URL("/groups?prefix=" + url.QueryEscape(row.Name))
 }
 
-func replayRow(v *Request) (Result, error) {
-	dryRun, err := runOp(v, api.Do.ReplaySyncRow, api.None{}, v.ID)
+func replayRow(req *Request) (Result, error) {
+	dryRun, err := runOp(req, api.Do.ReplaySyncRow, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
-	data, err := showSyncRow(v)
+	data, err := showSyncRow(req)
 	if err != nil {
 		return Result{}, err
 	}
@@ -216,8 +216,8 @@ type signInRow struct {
 	Why string
 }
 
-func showSignIns(v *Request) (any, error) {
-	log, err := runForm(v, api.Do.ListSignIns, v.Query)
+func showSignIns(req *Request) (any, error) {
+	log, err := runForm(req, api.Do.ListSignIns, req.Query)
 	rows := make([]signInRow, len(log.Rows))
 	for i, row := range log.Rows {
 		rows[i] = signInRow{SignInRow: row}
@@ -225,7 +225,7 @@ func showSignIns(v *Request) (any, error) {
 			rows[i].Why = explainRefusal(row.Exact)
 		}
 	}
-	page := newLogPage(v, "/sign-ins", rows, log.NextPage)
+	page := newLogPage(req, "/sign-ins", rows, log.NextPage)
 	page.Oldest = log.Oldest
 	return page, err
 }

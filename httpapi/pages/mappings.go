@@ -135,29 +135,29 @@ type previousMappings struct {
 	By actorView
 }
 
-func showMappings(v *Request) (any, error) {
-	current, err := runOp(v, api.Do.GetAccess, api.None{})
+func showMappings(req *Request) (any, error) {
+	current, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return nil, err
 	}
 	form := mappingForm{
 		AccessFields: current.AccessFields,
 		Version:      current.Version,
-		Slug:         v.Organization.Slug,
-		Owner:        v.Caller.Authority.AtLeast(api.Owner),
+		Slug:         req.Organization.Slug,
+		Owner:        req.Caller.Authority.AtLeast(api.Owner),
 		Names:        make(map[string]string),
 	}
-	roles, err := v.assignableRoles()
+	roles, err := req.assignableRoles()
 	if err != nil {
 		return nil, err
 	}
-	if err := form.loadChoices(v); err != nil {
+	if err := form.loadChoices(req); err != nil {
 		return nil, err
 	}
 	form.recordNames(&current.AccessFields, func(id string) string { return id })
 	form.recordDeletedGroups(&current.AccessFields)
-	if len(v.Form) > 0 {
-		submitted, _, err := readDraft(v)
+	if len(req.Form) > 0 {
+		submitted, _, err := readDraft(req)
 		if err != nil {
 			return nil, err
 		}
@@ -168,19 +168,19 @@ func showMappings(v *Request) (any, error) {
 	form.testFilter()
 	form.Groups.truncate()
 	form.Teams.truncate()
-	versions, err := runOp(v, api.Do.ListAccessVersions, api.None{})
+	versions, err := runOp(req, api.Do.ListAccessVersions, api.None{})
 	actors := make(map[string]actorView)
 	for _, version := range versions.Versions {
-		form.EarlierRules = append(form.EarlierRules, previousMappings{version, v.lookupActor(version.Actor, actors)})
+		form.EarlierRules = append(form.EarlierRules, previousMappings{version, req.lookupActor(version.Actor, actors)})
 	}
 	return form, err
 }
 
 // loadChoices loads the groups and teams that can be selected.
-func (f *mappingForm) loadChoices(v *Request) error {
+func (f *mappingForm) loadChoices(req *Request) error {
 	page := api.Paging{PageSize: 200}
 	for more := true; more && len(f.Groups.First) < maxChoices; more = page.PageToken != "" {
-		found, err := runOp(v, api.Do.ListGroups, api.GroupQuery{Paging: page})
+		found, err := runOp(req, api.Do.ListGroups, api.GroupQuery{Paging: page})
 		if err != nil {
 			return err
 		}
@@ -193,7 +193,7 @@ func (f *mappingForm) loadChoices(v *Request) error {
 	page.PageToken = ""
 	teams := 0
 	for more := true; more && len(f.Teams.First) < maxChoices; more = page.PageToken != "" {
-		found, err := runOp(v, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: page})
+		found, err := runOp(req, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: page})
 		if err != nil {
 			return err
 		}
@@ -264,8 +264,8 @@ func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 }
 
 // replaceDeletedGroups replaces deleted groups in the mappings with new groups of the same name.
-func replaceDeletedGroups(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.TakeOverGroups, api.TakeOver{})
+func replaceDeletedGroups(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.TakeOverGroups, api.TakeOver{})
 	return Result{Text: "The mappings now use the new groups."}, err
 }
 
@@ -326,30 +326,30 @@ type mappingDraft struct {
 //
 // If the mappings have changed since the draft was started, those changes are merged into the draft, and conflict asks
 // the user to review them.
-func readDraft(v *Request) (in mappingDraft, conflict, err error) {
-	current, err := runOp(v, api.Do.GetAccess, api.None{})
+func readDraft(req *Request) (in mappingDraft, conflict, err error) {
+	current, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return in, nil, err
 	}
 	switch {
-	case v.Form.Has("draft"):
-		if json.Unmarshal([]byte(v.Form.Get("draft")), &in) != nil {
+	case req.Form.Has("draft"):
+		if json.Unmarshal([]byte(req.Form.Get("draft")), &in) != nil {
 			// the content is validated when the mappings are previewed or applied
 			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the draft of the group mappings is malformed")
 		}
-	case v.Form.Has("mode"):
-		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](removeDroppedRows(v.Form)); err != nil {
+	case req.Form.Has("mode"):
+		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](removeDroppedRows(req.Form)); err != nil {
 			return in, nil, err
 		}
 		in.Version = current.Version
-		if v.Form.Has("version") {
-			in.Version, _ = strconv.ParseUint(v.Form.Get("version"), 10, 64)
+		if req.Form.Has("version") {
+			in.Version, _ = strconv.ParseUint(req.Form.Get("version"), 10, 64)
 		}
-	case !v.Query.Has("version"):
+	case !req.Query.Has("version"):
 		return mappingDraft{current.AccessFields, current.Version}, nil, nil
 	default:
 		in.Version = current.Version
-		earlier, err := findMappingVersion(v, v.Query.Get("version"))
+		earlier, err := findMappingVersion(req, req.Query.Get("version"))
 		if err == nil && earlier == nil {
 			err = directory.Errorf(directory.KindNotFound, "", "this version of the group mappings is no longer available")
 		}
@@ -362,7 +362,7 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 		return in, nil, nil
 	}
 	var base *api.AccessFields
-	if earlier, err := findMappingVersion(v, strconv.FormatUint(in.Version, 10)); err != nil {
+	if earlier, err := findMappingVersion(req, strconv.FormatUint(in.Version, 10)); err != nil {
 		return in, nil, err
 	} else if earlier != nil {
 		base = &earlier.AccessFields
@@ -376,8 +376,8 @@ func readDraft(v *Request) (in mappingDraft, conflict, err error) {
 }
 
 // findMappingVersion returns an earlier version of the mappings, or nil if that version is no longer stored.
-func findMappingVersion(v *Request, number string) (*api.Access, error) {
-	versions, err := runOp(v, api.Do.ListAccessVersions, api.None{})
+func findMappingVersion(req *Request, number string) (*api.Access, error) {
+	versions, err := runOp(req, api.Do.ListAccessVersions, api.None{})
 	for i, version := range versions.Versions {
 		if strconv.FormatUint(version.Version, 10) == number {
 			return &versions.Versions[i], nil
@@ -403,10 +403,10 @@ func removeDroppedRows(form url.Values) url.Values {
 
 // editMappings shows the form again, to add empty rows, to test the filter, or to continue editing a draft after a
 // review.
-func editMappings(v *Request) (Result, error) {
-	if _, conflict, err := readDraft(v); conflict != nil || err != nil {
+func editMappings(req *Request) (Result, error) {
+	if _, conflict, err := readDraft(req); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)
 	}
-	data, err := showMappings(v)
+	data, err := showMappings(req)
 	return Result{Data: data, File: "rules"}, err
 }

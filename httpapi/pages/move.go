@@ -18,7 +18,7 @@ type moveData struct {
 	MayConsent bool
 }
 
-func showMove(v *Request) (any, error) {
-	move, err := runOp(v, api.Do.GetMove, api.None{})
-	return moveData{move, v.Caller.Authority != api.Operator}, err
+func showMove(req *Request) (any, error) {
+	move, err := runOp(req, api.Do.GetMove, api.None{})
+	return moveData{move, req.Caller.Authority != api.Operator}, err
 }

@@ -59,36 +59,36 @@ func (o overviewData) Ready() bool {
 	return o.All && !slices.ContainsFunc(o.Steps, func(s Step) bool { return !s.Done })
 }
 
-func showOverview(v *Request) (any, error) {
-	data := overviewData{All: api.Do.GetOrganization.Allows(v.Caller)}
-	if api.Do.ListSyncLog.Allows(v.Caller) {
+func showOverview(req *Request) (any, error) {
+	data := overviewData{All: api.Do.GetOrganization.Allows(req.Caller)}
+	if api.Do.ListSyncLog.Allows(req.Caller) {
 		for _, check := range []func(*Request) error{data.checkSignIn, data.checkDirectorySync, data.checkAlerts} {
-			if err := check(v); err != nil {
+			if err := check(req); err != nil {
 				return nil, err
 			}
 		}
 	}
-	access, err := runOp(v, api.Do.GetAccess, api.None{})
+	access, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return nil, err
 	}
 	data.Steps = append(data.Steps, Step{
 		"Map groups to teams and roles", "Your identity provider’s groups determine teams and roles.",
-		access.Version > 0, v.URL("/rules"),
+		access.Version > 0, req.URL("/rules"),
 	})
 	return data, nil
 }
 
-func (o *overviewData) checkSignIn(v *Request) error {
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+func (o *overviewData) checkSignIn(req *Request) error {
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return err
 	}
-	domains, err := runOp(v, api.Do.ListDomains, api.None{})
+	domains, err := runOp(req, api.Do.ListDomains, api.None{})
 	if err != nil {
 		return err
 	}
-	connections, err := loadConnections(v)
+	connections, err := loadConnections(req)
 	if err != nil {
 		return err
 	}
@@ -96,36 +96,36 @@ func (o *overviewData) checkSignIn(v *Request) error {
 	o.Steps = append(o.Steps,
 		Step{
 			"Verify a domain", "People with an email address in your domain are sent to your identity provider.",
-			slices.ContainsFunc(domains.Domains, func(d api.Domain) bool { return d.Belongs }), v.URL("/domains"),
+			slices.ContainsFunc(domains.Domains, func(d api.Domain) bool { return d.Belongs }), req.URL("/domains"),
 		},
-		Step{"Connect your identity provider", "People sign in with their work account.", connected, v.URL("/sign-in")},
+		Step{"Connect your identity provider", "People sign in with their work account.", connected, req.URL("/sign-in")},
 		Step{
 			"Add a break-glass address", "It can be used to repair single sign-on if the identity provider fails.",
-			len(organization.BreakGlass) > 0, v.URL("/settings") + "#break_glass",
+			len(organization.BreakGlass) > 0, req.URL("/settings") + "#break_glass",
 		})
 	for _, c := range connections {
-		o.checkConnection(v, &c)
+		o.checkConnection(req, &c)
 	}
-	if err := o.checkConnectionRequests(v); err != nil {
+	if err := o.checkConnectionRequests(req); err != nil {
 		return err
 	}
-	needProvider, err := ownersNeedProvider(v, organization)
+	needProvider, err := ownersNeedProvider(req, organization)
 	switch {
 	case err != nil:
 		return err
 	case !connected || !needProvider:
 	case len(organization.BreakGlass) > 0:
-		o.warn("If your identity provider fails, no one will be able to sign in, because the break-glass address is not set up yet.", v.URL("/sign-in"))
+		o.warn("If your identity provider fails, no one will be able to sign in, because the break-glass address is not set up yet.", req.URL("/sign-in"))
 	default:
 		o.warn("If your identity provider fails, no owner will be able to sign in. Add a break-glass address.",
-			v.URL("/settings")+"#break_glass")
+			req.URL("/settings")+"#break_glass")
 	}
-	return o.checkSignInHealth(v, connections)
+	return o.checkSignInHealth(req, connections)
 }
 
 // checkConnection adds warnings for a connection that has problems or has not been used yet.
-func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
-	pageURL := v.URL("/sign-in")
+func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
+	pageURL := req.URL("/sign-in")
 	if c.Enabled && c.EndsSoon() {
 		o.warn("Your identity provider’s client secret expires soon. Replace it, or no one will be able to sign in.", pageURL)
 	}
@@ -144,10 +144,10 @@ func (o *overviewData) checkConnection(v *Request, c *connectionDetails) {
 
 // checkConnectionRequests adds a warning for each connection request that the operator has reviewed and that now needs
 // action from the organization.
-func (o *overviewData) checkConnectionRequests(v *Request) error {
-	requests, err := pendingRequests(v)
+func (o *overviewData) checkConnectionRequests(req *Request) error {
+	requests, err := pendingRequests(req)
 	for _, r := range requests {
-		switch pageURL := v.URL("/requests/" + r.ID); r.State {
+		switch pageURL := req.URL("/requests/" + r.ID); r.State {
 		case "changes_requested":
 			o.Warnings = append(o.Warnings, Warning{
 				"The operator has requested changes to your request for %s.", r.Name, pageURL,
@@ -163,20 +163,20 @@ func (o *overviewData) checkConnectionRequests(v *Request) error {
 
 // checkAlerts adds warnings for the other problems that owners are emailed about: large losses of access and failing
 // webhooks.
-func (o *overviewData) checkAlerts(v *Request) error {
-	losses, err := runOp(v, api.Do.ListLosses, api.Paging{PageSize: 1})
+func (o *overviewData) checkAlerts(req *Request) error {
+	losses, err := runOp(req, api.Do.ListLosses, api.Paging{PageSize: 1})
 	if err != nil {
 		return err
 	}
 	for _, loss := range losses.Losses {
 		if loss.Much && loss.Restored == 0 && withinLastDay(&loss.Last) != nil {
-			o.warn("Many people have lost access. If this was a mistake, you can restore it.", v.URL("/restore/"+loss.ID))
+			o.warn("Many people have lost access. If this was a mistake, you can restore it.", req.URL("/restore/"+loss.ID))
 		}
 	}
-	webhooks, err := runOp(v, api.Do.ListWebhooks, api.None{})
+	webhooks, err := runOp(req, api.Do.ListWebhooks, api.None{})
 	for _, webhook := range webhooks.Webhooks {
 		if webhook.Failing != nil && (!webhook.Paused || webhook.Gone != nil) {
-			o.warn("A webhook is failing.", v.URL("/webhooks/"+webhook.ID))
+			o.warn("A webhook is failing.", req.URL("/webhooks/"+webhook.ID))
 		}
 	}
 	return err
@@ -187,16 +187,16 @@ func (o *overviewData) warn(text, url string) {
 }
 
 // ownersNeedProvider reports whether all users who could repair single sign-on need the identity provider to sign in.
-func ownersNeedProvider(v *Request, organization api.Organization) (bool, error) {
+func ownersNeedProvider(req *Request, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
 		addresses = append(addresses, organization.Root.Email)
 	}
-	known, err := loadBreakGlassAddresses(v, addresses)
+	known, err := loadBreakGlassAddresses(req, addresses)
 	if err != nil || slices.ContainsFunc(known, func(a breakGlassAddress) bool { return a.Ready || !a.Known }) {
 		return false, err
 	}
-	owners, err := runOp(v, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
+	owners, err := runOp(req, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
 	return !slices.ContainsFunc(owners.Users, func(u api.User) bool {
 		return u.Active && u.Source == "invited" && !organization.SignIn.RequireSSO
 	}), err
@@ -204,13 +204,13 @@ func ownersNeedProvider(v *Request, organization api.Organization) (bool, error)
 
 // checkSignInHealth adds the time of the last sign-in. It reports a connection as failing if the last attempt to use it
 // was refused for a reason that an administrator has to fix.
-func (o *overviewData) checkSignInHealth(v *Request, connections []connectionDetails) error {
-	health := Health{Title: "Sign-ins", URL: v.URL("/sign-ins")}
-	succeeded, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
+func (o *overviewData) checkSignInHealth(req *Request, connections []connectionDetails) error {
+	health := Health{Title: "Sign-ins", URL: req.URL("/sign-ins")}
+	succeeded, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return err
 	}
-	refused, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "refused", Paging: api.Paging{PageSize: 200}})
+	refused, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "refused", Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (o *overviewData) checkSignInHealth(v *Request, connections []connectionDet
 			continue
 		}
 		if row := &refused.Rows[i]; health.Wrong == nil || row.At.After(*health.Wrong) {
-			health.Wrong, health.Why = &row.At, v.Language.Text(explainRefusal(row.Exact))
+			health.Wrong, health.Why = &row.At, req.Language.Text(explainRefusal(row.Exact))
 		}
 	}
 	o.Health = append(o.Health, health)
@@ -241,26 +241,26 @@ func withinLastDay(t *time.Time) *time.Time {
 	return t
 }
 
-func (o *overviewData) checkDirectorySync(v *Request) error {
-	data, err := showDirectorySync(v)
+func (o *overviewData) checkDirectorySync(req *Request) error {
+	data, err := showDirectorySync(req)
 	if err != nil {
 		return err
 	}
 	sync := data.(directorySyncData)
 	o.Steps = append(o.Steps, Step{
 		"Sync people and groups", "Your identity provider adds new people, and removes those who leave.",
-		sync.LastUsed != nil, v.URL("/directory-sync"),
+		sync.LastUsed != nil, req.URL("/directory-sync"),
 	})
 	if sync.SCIMPaused {
-		o.warn("Directory sync is paused: people who join or leave are not updated.", v.URL("/directory-sync"))
+		o.warn("Directory sync is paused: people who join or leave are not updated.", req.URL("/directory-sync"))
 	}
 	if sync.SCIM != "active" {
 		return nil
 	}
-	health := Health{Title: "Directory sync", URL: v.URL("/sync-log"), Last: sync.LastUsed}
-	failure, err := findUnresolvedSyncFailure(v)
+	health := Health{Title: "Directory sync", URL: req.URL("/sync-log"), Last: sync.LastUsed}
+	failure, err := findUnresolvedSyncFailure(req)
 	if failure != nil {
-		health.Wrong, health.Why = &failure.At, ui.ToSentence(v.Language.Translate(directory.StoredError(0, "",
+		health.Wrong, health.Why = &failure.At, ui.ToSentence(req.Language.Translate(directory.StoredError(0, "",
 			failure.Detail).Message()))
 	}
 	o.Health = append(o.Health, health)
@@ -269,8 +269,8 @@ func (o *overviewData) checkDirectorySync(v *Request) error {
 
 // findUnresolvedSyncFailure returns the newest directory sync failure of the last day that was not followed by a
 // successful request for the same user or group. It returns nil if there is none.
-func findUnresolvedSyncFailure(v *Request) (*api.SyncRow, error) {
-	failed, err := runOp(v, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
+func findUnresolvedSyncFailure(req *Request) (*api.SyncRow, error) {
+	failed, err := runOp(req, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
 	if err != nil {
 		return nil, err
 	}
@@ -285,7 +285,7 @@ func findUnresolvedSyncFailure(v *Request) (*api.SyncRow, error) {
 		} else {
 			query.User = resource
 		}
-		later, err := runOp(v, api.Do.ListSyncLog, query)
+		later, err := runOp(req, api.Do.ListSyncLog, query)
 		if err != nil {
 			return nil, err
 		}

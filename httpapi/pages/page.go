@@ -88,7 +88,7 @@ type Organization struct {
 }
 
 // URL returns the URL of the page at path, in the same organization or region as the request.
-func (v *Request) URL(path string) string { return Root(v.Organization.Slug) + path }
+func (req *Request) URL(path string) string { return Root(req.Organization.Slug) + path }
 
 // Root returns the root URL of an organization's pages, or of the region's pages if slug is empty.
 func Root(slug string) string {
@@ -99,19 +99,19 @@ func Root(slug string) string {
 }
 
 // APIEndpoint returns the method and URL of the API request that returns the same data as the page.
-func (v *Request) APIEndpoint(page *Page, regionURL string) string {
+func (req *Request) APIEndpoint(page *Page, regionURL string) string {
 	op := page.Requires
 	if page.APICall != nil {
 		op = page.APICall
 	}
-	method, path, _ := strings.Cut(op.Endpoint(v.Organization.ID, v.ID), " ")
+	method, path, _ := strings.Cut(op.Endpoint(req.Organization.ID, req.ID), " ")
 	return method + " " + regionURL + path
 }
 
 // NewCall returns an api.Call with the request's caller and organization. The optional IDs identify a resource and a
 // resource nested in it.
-func (v *Request) NewCall(ids ...string) api.Call {
-	call := api.Call{Caller: v.Caller, Organization: v.Organization.ID}
+func (req *Request) NewCall(ids ...string) api.Call {
+	call := api.Call{Caller: req.Caller, Organization: req.Organization.ID}
 	for i, id := range []*string{&call.ID, &call.ChildID} {
 		if i < len(ids) {
 			*id = ids[i]
@@ -121,84 +121,84 @@ func (v *Request) NewCall(ids ...string) api.Call {
 }
 
 // runOp runs an operation in the page's organization, on the resource that ids identify.
-func runOp[In, Out any](v *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
-	return api.Run(v, v.Console, o, v.NewCall(ids...), in)
+func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
+	return api.Run(req, req.Console, o, req.NewCall(ids...), in)
 }
 
 // runForm is like runOp, but decodes the input from form or query values that use the API's field names. If the
 // operation takes a patch and values is the submitted form, only the fields that the user edited are sent.
-func runForm[In, Out any](v *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
+func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
-	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(v.Form).Pointer() {
-		values = v.editedFields(values)
+	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
+		values = req.editedFields(values)
 	}
 	in, err := openapi.ReadForm[In](values)
 	if err != nil {
 		return out, err
 	}
-	return runOp(v, o, in, ids...)
+	return runOp(req, o, in, ids...)
 }
 
 // buttonAction returns an action that runs an operation without input and returns result. The operation's IDs are the
 // page's resource ID, if it has one, followed by the values of the named form fields.
 func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
-	return func(v *Request) (Result, error) {
-		_, err := runOp(v, o, api.None{}, v.resourceIDs(fields)...)
+	return func(req *Request) (Result, error) {
+		_, err := runOp(req, o, api.None{}, req.resourceIDs(fields)...)
 		return result, err
 	}
 }
 
 // formAction is like buttonAction, but passes the form as the operation's input.
 func formAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
-	return func(v *Request) (Result, error) {
-		_, err := runForm(v, o, v.Form, v.resourceIDs(fields)...)
+	return func(req *Request) (Result, error) {
+		_, err := runForm(req, o, req.Form, req.resourceIDs(fields)...)
 		return result, err
 	}
 }
 
-func (v *Request) resourceIDs(fields []string) []string {
-	ids := collections.Map(fields, v.Form.Get)
-	if v.ID != "" {
-		return slices.Insert(ids, 0, v.ID)
+func (req *Request) resourceIDs(fields []string) []string {
+	ids := collections.Map(fields, req.Form.Get)
+	if req.ID != "" {
+		return slices.Insert(ids, 0, req.ID)
 	}
 	return ids
 }
 
 // editedFields returns a copy of values without the fields that the user did not edit.
-func (v *Request) editedFields(values url.Values) url.Values {
+func (req *Request) editedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
-	for _, field := range v.Untouched {
+	for _, field := range req.Untouched {
 		delete(edited, field)
 	}
 	return edited
 }
 
 // nextPageURL returns the URL of the next page of a list with the same query, or "" if this is the last page.
-func (v *Request) nextPageURL(path string, page api.NextPage) string {
+func (req *Request) nextPageURL(path string, page api.NextPage) string {
 	if page.NextPageToken == "" {
 		return ""
 	}
 	query := url.Values{}
-	for name, values := range v.Query {
+	for name, values := range req.Query {
 		query[name] = values
 	}
 	query.Set("page_token", page.NextPageToken)
-	return v.URL(path) + "?" + query.Encode()
+	return req.URL(path) + "?" + query.Encode()
 }
 
 // actorView is an actor as it is shown on a page: either a user with a name and a link, or only the kind of actor.
 type actorView struct{ Name, URL, Kind string }
 
 // lookupActor returns the display form of an actor. It caches the result, so that each name is looked up only once.
-func (v *Request) lookupActor(actor string, cache map[string]actorView) actorView {
+func (req *Request) lookupActor(actor string, cache map[string]actorView) actorView {
 	view, ok := cache[actor]
 	if ok {
 		return view
 	}
 	view = newActorView(actor)
 	if id, isUser := strings.CutPrefix(actor, "user:"); isUser {
-		if user, err := runOp(v, api.Do.GetUser, api.None{}, id); err == nil {
-			view = actorView{Name: cmp.Or(user.DisplayName, user.UserName), URL: v.URL("/people/" + id)}
+		if user, err := runOp(req, api.Do.GetUser, api.None{}, id); err == nil {
+			view = actorView{Name: cmp.Or(user.DisplayName, user.UserName), URL: req.URL("/people/" + id)}
 		}
 	}
 	cache[actor] = view
@@ -252,11 +252,11 @@ func (p *Page) matches(path string) bool {
 }
 
 // Menu returns the menu of the pages that the caller may see.
-func (v *Request) Menu(all []Page, current *Page) []ui.Menu {
+func (req *Request) Menu(all []Page, current *Page) []ui.Menu {
 	var menu []ui.Menu
 	for i := range all {
 		page := &all[i]
-		if page.Group == noMenu || !page.Requires.Allows(v.Caller) {
+		if page.Group == noMenu || !page.Requires.Allows(req.Caller) {
 			continue
 		}
 		index := slices.IndexFunc(menu, func(m ui.Menu) bool { return m.Title == page.Group })
@@ -264,7 +264,7 @@ func (v *Request) Menu(all []Page, current *Page) []ui.Menu {
 			menu, index = append(menu, ui.Menu{Title: page.Group}), len(menu)
 		}
 		menu[index].Items = append(menu[index].Items, ui.MenuItem{
-			Title: page.Title, URL: v.URL(page.Path), Current: page == current,
+			Title: page.Title, URL: req.URL(page.Path), Current: page == current,
 		})
 	}
 	return menu

@@ -55,8 +55,8 @@ func (l peopleList) Asked(field string) string { return l.Query.Get(field) }
 
 // assignableRoles returns the roles that can be assigned to users: the built-in roles, highest first, followed by the
 // region's custom roles. It omits member, which every user has.
-func (v *Request) assignableRoles() ([]string, error) {
-	custom, err := runOp(v, api.Do.ListRolesToGive, api.None{})
+func (req *Request) assignableRoles() ([]string, error) {
+	custom, err := runOp(req, api.Do.ListRolesToGive, api.None{})
 	all := []string{"owner", "administrator"}
 	for _, role := range custom.Roles {
 		all = append(all, role.ID)
@@ -64,14 +64,14 @@ func (v *Request) assignableRoles() ([]string, error) {
 	return all, err
 }
 
-func showPeople(v *Request) (any, error) {
-	data := peopleList{Query: v.Query}
-	roles, err := v.assignableRoles()
+func showPeople(req *Request) (any, error) {
+	data := peopleList{Query: req.Query}
+	roles, err := req.assignableRoles()
 	if err != nil {
 		return nil, err
 	}
 	data.Roles = append(roles, "member")
-	teams, err := runOp(v, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: api.Paging{PageSize: 200}})
+	teams, err := runOp(req, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: api.Paging{PageSize: 200}})
 	if err != nil {
 		return nil, err
 	}
@@ -84,9 +84,9 @@ func showPeople(v *Request) (any, error) {
 		data.Teams.First = append(data.Teams.First, option)
 	}
 	data.Teams.truncate()
-	query := maps.Clone(v.Query)
+	query := maps.Clone(req.Query)
 	query.Set("order", "name")
-	data.Users, err = runForm(v, api.Do.ListUsers, query)
+	data.Users, err = runForm(req, api.Do.ListUsers, query)
 	if fieldErr, ok := errors.AsType[*directory.Error](err); ok && fieldErr.Field == "team" {
 		data.Lost, err = true, nil
 	}
@@ -95,14 +95,14 @@ func showPeople(v *Request) (any, error) {
 	} else if data.Lost {
 		data.Count = 0
 	}
-	data.Next = v.nextPageURL("/people", data.Users.NextPage)
+	data.Next = req.nextPageURL("/people", data.Users.NextPage)
 	return data, err
 }
 
-func inviteUser(v *Request) (Result, error) {
-	user, err := runForm(v, api.Do.InviteUser, v.Form)
+func inviteUser(req *Request) (Result, error) {
+	user, err := runForm(req, api.Do.InviteUser, req.Form)
 	if directory.KindOf(err) == directory.KindConflict {
-		matches, _ := runOp(v, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(v.Form.Get("email"))})
+		matches, _ := runOp(req, api.Do.ListUsers, api.UserQuery{Named: strings.TrimSpace(req.Form.Get("email"))})
 		for _, existing := range matches.Users {
 			return Result{ConflictPath: "/people/" + existing.ID}, directory.Errorf(directory.KindConflict, "email",
 				"%s is already in this organization", existing.UserName)
@@ -119,15 +119,15 @@ var newOwnerPrompt = confirmPrompt{
 
 // confirmIfOwner wraps an action so that it requires confirmation if it would make a user an owner.
 func confirmIfOwner(action Action) Action {
-	return func(v *Request) (Result, error) {
-		if v.Form.Get("role") != "owner" {
-			return action(v)
+	return func(req *Request) (Result, error) {
+		if req.Form.Get("role") != "owner" {
+			return action(req)
 		}
 		prompt := newOwnerPrompt
-		if prompt.About = v.Form.Get("email"); v.ID != "" {
-			prompt.About = v.lookupActor("user:"+v.ID, make(map[string]actorView)).Name
+		if prompt.About = req.Form.Get("email"); req.ID != "" {
+			prompt.About = req.lookupActor("user:"+req.ID, make(map[string]actorView)).Name
 		}
-		return withConfirmation(prompt, action)(v)
+		return withConfirmation(prompt, action)(req)
 	}
 }
 
@@ -139,8 +139,8 @@ var handOverPrompt = confirmPrompt{
 // convertPeople returns an action that hands the selected users over to the identity provider, or returns them to
 // manual management.
 func convertPeople(to string) Action {
-	return func(v *Request) (Result, error) {
-		converted, err := runOp(v, api.Do.ConvertUsers, api.UserConversion{IDs: v.Form["ids"], To: to})
+	return func(req *Request) (Result, error) {
+		converted, err := runOp(req, api.Do.ConvertUsers, api.UserConversion{IDs: req.Form["ids"], To: to})
 		text := "%d people are now managed manually. Their access has not changed."
 		if to == "scim" {
 			text = "%d people are now managed by your identity provider."
@@ -164,20 +164,20 @@ type collision struct {
 // maxRenamePreviewRows limits the length of each list in a renamePreview.
 const maxRenamePreviewRows = 50
 
-func showRenamePreview(v *Request) (any, error) {
-	plan, err := runOp(v, api.Do.RenameUsers, api.UserRenaming{DryRun: true})
+func showRenamePreview(req *Request) (any, error) {
+	plan, err := runOp(req, api.Do.RenameUsers, api.UserRenaming{DryRun: true})
 	data, names := renamePreview{UserRenamingResult: plan}, make(map[string]actorView)
 	data.Renames = plan.Renames[:min(len(plan.Renames), maxRenamePreviewRows)]
 	for _, c := range plan.Collisions[:min(len(plan.Collisions), maxRenamePreviewRows)] {
 		data.Collisions = append(data.Collisions, collision{
-			c, v.lookupActor("user:"+c.ID, names).Name, v.lookupActor("user:"+c.With, names).Name,
+			c, req.lookupActor("user:"+c.ID, names).Name, req.lookupActor("user:"+c.With, names).Name,
 		})
 	}
 	return data, err
 }
 
-func renameAllUsers(v *Request) (Result, error) {
-	result, err := runOp(v, api.Do.RenameUsers, api.UserRenaming{})
+func renameAllUsers(req *Request) (Result, error) {
+	result, err := runOp(req, api.Do.RenameUsers, api.UserRenaming{})
 	return Result{
 		Text: "%d people now have their email address as their user name.", Args: []any{result.Count}, Redirect: "/people",
 	}, err
@@ -200,45 +200,45 @@ func (p personData) Locked() bool { return p.Source == "scim" }
 // Address returns the user's primary email address, or "" if there is none.
 func (p personData) Address() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
 
-func showPerson(v *Request) (any, error) {
-	user, err := runOp(v, api.Do.GetUser, api.None{}, v.ID)
+func showPerson(req *Request) (any, error) {
+	user, err := runOp(req, api.Do.GetUser, api.None{}, req.ID)
 	if err != nil {
 		return nil, err
 	}
-	data := personData{UserWithGroups: user, IsOwner: v.Caller.Authority.AtLeast(api.Owner)}
-	if data.Roles, err = v.assignableRoles(); err != nil {
+	data := personData{UserWithGroups: user, IsOwner: req.Caller.Authority.AtLeast(api.Owner)}
+	if data.Roles, err = req.assignableRoles(); err != nil {
 		return nil, err
 	}
-	if data.Access, err = runOp(v, api.Do.GetUserAccess, api.None{}, v.ID); err != nil {
+	if data.Access, err = runOp(req, api.Do.GetUserAccess, api.None{}, req.ID); err != nil {
 		return nil, err
 	}
-	if data.Details, err = v.loadUserAttributes(v.ID); err != nil {
+	if data.Details, err = req.loadUserAttributes(req.ID); err != nil {
 		return nil, err
 	}
-	if api.Do.ListSessions.Allows(v.Caller) {
-		sessions, err := runOp(v, api.Do.ListSessions, api.SessionQuery{User: v.ID})
+	if api.Do.ListSessions.Allows(req.Caller) {
+		sessions, err := runOp(req, api.Do.ListSessions, api.SessionQuery{User: req.ID})
 		if err != nil {
 			return nil, err
 		}
 		data.Sessions = sessions.Sessions
 	}
-	if roleOrTeam := strings.TrimSpace(v.Query.Get("lacks")); roleOrTeam != "" {
-		if data.Lack, err = data.explainAccess(v, roleOrTeam); err != nil {
+	if roleOrTeam := strings.TrimSpace(req.Query.Get("lacks")); roleOrTeam != "" {
+		if data.Lack, err = data.explainAccess(req, roleOrTeam); err != nil {
 			return nil, err
 		}
 	}
 	return data, nil
 }
 
-func assignRole(v *Request) (Result, error) {
-	if v.Form.Get("role") == "" {
+func assignRole(req *Request) (Result, error) {
+	if req.Form.Get("role") == "" {
 		return Result{}, directory.Errorf(directory.KindInvalid, "role", "choose a role")
 	}
-	_, err := runForm(v, api.Do.GiveRole, v.Form, v.ID, v.Form.Get("role"))
+	_, err := runForm(req, api.Do.GiveRole, req.Form, req.ID, req.Form.Get("role"))
 	return Result{Text: "The role was assigned."}, err
 }
 
-func deletePerson(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.DeleteUser, api.UserDeletion{}, v.ID)
+func deletePerson(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.DeleteUser, api.UserDeletion{}, req.ID)
 	return Result{Text: "The person was removed. You can restore them.", Redirect: "/people", UndoPath: "/restore"}, err
 }

@@ -109,11 +109,11 @@ type TestSignInResult struct {
 
 // TestSignInOrigin returns the URL of the page that started a test sign-in. This is the page of the connection request
 // if v.ID identifies one, and the single sign-on page otherwise.
-func TestSignInOrigin(v *Request) string {
-	if _, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID); err != nil {
-		return v.URL("/sign-in")
+func TestSignInOrigin(req *Request) string {
+	if _, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID); err != nil {
+		return req.URL("/sign-in")
 	}
-	return v.URL("/requests/" + v.ID)
+	return req.URL("/requests/" + req.ID)
 }
 
 // TestSignInPage shows the result of a test sign-in. The browser reaches it through a redirect from the identity

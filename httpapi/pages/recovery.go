@@ -29,18 +29,18 @@ type recoveryData struct {
 }
 
 // showRecovery lists the backups and, if one is selected, previews what would be restored from it.
-func showRecovery(v *Request) (any, error) {
-	backups, err := runOp(v.inRegionScope(), api.Do.ListBackups, api.None{})
+func showRecovery(req *Request) (any, error) {
+	backups, err := runOp(req.inRegionScope(), api.Do.ListBackups, api.None{})
 	if directory.KindOf(err) == directory.KindConflict { // the page explains how to set up backups
 		return recoveryData{}, nil
 	}
 	data := recoveryData{Backups: backups.Backups, Asked: api.Recovery{
-		Backup: v.Query.Get("backup"), Exactly: v.Query.Get("exactly") == "true", Also: v.Query["also"],
+		Backup: req.Query.Get("backup"), Exactly: req.Query.Get("exactly") == "true", Also: req.Query["also"],
 	}}
 	if err != nil || data.Asked.Backup == "" {
 		return data, err
 	}
-	plan, err := runOp(v, api.Do.PreviewRecovery, data.Asked)
+	plan, err := runOp(req, api.Do.PreviewRecovery, data.Asked)
 	data.Plan = &plan
 	for _, step := range plan.Steps {
 		if step.Part != "" && !slices.Contains(data.Parts, step.Part) {
@@ -69,17 +69,17 @@ const (
 )
 
 // inRegionScope returns a copy of v that has the same caller but refers to the region instead of an organization.
-func (v *Request) inRegionScope() *Request {
-	region := *v
+func (req *Request) inRegionScope() *Request {
+	region := *req
 	region.Organization = Organization{}
 	return &region
 }
 
-func recoverOrganization(v *Request) (Result, error) {
-	if !v.Form.Has("parts") { // the API would treat an empty list as all parts
+func recoverOrganization(req *Request) (Result, error) {
+	if !req.Form.Has("parts") { // the API would treat an empty list as all parts
 		return Result{}, directory.Errorf(directory.KindInvalid, "parts", "select what to restore")
 	}
-	result, err := runForm(v, api.Do.RecoverOrganization, v.Form)
+	result, err := runForm(req, api.Do.RecoverOrganization, req.Form)
 	done := Result{Text: "%d changes were made.", Args: []any{result.Done}}
 	if result.Left > 0 {
 		done = Result{

@@ -81,13 +81,13 @@ func (n nodeRow) Full() bool { return n.Disk >= 80 }
 // EndsSoon reports whether the node's certificate expires soon.
 func (n nodeRow) EndsSoon() bool { return expiresSoon(n.Certificate) }
 
-func showRegion(v *Request) (any, error) {
-	members, err := runOp(v, api.Do.ListMembers, api.None{})
+func showRegion(req *Request) (any, error) {
+	members, err := runOp(req, api.Do.ListMembers, api.None{})
 	if err != nil {
 		return nil, err
 	}
 	data := regionData{Removed: members.Removed}
-	data.Quiet, _ = runOp(v, api.Do.GetQuiet, api.None{}) // fails if this node cannot reach the others
+	data.Quiet, _ = runOp(req, api.Do.GetQuiet, api.None{}) // fails if this node cannot reach the others
 	for _, m := range members.Members {
 		data.Seq = max(data.Seq, m.Seq)
 	}
@@ -101,18 +101,18 @@ func showRegion(v *Request) (any, error) {
 		}
 		data.Nodes = append(data.Nodes, row)
 	}
-	if backup, err := runOp(v, api.Do.GetLastBackup, api.None{}); err == nil {
+	if backup, err := runOp(req, api.Do.GetLastBackup, api.None{}); err == nil {
 		data.Backup = &lastBackup{backup, newActorView(backup.By)}
 	}
-	waiting, err := runOp(v, api.Do.ReviewRequests, api.Paging{})
+	waiting, err := runOp(req, api.Do.ReviewRequests, api.Paging{})
 	data.Waiting = len(waiting.Reviews)
 	return data, err
 }
 
-func transferLeadership(v *Request) (Result, error) {
-	member := v.Form.Get("id")
-	_, err := runOp(v, api.Do.TransferLeader, api.LeaderTransfer{To: &member})
-	return Result{Text: "%s is now the leader.", Args: []any{v.Form.Get("name")}}, err
+func transferLeadership(req *Request) (Result, error) {
+	member := req.Form.Get("id")
+	_, err := runOp(req, api.Do.TransferLeader, api.LeaderTransfer{To: &member})
+	return Result{Text: "%s is now the leader.", Args: []any{req.Form.Get("name")}}, err
 }
 
 var confirmRemoveNode = confirmPrompt{
@@ -130,19 +130,19 @@ var confirmEndQuietAndDiscard = confirmPrompt{
 	Text: "Queued emails and logouts will be discarded. Webhooks still receive all events, because applications rely on them.",
 }
 
-func endQuiet(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.EndQuiet, api.EndQuiet{Drop: v.Form.Get("do") == "loud-drop"})
+func endQuiet(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.EndQuiet, api.EndQuiet{Drop: req.Form.Get("do") == "loud-drop"})
 	return Result{Text: "The region now sends emails, webhooks and logouts."}, err
 }
 
-func allowMember(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.AllowMember, api.None{}, v.Form.Get("id"))
-	return Result{Text: "%s can join again with an empty data directory.", Args: []any{v.Form.Get("id")}}, err
+func allowMember(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.AllowMember, api.None{}, req.Form.Get("id"))
+	return Result{Text: "%s can join again with an empty data directory.", Args: []any{req.Form.Get("id")}}, err
 }
 
-func removeMember(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.RemoveMember, api.None{}, v.Form.Get("id"))
-	return Result{Text: "%s was removed from the region.", Args: []any{v.Form.Get("name")}}, err
+func removeMember(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.RemoveMember, api.None{}, req.Form.Get("id"))
+	return Result{Text: "%s was removed from the region.", Args: []any{req.Form.Get("name")}}, err
 }
 
 // reviewList is the template data of the page that lists connection requests awaiting review.
@@ -151,9 +151,9 @@ type reviewList struct {
 	Next string
 }
 
-func showReviews(v *Request) (any, error) {
-	pending, err := runForm(v, api.Do.ReviewRequests, v.Query)
-	return reviewList{pending, v.nextPageURL("/reviews", pending.NextPage)}, err
+func showReviews(req *Request) (any, error) {
+	pending, err := runForm(req, api.Do.ReviewRequests, req.Query)
+	return reviewList{pending, req.nextPageURL("/reviews", pending.NextPage)}, err
 }
 
-func showRegionSettings(v *Request) (any, error) { return runOp(v, api.Do.GetSettings, api.None{}) }
+func showRegionSettings(req *Request) (any, error) { return runOp(req, api.Do.GetSettings, api.None{}) }

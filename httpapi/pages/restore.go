@@ -41,18 +41,18 @@ type deletedUserRow struct {
 
 // showRestorable lists deleted users and losses. The two lists are paginated separately: the query parameter "losses"
 // is the page token for the losses.
-func showRestorable(v *Request) (any, error) {
-	deleted, err := runForm(v, api.Do.ListDeletedUsers, v.Query)
+func showRestorable(req *Request) (any, error) {
+	deleted, err := runForm(req, api.Do.ListDeletedUsers, req.Query)
 	if err != nil {
 		return nil, err
 	}
-	data := restoreData{NextPeople: v.nextPageURL("/restore", deleted.NextPage), Erases: api.Do.EraseUser.Allows(v.Caller)}
+	data := restoreData{NextPeople: req.nextPageURL("/restore", deleted.NextPage), Erases: api.Do.EraseUser.Allows(req.Caller)}
 	names := make(map[string]actorView)
 	for _, user := range deleted.Users {
-		data.People = append(data.People, deletedUserRow{user, v.lookupActor(user.Deleted.Actor, names)})
+		data.People = append(data.People, deletedUserRow{user, req.lookupActor(user.Deleted.Actor, names)})
 	}
-	if api.Do.ListLosses.Allows(v.Caller) {
-		losses, err := runOp(v, api.Do.ListLosses, api.Paging{PageToken: v.Query.Get("losses")})
+	if api.Do.ListLosses.Allows(req.Caller) {
+		losses, err := runOp(req, api.Do.ListLosses, api.Paging{PageToken: req.Query.Get("losses")})
 		if err != nil {
 			return nil, err
 		}
@@ -64,8 +64,8 @@ func showRestorable(v *Request) (any, error) {
 	return data, nil
 }
 
-func restoreUser(v *Request) (Result, error) {
-	user, err := runOp(v, api.Do.RestoreUser, api.None{}, v.Form.Get("user"))
+func restoreUser(req *Request) (Result, error) {
+	user, err := runOp(req, api.Do.RestoreUser, api.None{}, req.Form.Get("user"))
 	return Result{Text: "%s was restored.", Args: []any{user.UserName}, Redirect: "/people/" + user.ID}, err
 }
 
@@ -83,14 +83,14 @@ type lossStep struct {
 	From, Till string // time range of the step, with nanosecond precision
 }
 
-func showLoss(v *Request) (any, error) {
-	found, err := runForm(v, api.Do.GetLoss, v.Query, v.ID)
+func showLoss(req *Request) (any, error) {
+	found, err := runForm(req, api.Do.GetLoss, req.Query, req.ID)
 	data, actors := lossData{
-		LossWithPeople: found, Next: v.nextPageURL("/restore/"+v.ID, found.NextPage),
+		LossWithPeople: found, Next: req.nextPageURL("/restore/"+req.ID, found.NextPage),
 	}, make(map[string]actorView)
 	for _, step := range found.Steps {
 		data.Steps = append(data.Steps, lossStep{
-			step, v.lookupActor(step.Actor, actors), step.At.Format(time.RFC3339Nano), step.Last.Format(time.RFC3339Nano),
+			step, req.lookupActor(step.Actor, actors), step.At.Format(time.RFC3339Nano), step.Last.Format(time.RFC3339Nano),
 		})
 	}
 	return data, err
@@ -101,30 +101,30 @@ var confirmRestoreAll = confirmPrompt{
 	Text: "This restores all lost group memberships, teams and roles, including those that were removed on purpose. You can undo it.",
 }
 
-func restoreAllUsers(v *Request) (Result, error) {
-	v.Form.Del("users") // ignore any selected users
-	return restoreLoss(v)
+func restoreAllUsers(req *Request) (Result, error) {
+	req.Form.Del("users") // ignore any selected users
+	return restoreLoss(req)
 }
 
 // restoreStep restores the access that was lost in a single step of a loss.
-func restoreStep(v *Request) (Result, error) {
+func restoreStep(req *Request) (Result, error) {
 	var in api.LossRestoration
 	for name, field := range map[string]**time.Time{"since": &in.Since, "until": &in.Until} {
-		parsed, err := time.Parse(time.RFC3339Nano, v.Form.Get(name))
+		parsed, err := time.Parse(time.RFC3339Nano, req.Form.Get(name))
 		if err != nil {
 			return Result{}, directory.Errorf(directory.KindInvalid, name, "invalid timestamp")
 		}
 		*field = &parsed
 	}
-	if group := v.Form.Get("group"); group != "" {
+	if group := req.Form.Get("group"); group != "" {
 		in.Groups = []string{group}
 	}
-	restored, err := runOp(v, api.Do.RestoreLoss, in, v.ID)
+	restored, err := runOp(req, api.Do.RestoreLoss, in, req.ID)
 	return lossRestoredResult(&restored), err
 }
 
-func restoreLoss(v *Request) (Result, error) {
-	restored, err := runForm(v, api.Do.RestoreLoss, v.Form, v.ID)
+func restoreLoss(req *Request) (Result, error) {
+	restored, err := runForm(req, api.Do.RestoreLoss, req.Form, req.ID)
 	return lossRestoredResult(&restored), err
 }
 
@@ -137,7 +137,7 @@ func lossRestoredResult(restored *api.LossRestored) Result {
 	return Result{Text: "Access was restored."}
 }
 
-func endRestoration(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.EndLossRestoration, api.RestorationEnd{}, v.ID)
+func endRestoration(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.EndLossRestoration, api.RestorationEnd{}, req.ID)
 	return Result{Text: "The restored access was removed."}, err
 }

@@ -40,19 +40,19 @@ type userAccessChange struct {
 // scopedRole is a role in a team or, if Team is empty, in the organization.
 type scopedRole struct{ Team, Name, Role string }
 
-func showReview(v *Request) (any, error) {
-	in, _, err := readDraft(v)
+func showReview(req *Request) (any, error) {
+	in, _, err := readDraft(req)
 	if err != nil {
 		return nil, err
 	}
-	current, err := runOp(v, api.Do.GetAccess, api.None{})
+	current, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	preview, err := runOp(v, api.Do.PreviewAccess, api.AccessTrial{
+	preview, err := runOp(req, api.Do.PreviewAccess, api.AccessTrial{
 		AccessFields: in.AccessFields,
-		Conversion:   selectedConversions(v),
-		Paging:       api.Paging{PageSize: 20, PageToken: v.Query.Get("page_token")},
+		Conversion:   selectedConversions(req),
+		Paging:       api.Paging{PageSize: 20, PageToken: req.Query.Get("page_token")},
 	})
 	if err != nil {
 		return nil, err
@@ -61,14 +61,14 @@ func showReview(v *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := reviewData{AccessPreview: preview, Draft: string(text), URL: v.URL("/rules/review"), Form: v.URL("/rules")}
+	data := reviewData{AccessPreview: preview, Draft: string(text), URL: req.URL("/rules/review"), Form: req.URL("/rules")}
 	data.AllTeams, data.Teams = len(preview.Teams), preview.Teams[:min(len(preview.Teams), maxTeamsShown)]
 	if next := defaultRole(&in.AccessFields); directory.RoleID(next).Rank() > directory.RoleID(
 		defaultRole(&current.AccessFields)).Rank() {
 		data.Everyone = next
 	}
-	if digest := v.Form.Get("preview"); digest != "" && digest != preview.Digest {
-		data.Was = &previousCounts{v.Form.Get("gain"), v.Form.Get("lose")}
+	if digest := req.Form.Get("preview"); digest != "" && digest != preview.Digest {
+		data.Was = &previousCounts{req.Form.Get("gain"), req.Form.Get("lose")}
 	}
 	for i := range preview.Page {
 		p := &preview.Page[i]
@@ -82,8 +82,8 @@ func showReview(v *Request) (any, error) {
 
 // selectedConversions returns the invited users who were selected to be handed over to the identity provider along with
 // the change.
-func selectedConversions(v *Request) api.Conversion {
-	return api.Conversion{Convert: v.Form["convert"]}
+func selectedConversions(req *Request) api.Conversion {
+	return api.Conversion{Convert: req.Form["convert"]}
 }
 
 // defaultRole returns the role that the mappings give to every user.
@@ -116,38 +116,38 @@ func subtractRoles(all, others []scopedRole) []scopedRole {
 	return slices.DeleteFunc(slices.Clone(all), func(p scopedRole) bool { return slices.Contains(others, p) })
 }
 
-func reviewMappings(v *Request) (Result, error) {
-	if _, conflict, err := readDraft(v); conflict != nil || err != nil {
+func reviewMappings(req *Request) (Result, error) {
+	if _, conflict, err := readDraft(req); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)
 	}
-	data, err := showReview(v)
+	data, err := showReview(req)
 	return Result{Data: data, File: "review"}, err
 }
 
 // applyMappings applies a draft. If users would lose access, the caller must confirm by typing their number. The form
 // contains the counts from the review. They are still accurate if PutAccess accepts the digest of the review, so no new
 // preview is needed.
-func applyMappings(v *Request) (Result, error) {
-	in, conflict, err := readDraft(v)
+func applyMappings(req *Request) (Result, error) {
+	in, conflict, err := readDraft(req)
 	if conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)
 	}
-	gain, _ := strconv.Atoi(v.Form.Get("gain"))
-	lose, _ := strconv.Atoi(v.Form.Get("lose"))
-	if lose > 0 && v.Form.Get("losing") != strconv.Itoa(lose) {
+	gain, _ := strconv.Atoi(req.Form.Get("gain"))
+	lose, _ := strconv.Atoi(req.Form.Get("lose"))
+	if lose > 0 && req.Form.Get("losing") != strconv.Itoa(lose) {
 		return Result{}, directory.Errorf(directory.KindInvalid, "losing",
 			"enter %d to confirm that this many people lose access", lose)
 	}
-	before, err := runOp(v, api.Do.GetAccess, api.None{})
+	before, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
 		return Result{}, err
 	}
-	after, err := runOp(v, api.Do.PutAccess, api.AccessChange{
+	after, err := runOp(req, api.Do.PutAccess, api.AccessChange{
 		AccessFields: in.AccessFields,
-		Confirm:      v.Form.Get("confirm"),
-		Conversion:   selectedConversions(v),
+		Confirm:      req.Form.Get("confirm"),
+		Conversion:   selectedConversions(req),
 		Version:      in.Version,
-		Preview:      v.Form.Get("preview"),
+		Preview:      req.Form.Get("preview"),
 	})
 	done := Result{
 		Text:     "The mappings were updated. %d people gained access, %d lost access.",

@@ -12,9 +12,9 @@ var rolePages = []Page{
 	}},
 }
 
-func showRoles(v *Request) (any, error) { return runOp(v, api.Do.ListRoles, api.None{}) }
+func showRoles(req *Request) (any, error) { return runOp(req, api.Do.ListRoles, api.None{}) }
 
-func createRole(v *Request) (Result, error) {
-	role, err := runForm(v, api.Do.CreateRole, v.Form)
+func createRole(req *Request) (Result, error) {
+	role, err := runForm(req, api.Do.CreateRole, req.Form)
 	return Result{Text: "The role %s was created.", Args: []any{role.Name}}, err
 }

@@ -41,8 +41,8 @@ func durationOptions(current int64, presets ...int64) []DurationOption {
 
 const hour, day = 3600, 24 * 3600 // seconds
 
-func showSettings(v *Request) (any, error) {
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+func showSettings(req *Request) (any, error) {
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if organization.Principal == directory.DefaultPrincipal { // show the default as an empty field
 		organization.Principal = ""
 	}
@@ -55,12 +55,12 @@ func showSettings(v *Request) (any, error) {
 
 // saveSettings saves the settings. It asks for confirmation before it requires single sign-on, because that can lock
 // users out.
-func saveSettings(v *Request) (Result, error) {
+func saveSettings(req *Request) (Result, error) {
 	save := formAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
-	if !slices.Contains(v.editedFields(v.Form)["sign_in.require_sso"], "true") {
-		return save(v)
+	if !slices.Contains(req.editedFields(req.Form)["sign_in.require_sso"], "true") {
+		return save(req)
 	}
-	preview, err := previewSignInChange(v, api.SignInTrial{RequireSSO: true})
+	preview, err := previewSignInChange(req, api.SignInTrial{RequireSSO: true})
 	if err != nil {
 		return Result{}, err
 	}
@@ -69,5 +69,5 @@ func saveSettings(v *Request) (Result, error) {
 		Text:    "Invited people in your domains must then sign in through your identity provider.",
 		Preview: preview,
 		Button:  "Require",
-	}, save)(v)
+	}, save)(req)
 }

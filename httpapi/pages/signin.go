@@ -80,12 +80,12 @@ type breakGlassAddress struct {
 	Ready bool // the account has a passkey or recovery codes
 }
 
-func loadBreakGlassAddresses(v *Request, addresses []string) ([]breakGlassAddress, error) {
+func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddress, error) {
 	all := collections.Map(addresses, func(address string) breakGlassAddress { return breakGlassAddress{Email: address} })
-	if len(addresses) == 0 || !api.Do.ListCredentials.Allows(v.Caller) {
+	if len(addresses) == 0 || !api.Do.ListCredentials.Allows(req.Caller) {
 		return all, nil
 	}
-	list, err := runOp(v, api.Do.ListCredentials, api.Paging{PageSize: 200})
+	list, err := runOp(req, api.Do.ListCredentials, api.Paging{PageSize: 200})
 	for i := range all {
 		index := slices.IndexFunc(list.Credentials, func(c api.Credentials) bool { return c.Email == all[i].Email })
 		if index >= 0 || list.NextPageToken == "" {
@@ -96,9 +96,9 @@ func loadBreakGlassAddresses(v *Request, addresses []string) ([]breakGlassAddres
 	return all, err
 }
 
-func sendEnrollmentLink(v *Request) (Result, error) {
-	address := v.Form.Get("email")
-	_, err := runOp(v, api.Do.MailSetup, api.SetupMail{Email: address})
+func sendEnrollmentLink(req *Request) (Result, error) {
+	address := req.Form.Get("email")
+	_, err := runOp(req, api.Do.MailSetup, api.SetupMail{Email: address})
 	return Result{Text: "The link was sent to %s.", Args: []any{address}}, err
 }
 
@@ -127,18 +127,18 @@ func expiresSoon(expiry *time.Time) bool {
 }
 
 // loadConnections returns the organization's connections with their details.
-func loadConnections(v *Request) ([]connectionDetails, error) {
-	connections, err := runOp(v, api.Do.ListConnections, api.None{})
+func loadConnections(req *Request) ([]connectionDetails, error) {
+	connections, err := runOp(req, api.Do.ListConnections, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	domains, err := visibleDomains(v)
+	domains, err := visibleDomains(req)
 	if err != nil {
 		return nil, err
 	}
 	last := map[string]*time.Time{}
-	if api.Do.ListSignIns.Allows(v.Caller) {
-		log, err := runOp(v, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
+	if api.Do.ListSignIns.Allows(req.Caller) {
+		log, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
 		if err != nil {
 			return nil, err
 		}
@@ -149,7 +149,7 @@ func loadConnections(v *Request) ([]connectionDetails, error) {
 	var result []connectionDetails
 	for _, c := range connections.Connections {
 		if c.Rotating { // GetConnection checks whether the identity provider accepts the new secret
-			if c, err = runOp(v, api.Do.GetConnection, api.None{}, c.ID); err != nil {
+			if c, err = runOp(req, api.Do.GetConnection, api.None{}, c.ID); err != nil {
 				return nil, err
 			}
 		}
@@ -164,7 +164,7 @@ func loadConnections(v *Request) ([]connectionDetails, error) {
 		})
 		for _, name := range c.Domains {
 			verified := slices.ContainsFunc(domains, func(d api.Domain) bool { return d.Name == name && d.Belongs })
-			if !verified && api.Do.ListDomains.Allows(v.Caller) {
+			if !verified && api.Do.ListDomains.Allows(req.Caller) {
 				details.Unproved = append(details.Unproved, name)
 			}
 		}
@@ -184,34 +184,34 @@ func shadowingConnection(oldestFirst []api.Connection, id string) string {
 }
 
 // visibleDomains returns the organization's domains, or nil if the caller may not list them.
-func visibleDomains(v *Request) ([]api.Domain, error) {
-	if !api.Do.ListDomains.Allows(v.Caller) {
+func visibleDomains(req *Request) ([]api.Domain, error) {
+	if !api.Do.ListDomains.Allows(req.Caller) {
 		return nil, nil
 	}
-	all, err := runOp(v, api.Do.ListDomains, api.None{})
+	all, err := runOp(req, api.Do.ListDomains, api.None{})
 	return all.Domains, err
 }
 
 // pendingRequests returns the connection requests that have not been activated yet.
-func pendingRequests(v *Request) ([]api.ConnectionRequest, error) {
-	requests, err := runOp(v, api.Do.ListConnectionRequests, api.None{})
+func pendingRequests(req *Request) ([]api.ConnectionRequest, error) {
+	requests, err := runOp(req, api.Do.ListConnectionRequests, api.None{})
 	return slices.DeleteFunc(requests.Requests, func(r api.ConnectionRequest) bool {
 		return r.State == "active" || r.State == "disabled"
 	}), err
 }
 
-func showSingleSignOn(v *Request) (any, error) {
+func showSingleSignOn(req *Request) (any, error) {
 	data := singleSignOnData{
 		Providers: idp.All,
-		MayName:   api.Do.UpdateOrganization.Allows(v.Caller),
-		MaySwitch: api.Do.DisableConnection.Allows(v.Caller),
-		MayInvite: api.Do.CreateSetupLink.Allows(v.Caller),
+		MayName:   api.Do.UpdateOrganization.Allows(req.Caller),
+		MaySwitch: api.Do.DisableConnection.Allows(req.Caller),
+		MayInvite: api.Do.CreateSetupLink.Allows(req.Caller),
 	}
 	var err error
-	if data.Connections, err = loadConnections(v); err != nil {
+	if data.Connections, err = loadConnections(req); err != nil {
 		return nil, err
 	}
-	if data.Requests, err = pendingRequests(v); err != nil {
+	if data.Requests, err = pendingRequests(req); err != nil {
 		return nil, err
 	}
 	for i := range data.Connections {
@@ -221,23 +221,23 @@ func showSingleSignOn(v *Request) (any, error) {
 			}
 		}
 	}
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
 	}
 	data.RequiresSSO = organization.SignIn.RequireSSO
-	data.BreakGlass, err = loadBreakGlassAddresses(v, organization.BreakGlass)
+	data.BreakGlass, err = loadBreakGlassAddresses(req, organization.BreakGlass)
 	return data, err
 }
 
 // confirmDisableConnection asks for confirmation and shows who would no longer be able to sign in.
-func confirmDisableConnection(v *Request) (Result, error) {
-	id := v.Form.Get("connection")
-	connection, err := runOp(v, api.Do.GetConnection, api.None{}, id)
+func confirmDisableConnection(req *Request) (Result, error) {
+	id := req.Form.Get("connection")
+	connection, err := runOp(req, api.Do.GetConnection, api.None{}, id)
 	if err != nil {
 		return Result{}, err
 	}
-	preview, err := previewSignInChange(v, api.SignInTrial{Connection: id})
+	preview, err := previewSignInChange(req, api.SignInTrial{Connection: id})
 	return Result{File: "question", Data: confirmPrompt{
 		Title:   "Disable %s?",
 		About:   connection.Name,
@@ -249,19 +249,19 @@ func confirmDisableConnection(v *Request) (Result, error) {
 	}}, err
 }
 
-func disableConnection(v *Request) (Result, error) {
-	_, err := runOp(v, api.Do.DisableConnection, api.None{}, v.Form.Get("connection"))
+func disableConnection(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.DisableConnection, api.None{}, req.Form.Get("connection"))
 	return Result{Text: "The connection was disabled."}, err
 }
 
-func testConnection(v *Request) (Result, error) {
-	id := v.Form.Get("connection")
-	ledger, err := v.Console.TryConnectionRequest(v, v.NewCall(id))
+func testConnection(req *Request) (Result, error) {
+	id := req.Form.Get("connection")
+	ledger, err := req.Console.TryConnectionRequest(req, req.NewCall(id))
 	return Result{TestSignIn: &TestSignInSetup{ledger, id, id}}, err
 }
 
-func replaceSecret(v *Request) (Result, error) {
-	changed, err := runForm(v, api.Do.RotateSecret, v.Form, v.Form.Get("connection"))
+func replaceSecret(req *Request) (Result, error) {
+	changed, err := runForm(req, api.Do.RotateSecret, req.Form, req.Form.Get("connection"))
 	if changed.Refused {
 		return Result{
 			Text: "Your identity provider rejects the new secret. The old one still works. Replace the new secret, or wait until your identity provider activates it.",
@@ -279,14 +279,14 @@ type connectData struct {
 	Change string     // name of the connection to change; empty for a new connection
 }
 
-func showConnect(v *Request) (any, error) {
-	data := connectData{Provider: idp.ByID(v.ID)}
-	organization, err := runOp(v, api.Do.GetOrganization, api.None{})
+func showConnect(req *Request) (any, error) {
+	data := connectData{Provider: idp.ByID(req.ID)}
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	if err != nil {
 		return nil, err
 	}
-	if id := v.Query.Get("connection"); id != "" {
-		connection, err := runOp(v, api.Do.GetConnection, api.None{}, id)
+	if id := req.Query.Get("connection"); id != "" {
+		connection, err := runOp(req, api.Do.GetConnection, api.None{}, id)
 		if err != nil {
 			return nil, err
 		}
@@ -297,10 +297,10 @@ func showConnect(v *Request) (any, error) {
 		data.Begins.Set("connection", id)
 		return data, nil
 	}
-	if data.ConnectionSetup, err = runOp(v, api.Do.GetConnectionSetup, api.None{}); err != nil {
+	if data.ConnectionSetup, err = runOp(req, api.Do.GetConnectionSetup, api.None{}); err != nil {
 		return nil, err
 	}
-	free, err := unassignedDomains(v)
+	free, err := unassignedDomains(req)
 	if err != nil {
 		return nil, err
 	}
@@ -318,12 +318,12 @@ func showConnect(v *Request) (any, error) {
 
 // unassignedDomains returns the organization's domains that no enabled connection handles. A connection that lists no
 // domains handles all domains that other connections do not list.
-func unassignedDomains(v *Request) (names []string, err error) {
-	domains, err := visibleDomains(v)
+func unassignedDomains(req *Request) (names []string, err error) {
+	domains, err := visibleDomains(req)
 	if err != nil {
 		return nil, err
 	}
-	connections, err := runOp(v, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.None{})
 	for _, domain := range domains {
 		if !slices.ContainsFunc(connections.Connections, func(c api.Connection) bool {
 			return c.Enabled && (len(c.Domains) == 0 || slices.Contains(c.Domains, domain.Name))
@@ -345,25 +345,25 @@ func initialConnectionForm(existing any, organization api.Organization) url.Valu
 // mergeConnectionForm returns the initial values of a connection form, overlaid with the fields that the user changed.
 // All fields are sent, because the admin service determines which ones differ from the active connection. The initial
 // expiry date of the client secret is omitted, because it belongs to the existing secret.
-func mergeConnectionForm(v *Request, initial url.Values) url.Values {
-	values, touched := maps.Clone(initial), v.editedFields(v.Form)
+func mergeConnectionForm(req *Request, initial url.Values) url.Values {
+	values, touched := maps.Clone(initial), req.editedFields(req.Form)
 	values.Del("client_secret_expires_at")
 	maps.Copy(values, touched)
 	values.Set("free_domains", "true")
-	v.Untouched = nil
+	req.Untouched = nil
 	return values
 }
 
-func createRequest(v *Request) (Result, error) {
-	data, err := showConnect(v)
+func createRequest(req *Request) (Result, error) {
+	data, err := showConnect(req)
 	if err != nil {
 		return Result{}, err
 	}
-	request, err := runForm(v, api.Do.CreateConnectionRequest, mergeConnectionForm(v, data.(connectData).Begins))
+	request, err := runForm(req, api.Do.CreateConnectionRequest, mergeConnectionForm(req, data.(connectData).Begins))
 	if directory.KindOf(err) == directory.KindConflict {
-		requests, _ := pendingRequests(v)
+		requests, _ := pendingRequests(req)
 		for _, other := range requests {
-			if other.Connection == v.Form.Get("connection") {
+			if other.Connection == req.Form.Get("connection") {
 				return Result{ConflictPath: "/requests/" + other.ID}, directory.Errorf(directory.KindConflict, "",
 					"this connection already has a pending change; continue with that request")
 			}
@@ -392,8 +392,8 @@ func (r connectionRequestData) Missing() (names []string) {
 	return names
 }
 
-func showRequest(v *Request) (any, error) {
-	request, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID)
+func showRequest(req *Request) (any, error) {
+	request, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -408,21 +408,21 @@ func showRequest(v *Request) (any, error) {
 	return data, nil
 }
 
-func editRequest(v *Request) (Result, error) {
-	data, err := showRequest(v)
+func editRequest(req *Request) (Result, error) {
+	data, err := showRequest(req)
 	if err != nil {
 		return Result{}, err
 	}
-	_, err = runForm(v, api.Do.EditConnectionRequest, mergeConnectionForm(v, data.(connectionRequestData).Begins), v.ID)
+	_, err = runForm(req, api.Do.EditConnectionRequest, mergeConnectionForm(req, data.(connectionRequestData).Begins), req.ID)
 	return Result{Text: "Saved. The request is a draft again."}, err
 }
 
-func checkRequest(v *Request) (Result, error) {
-	discovery, err := runOp(v, api.Do.CheckConnectionRequest, api.None{}, v.ID)
+func checkRequest(req *Request) (Result, error) {
+	discovery, err := runOp(req, api.Do.CheckConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
-	data, err := showRequest(v)
+	data, err := showRequest(req)
 	if err != nil {
 		return Result{}, err
 	}
@@ -431,23 +431,23 @@ func checkRequest(v *Request) (Result, error) {
 	return Result{File: "request", Data: request}, nil
 }
 
-func testRequest(v *Request) (Result, error) {
-	request, err := runOp(v, api.Do.GetConnectionRequest, api.None{}, v.ID)
+func testRequest(req *Request) (Result, error) {
+	request, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
-	ledger, err := v.Console.TryConnectionRequest(v, v.NewCall(v.ID))
-	return Result{TestSignIn: &TestSignInSetup{ledger, v.ID, request.Connection}}, err
+	ledger, err := req.Console.TryConnectionRequest(req, req.NewCall(req.ID))
+	return Result{TestSignIn: &TestSignInSetup{ledger, req.ID, request.Connection}}, err
 }
 
 // activateRequest activates a connection request and reports anything that still prevents the connection from being
 // used.
-func activateRequest(v *Request) (Result, error) {
-	request, err := runForm(v, api.Do.ActivateConnectionRequest, v.Form, v.ID)
+func activateRequest(req *Request) (Result, error) {
+	request, err := runForm(req, api.Do.ActivateConnectionRequest, req.Form, req.ID)
 	if err != nil {
 		return Result{}, err
 	}
-	connections, err := runOp(v, api.Do.ListConnections, api.None{})
+	connections, err := runOp(req, api.Do.ListConnections, api.None{})
 	missing := strings.Join(connectionRequestData{ConnectionRequest: request}.Missing(), ", ")
 	shadowedBy := shadowingConnection(connections.Connections, request.Connection)
 	switch {

@@ -31,13 +31,13 @@ type teamList struct {
 	Next   string
 }
 
-func showTeams(v *Request) (any, error) {
-	found, err := runForm(v, api.Do.ListTeams, v.Query)
-	return teamList{Teams: found, Search: v.Query.Get("search"), Next: v.nextPageURL("/teams", found.NextPage)}, err
+func showTeams(req *Request) (any, error) {
+	found, err := runForm(req, api.Do.ListTeams, req.Query)
+	return teamList{Teams: found, Search: req.Query.Get("search"), Next: req.nextPageURL("/teams", found.NextPage)}, err
 }
 
-func createTeam(v *Request) (Result, error) {
-	team, err := runForm(v, api.Do.CreateTeam, v.Form)
+func createTeam(req *Request) (Result, error) {
+	team, err := runForm(req, api.Do.CreateTeam, req.Form)
 	return Result{Text: "%s was created.", Args: []any{team.Name}, Redirect: "/teams/" + team.ID}, err
 }
 
@@ -56,16 +56,16 @@ type teamMember struct {
 	ByHand  bool // the user has a manual assignment, which can be removed
 }
 
-func showTeam(v *Request) (any, error) {
-	found, err := runOp(v, api.Do.GetTeam, api.None{}, v.ID)
+func showTeam(req *Request) (any, error) {
+	found, err := runOp(req, api.Do.GetTeam, api.None{}, req.ID)
 	if err != nil {
 		return nil, err
 	}
-	members, err := runForm(v, api.Do.ListTeamMembers, v.Query, v.ID)
+	members, err := runForm(req, api.Do.ListTeamMembers, req.Query, req.ID)
 	if err != nil {
 		return nil, err
 	}
-	data := teamData{Team: found, Next: v.nextPageURL("/teams/"+v.ID, members.NextPage), All: api.Do.ListTeams.Allows(v.Caller)}
+	data := teamData{Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), All: api.Do.ListTeams.Allows(req.Caller)}
 	for _, m := range members.Members {
 		isFromGroup := func(r api.Reason) bool { return r.Group != nil }
 		isManual := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }

@@ -59,20 +59,20 @@ type eventRow struct {
 }
 
 func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (any, error) {
-	return func(v *Request) (any, error) {
-		page, err := runOp(v, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
+	return func(req *Request) (any, error) {
+		page, err := runOp(req, list, api.EventQuery{Last: maxEventsShown, Size: maxEventsShown})
 		slices.Reverse(page.Events)
-		visits := map[string]*Request{v.Organization.ID: v} // by organization ID
+		visits := map[string]*Request{req.Organization.ID: req} // by organization ID
 		actors := make(map[string]actorView)
 		rows := make([]eventRow, len(page.Events))
 		for i, event := range page.Events {
 			scoped := visits[event.Organization]
 			if scoped == nil {
-				scoped = v.inOrganization(event.Organization)
+				scoped = req.inOrganization(event.Organization)
 				visits[event.Organization] = scoped
 			}
 			rows[i].Event = event
-			if scoped != v {
+			if scoped != req {
 				rows[i].At = scoped.Organization.Name
 			}
 			if event.User != nil {
@@ -87,8 +87,8 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 }
 
 // inOrganization returns a copy of v, which is a request for a region page, that refers to the given organization.
-func (v *Request) inOrganization(organization string) *Request {
-	scoped := *v
+func (req *Request) inOrganization(organization string) *Request {
+	scoped := *req
 	scoped.Organization = Organization{ID: organization}
 	if o, err := runOp(&scoped, api.Do.GetOrganization, api.None{}); err == nil {
 		scoped.Organization.Slug, scoped.Organization.Name = o.Slug, o.Name
@@ -110,48 +110,48 @@ type (
 )
 
 func showWebhooks(list api.Operation[api.None, api.Webhooks]) func(*Request) (any, error) {
-	return func(v *Request) (any, error) {
-		webhooks, err := runOp(v, list, api.None{})
+	return func(req *Request) (any, error) {
+		webhooks, err := runOp(req, list, api.None{})
 		return webhookList{Webhooks: webhooks}, err
 	}
 }
 
 func showWebhook(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
-	return func(v *Request) (any, error) {
-		webhook, err := runOp(v, get, api.None{}, v.ID)
+	return func(req *Request) (any, error) {
+		webhook, err := runOp(req, get, api.None{}, req.ID)
 		return webhookData{webhook, webhook.WebhookFields}, err
 	}
 }
 
 // createWebhook returns an action that creates a webhook or rotates its secret, and then shows the secret once.
 func createWebhook[In any](op api.Operation[In, api.CreatedWebhook]) Action {
-	return func(v *Request) (Result, error) {
-		created, err := runForm(v, op, v.Form, v.ID)
+	return func(req *Request) (Result, error) {
+		created, err := runForm(req, op, req.Form, req.ID)
 		return Result{Data: keySecret{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
 	}
 }
 
 // resumeWebhook returns an action that resumes a webhook that was stopped by its receiver.
 func resumeWebhook(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
-	return func(v *Request) (Result, error) {
+	return func(req *Request) (Result, error) {
 		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
 		if err == nil {
-			_, err = runOp(v, update, patch, v.ID)
+			_, err = runOp(req, update, patch, req.ID)
 		}
 		return Result{Text: "The webhook was restarted."}, err
 	}
 }
 
 func runWebhookOperation[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
-	return func(v *Request) (Result, error) {
-		_, err := runOp(v, op, in, v.ID)
+	return func(req *Request) (Result, error) {
+		_, err := runOp(req, op, in, req.ID)
 		return Result{Text: successText}, err
 	}
 }
 
 func sendTestEvent(op api.Operation[api.None, api.Delivery]) Action {
-	return func(v *Request) (Result, error) {
-		delivery, err := runOp(v, op, api.None{}, v.ID)
+	return func(req *Request) (Result, error) {
+		delivery, err := runOp(req, op, api.None{}, req.ID)
 		if delivery.Status == 0 {
 			return Result{Text: "No response: %s", Args: []any{APIMessage(delivery.Problem)}}, err
 		}

@@ -75,18 +75,18 @@ func newAddressClassifier() addressClassifier {
 }
 
 // classify returns the class of an address. An IPv4-mapped IPv6 address is classified as IPv4.
-func (b addressClassifier) classify(addr netip.Addr) addressClass {
+func (c addressClassifier) classify(addr netip.Addr) addressClass {
 	addr = addr.Unmap().WithZone("")
 	switch {
 	case !addr.IsValid():
 		return forbidden
 	case addr.IsLoopback():
 		return loopback
-	case containsAddr(b.forbidden, addr):
+	case containsAddr(c.forbidden, addr):
 		return forbidden
-	case containsAddr(b.private, addr):
+	case containsAddr(c.private, addr):
 		return private
-	case addr.Is6() && !b.global6.Contains(addr):
+	case addr.Is6() && !c.global6.Contains(addr):
 		return forbidden
 	default:
 		return public

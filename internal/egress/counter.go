@@ -69,40 +69,40 @@ func NewCounter() *Counter {
 	return &Counter{NewDestination: make(chan struct{}, 1), index: make(map[[3]string]int)}
 }
 
-func (t *Counter) count(kind Kind, host, address string) {
+func (counter *Counter) count(kind Kind, host, address string) {
 	now := time.Now().UTC().Truncate(time.Second)
-	t.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
+	counter.Add(api.Called{Kind: string(kind), Host: host, Address: address, Count: 1, First: now, Last: now})
 }
 
 // Add adds c to the counts. It is also used to restore the counts from before a restart.
-func (t *Counter) Add(c api.Called) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (counter *Counter) Add(c api.Called) {
+	counter.mu.Lock()
+	defer counter.mu.Unlock()
 	key := [3]string{c.Kind, c.Host, c.Address}
-	if _, known := t.index[key]; !known && len(t.rows) >= maxAddresses {
+	if _, known := counter.index[key]; !known && len(counter.rows) >= maxAddresses {
 		key[2] = overflowLabel
 	}
-	if _, known := t.index[key]; !known && len(t.rows) >= maxHosts {
+	if _, known := counter.index[key]; !known && len(counter.rows) >= maxHosts {
 		key[1] = overflowLabel
 	}
-	if i, known := t.index[key]; known {
-		row := &t.rows[i]
+	if i, known := counter.index[key]; known {
+		row := &counter.rows[i]
 		row.Count += c.Count
 		row.First, row.Last = slices.MinFunc([]time.Time{row.First, c.First},
 			time.Time.Compare), slices.MaxFunc([]time.Time{row.Last, c.Last}, time.Time.Compare)
 		return
 	}
 	c.Host, c.Address = key[1], key[2]
-	t.index[key], t.rows = len(t.rows), append(t.rows, c)
+	counter.index[key], counter.rows = len(counter.rows), append(counter.rows, c)
 	select {
-	case t.NewDestination <- struct{}{}:
+	case counter.NewDestination <- struct{}{}:
 	default:
 	}
 }
 
 // Rows returns all destinations. Later calls return them in the same order, with new ones at the end.
-func (t *Counter) Rows() []api.Called {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return slices.Clone(t.rows)
+func (counter *Counter) Rows() []api.Called {
+	counter.mu.Lock()
+	defer counter.mu.Unlock()
+	return slices.Clone(counter.rows)
 }

@@ -34,7 +34,7 @@ func TestDial_isCounted(t *testing.T) {
 	}
 }
 
-func TestCounter_bounded(t *testing.T) {
+func TestCounter_limitsNumberOfRows(t *testing.T) {
 	counter := NewCounter()
 	for i := range maxHosts + 100 {
 		counter.count(ToApplication, strconv.Itoa(i), strconv.Itoa(i))

@@ -188,7 +188,7 @@ func BenchmarkKeyring_Open(b *testing.B) {
 	}
 }
 
-func TestBox_SealSame(t *testing.T) {
+func TestBox_SealDeterministic(t *testing.T) {
 	ring := GenerateKeyring()
 	one, other := ring.Box("token"), ring.Box("token")
 	sealed := one.SealDeterministic(nil, []byte("ab"), []byte("c"))

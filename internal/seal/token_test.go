@@ -102,7 +102,7 @@ func TestNewID(t *testing.T) {
 	}
 }
 
-func TestRandomWord(t *testing.T) {
+func TestRandomBase32(t *testing.T) {
 	word := RandomBase32(32)
 	if len(word) != 52 || word == RandomBase32(32) || word != strings.ToLower(word) || strings.ContainsAny(word, "=-_ ") {
 		t.Errorf("word is %q", word)

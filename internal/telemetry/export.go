@@ -84,17 +84,17 @@ type spanLink struct {
 }
 
 // ExportSpans writes a batch of spans. The SDK never calls it concurrently.
-func (x *lineExporter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
-	enc := json.NewEncoder(x.out)
+func (e *lineExporter) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
+	enc := json.NewEncoder(e.out)
 	for _, span := range spans {
 		if err := enc.Encode(toSpanLine(span)); err != nil {
 			return err
 		}
 	}
-	return x.out.Flush()
+	return e.out.Flush()
 }
 
-func (x *lineExporter) Shutdown(context.Context) error { return x.out.Flush() }
+func (e *lineExporter) Shutdown(context.Context) error { return e.out.Flush() }
 
 func toSpanLine(span sdktrace.ReadOnlySpan) spanLine {
 	line := spanLine{

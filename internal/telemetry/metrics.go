@@ -60,7 +60,7 @@ type HTTPMetrics struct {
 
 // NewHTTPMetrics registers the request metrics.
 func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
-	m := &HTTPMetrics{
+	h := &HTTPMetrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_http_requests_total",
 			Help: "Completed requests, by route class, method and status class.",
@@ -75,18 +75,18 @@ func NewHTTPMetrics(reg prometheus.Registerer) *HTTPMetrics {
 			Help: "Requests in progress, by route class.",
 		}, []string{"class"}),
 	}
-	reg.MustRegister(m.requests, m.duration, m.inFlight)
-	return m
+	reg.MustRegister(h.requests, h.duration, h.inFlight)
+	return h
 }
 
 // Class returns the metrics for one route class. Call it once per route at startup. The result is safe for concurrent
 // use.
-func (m *HTTPMetrics) Class(name string) *HTTPClass {
+func (h *HTTPMetrics) Class(name string) *HTTPClass {
 	return &HTTPClass{
 		name:     name,
-		requests: m.requests,
-		duration: m.duration.WithLabelValues(name),
-		inFlight: m.inFlight.WithLabelValues(name),
+		requests: h.requests,
+		duration: h.duration.WithLabelValues(name),
+		inFlight: h.inFlight.WithLabelValues(name),
 	}
 }
 
@@ -102,21 +102,21 @@ type HTTPClass struct {
 }
 
 // Begin counts a request as in progress.
-func (c *HTTPClass) Begin() { c.inFlight.Inc() }
+func (h *HTTPClass) Begin() { h.inFlight.Inc() }
 
 // Done records the end of a request, with its status and duration.
-func (c *HTTPClass) Done(method string, status int, elapsed time.Duration) {
-	c.inFlight.Dec()
-	c.duration.Observe(elapsed.Seconds())
-	c.counter(methodIndex(method), statusIndex(status)).Inc()
+func (h *HTTPClass) Done(method string, status int, elapsed time.Duration) {
+	h.inFlight.Dec()
+	h.duration.Observe(elapsed.Seconds())
+	h.counter(methodIndex(method), statusIndex(status)).Inc()
 }
 
-func (c *HTTPClass) counter(method, status int) prometheus.Counter {
-	cell := &c.counters[method][status]
+func (h *HTTPClass) counter(method, status int) prometheus.Counter {
+	cell := &h.counters[method][status]
 	if resolved := cell.Load(); resolved != nil {
 		return *resolved
 	}
-	counter := c.requests.WithLabelValues(c.name, methodNames()[method], statusNames()[status])
+	counter := h.requests.WithLabelValues(h.name, methodNames()[method], statusNames()[status])
 	cell.Store(&counter)
 	return counter
 }

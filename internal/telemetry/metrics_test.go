@@ -78,8 +78,8 @@ func TestNewRegistry(t *testing.T) {
 
 func TestHTTPMetrics(t *testing.T) {
 	reg := prometheus.NewPedanticRegistry()
-	m := NewHTTPMetrics(reg)
-	scim, console := m.Class("scim"), m.Class("console")
+	h := NewHTTPMetrics(reg)
+	scim, console := h.Class("scim"), h.Class("console")
 	for range 3 {
 		scim.Begin()
 	}

@@ -84,8 +84,8 @@ type metricExporter struct {
 }
 
 // Export implements metric.Exporter.
-func (x *metricExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
-	x.failures.record(x.Exporter.Export(x.collector.WithCounting(ctx), metrics), 1)
+func (e *metricExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
+	e.failures.record(e.Exporter.Export(e.collector.WithCounting(ctx), metrics), 1)
 	return nil
 }
 
@@ -119,8 +119,8 @@ type logExporter struct {
 }
 
 // Export implements sdklog.Exporter.
-func (x *logExporter) Export(ctx context.Context, records []sdklog.Record) error {
-	x.failures.record(x.Exporter.Export(x.collector.WithCounting(ctx), records), len(records))
+func (e *logExporter) Export(ctx context.Context, records []sdklog.Record) error {
+	e.failures.record(e.Exporter.Export(e.collector.WithCounting(ctx), records), len(records))
 	return nil
 }
 

@@ -196,39 +196,39 @@ func appendKey(buf []byte, key []string) []byte {
 // hashicorpSink adapts RaftSink to hashicorp/go-metrics.
 type hashicorpSink struct{ s *RaftSink }
 
-func (l hashicorpSink) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
-func (l hashicorpSink) IncrCounter(key []string, v float32) { l.s.addCounter(key, v) }
-func (l hashicorpSink) AddSample(key []string, v float32)   { l.s.addSample(key, v) }
+func (s hashicorpSink) SetGauge(key []string, v float32)    { s.s.setGauge(key, v) }
+func (s hashicorpSink) IncrCounter(key []string, v float32) { s.s.addCounter(key, v) }
+func (s hashicorpSink) AddSample(key []string, v float32)   { s.s.addSample(key, v) }
 func (hashicorpSink) EmitKey([]string, float32)             {}
 
-func (l hashicorpSink) SetGaugeWithLabels(key []string, v float32, _ []hashicorp.Label) {
-	l.s.setGauge(key, v)
+func (s hashicorpSink) SetGaugeWithLabels(key []string, v float32, _ []hashicorp.Label) {
+	s.s.setGauge(key, v)
 }
 
-func (l hashicorpSink) IncrCounterWithLabels(key []string, v float32, _ []hashicorp.Label) {
-	l.s.addCounter(key, v)
+func (s hashicorpSink) IncrCounterWithLabels(key []string, v float32, _ []hashicorp.Label) {
+	s.s.addCounter(key, v)
 }
 
-func (l hashicorpSink) AddSampleWithLabels(key []string, v float32, _ []hashicorp.Label) {
-	l.s.addSample(key, v)
+func (s hashicorpSink) AddSampleWithLabels(key []string, v float32, _ []hashicorp.Label) {
+	s.s.addSample(key, v)
 }
 
 // armonSink adapts RaftSink to armon/go-metrics.
 type armonSink struct{ s *RaftSink }
 
-func (l armonSink) SetGauge(key []string, v float32)    { l.s.setGauge(key, v) }
-func (l armonSink) IncrCounter(key []string, v float32) { l.s.addCounter(key, v) }
-func (l armonSink) AddSample(key []string, v float32)   { l.s.addSample(key, v) }
+func (s armonSink) SetGauge(key []string, v float32)    { s.s.setGauge(key, v) }
+func (s armonSink) IncrCounter(key []string, v float32) { s.s.addCounter(key, v) }
+func (s armonSink) AddSample(key []string, v float32)   { s.s.addSample(key, v) }
 func (armonSink) EmitKey([]string, float32)             {}
 
-func (l armonSink) SetGaugeWithLabels(key []string, v float32, _ []armon.Label) {
-	l.s.setGauge(key, v)
+func (s armonSink) SetGaugeWithLabels(key []string, v float32, _ []armon.Label) {
+	s.s.setGauge(key, v)
 }
 
-func (l armonSink) IncrCounterWithLabels(key []string, v float32, _ []armon.Label) {
-	l.s.addCounter(key, v)
+func (s armonSink) IncrCounterWithLabels(key []string, v float32, _ []armon.Label) {
+	s.s.addCounter(key, v)
 }
 
-func (l armonSink) AddSampleWithLabels(key []string, v float32, _ []armon.Label) {
-	l.s.addSample(key, v)
+func (s armonSink) AddSampleWithLabels(key []string, v float32, _ []armon.Label) {
+	s.s.addSample(key, v)
 }

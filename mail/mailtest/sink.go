@@ -166,15 +166,15 @@ type xoauth2Server struct {
 }
 
 // Next implements sasl.Server.
-func (b *xoauth2Server) Next(response []byte) (challenge []byte, done bool, err error) {
-	if b.rejected {
+func (s *xoauth2Server) Next(response []byte) (challenge []byte, done bool, err error) {
+	if s.rejected {
 		return nil, false, smtp.ErrAuthFailed
 	}
 	username, token, _ := strings.Cut(strings.TrimPrefix(string(response), "user="), "\x01auth=Bearer ")
-	if b.authenticated = b.sink.Token(username, strings.TrimSuffix(token, "\x01\x01")); b.authenticated {
+	if s.authenticated = s.sink.Token(username, strings.TrimSuffix(token, "\x01\x01")); s.authenticated {
 		return nil, true, nil
 	}
-	b.rejected = true
+	s.rejected = true
 	return []byte(`{"status":"401"}`), false, nil
 }
 

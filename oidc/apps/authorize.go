@@ -61,30 +61,30 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 	if err != nil {
 		return AuthorizeResult{}, err
 	}
-	q, authErr := s.parseRequest(view, values)
+	r, authErr := s.parseRequest(view, values)
 	if authErr != nil {
-		return AuthorizeResult{}, s.redirectError(q, authErr)
+		return AuthorizeResult{}, s.redirectError(r, authErr)
 	}
-	if q.expectedUser, err = s.parseExpectedUser(ctx, values); err != nil {
-		return AuthorizeResult{}, s.unavailableError(q, err)
+	if r.expectedUser, err = s.parseExpectedUser(ctx, values); err != nil {
+		return AuthorizeResult{}, s.unavailableError(r, err)
 	}
-	if q.requirements() != (AuthRequirements{}) {
+	if r.requirements() != (AuthRequirements{}) {
 		// Only a session newer than the request can satisfy it, and this node's local view may be missing the latest
 		// sessions.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
-			return AuthorizeResult{}, s.unavailableError(q, err)
+			return AuthorizeResult{}, s.unavailableError(r, err)
 		}
-		q.Seq = confirmed.Seq()
+		r.Seq = confirmed.Seq()
 	}
-	return s.decide(ctx, q, session)
+	return s.decide(ctx, r, session)
 }
 
 // unavailableError converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
 // returns err, to be shown to the user.
-func (s *Service) unavailableError(q *request, err error) error {
-	if q.Silent {
-		return s.redirectError(q,
+func (s *Service) unavailableError(r *request, err error) error {
+	if r.Silent {
+		return s.redirectError(r,
 			authserver.NewError(authserver.CodeUnavailable,
 				"the service is temporarily unavailable and no session was ended; try again shortly"))
 	}
@@ -105,20 +105,20 @@ func (s *Service) Resume(ctx context.Context, session, sealed string) (Authorize
 }
 
 func (s *Service) resume(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
-	q, err := s.loadRequest(ctx, sealed)
+	r, err := s.loadRequest(ctx, sealed)
 	if err != nil {
 		return AuthorizeResult{}, err
 	}
-	q.resumed = true
-	result, err := s.decide(ctx, q, session)
-	if err != nil || result.Location == "" || s.now() < q.Expires || q.requirements() != (AuthRequirements{}) {
+	r.resumed = true
+	result, err := s.decide(ctx, r, session)
+	if err != nil || result.Location == "" || s.now() < r.Expires || r.requirements() != (AuthRequirements{}) {
 		return result, err
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
 		return AuthorizeResult{}, err
 	}
-	if application, ok := view.Application(q.Application); ok && application.InitiateURI != "" {
+	if application, ok := view.Application(r.Application); ok && application.InitiateURI != "" {
 		result.Location = s.applicationURL(application)
 	}
 	return result, nil
@@ -128,9 +128,9 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 // returns an error: normally an access_denied error that redirects to the application, and otherwise one of the errors
 // of Resume.
 func (s *Service) Abandon(ctx context.Context, sealed string) error {
-	q, err := s.loadRequest(ctx, sealed)
+	r, err := s.loadRequest(ctx, sealed)
 	if err == nil {
-		err = s.redirectError(q, authserver.NewError(authserver.CodeAccessDenied, "the user canceled the sign-in"))
+		err = s.redirectError(r, authserver.NewError(authserver.CodeAccessDenied, "the user canceled the sign-in"))
 	}
 	s.countAuthorization("abandon", AuthorizeResult{}, err)
 	return err
@@ -139,31 +139,31 @@ func (s *Service) Abandon(ctx context.Context, sealed string) error {
 // InspectRequest returns the application and the sign-in requirements of a pending authorization request. It returns
 // zero values for an invalid request, which Resume will reject.
 func (s *Service) InspectRequest(sealed string) (directory.ApplicationID, AuthRequirements) {
-	q, err := s.openRequest(sealed)
+	r, err := s.openRequest(sealed)
 	if err != nil {
 		return "", AuthRequirements{}
 	}
-	return q.Application, q.requirements()
+	return r.Application, r.requirements()
 }
 
 func (s *Service) openRequest(sealed string) (*request, error) {
-	q := new(request)
-	if err := openJSON(s.requests, sealed, "", q); err != nil {
+	r := new(request)
+	if err := openJSON(s.requests, sealed, "", r); err != nil {
 		return nil, ErrRequest
 	}
-	return q, nil
+	return r, nil
 }
 
 // loadRequest decrypts a pending request and checks that its redirect URI is still registered.
 func (s *Service) loadRequest(ctx context.Context, sealed string) (*request, error) {
-	q, err := s.openRequest(sealed)
+	r, err := s.openRequest(sealed)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.lookupRegistration(ctx, q.Application, q.Redirect); err != nil {
+	if _, err := s.lookupRegistration(ctx, r.Application, r.Redirect); err != nil {
 		return nil, err
 	}
-	return q, nil
+	return r, nil
 }
 
 // lookupRegistration returns a view in which the redirect URI is registered for the application, or an error if it is
@@ -185,30 +185,30 @@ func (s *Service) lookupRegistration(ctx context.Context, id directory.Applicati
 
 // decide evaluates a request against the browser's session. The outcome is an authorization code, an error for the
 // application, a sign-in, or an account choice.
-func (s *Service) decide(ctx context.Context, q *request, session string) (AuthorizeResult, error) {
+func (s *Service) decide(ctx context.Context, r *request, session string) (AuthorizeResult, error) {
 	principal, err := s.Resolve(ctx, session)
 	signedOut := directory.KindOf(err) == directory.KindUnauthenticated
 	if err != nil && !signedOut {
-		return AuthorizeResult{}, s.unavailableError(q, err)
+		return AuthorizeResult{}, s.unavailableError(r, err)
 	}
 	view, err := s.Viewer.View(ctx, state.Local())
 	switch {
 	case err != nil:
-		return AuthorizeResult{}, s.unavailableError(q, err)
-	case signedOut && q.resumed: // show a page, or a browser that drops its session cookie would loop through the IdP
-		return s.requireSignIn(q, SignInTarget{Hint: q.Hint, Unknown: q.Unknown})
+		return AuthorizeResult{}, s.unavailableError(r, err)
+	case signedOut && r.resumed: // show a page, or a browser that drops its session cookie would loop through the IdP
+		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, Unknown: r.Unknown})
 	case signedOut:
-		return s.requireSignIn(q, q.signInTarget(view))
-	case !q.isExpectedUser(principal):
-		return s.promptAccountChoice(q, view, principal)
+		return s.requireSignIn(r, r.signInTarget(view))
+	case !r.isExpectedUser(principal):
+		return s.promptAccountChoice(r, view, principal)
 	}
 	if reason := principal.denialReason(); reason != "" {
-		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeAccessDenied, "%s", reason))
+		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeAccessDenied, "%s", reason))
 	}
-	if !q.isSatisfiedBy(principal) {
-		return s.reauthenticate(q, principal.Session, q.reauthTarget(view, principal))
+	if !r.isSatisfiedBy(principal) {
+		return s.reauthenticate(r, principal.Session, r.reauthTarget(view, principal))
 	}
-	location, err := s.issueCode(q, principal)
+	location, err := s.issueCode(r, principal)
 	return AuthorizeResult{Location: location}, err
 }
 
@@ -217,37 +217,37 @@ func (s *Service) decide(ctx context.Context, q *request, session string) (Autho
 //
 // The exception is a session with an unknown authentication time, since some identity providers never send auth_time.
 // In that case the identity provider is asked once to reauthenticate the user.
-func (s *Service) reauthenticate(q *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
-	authTimeUnknown := q.MaxAge > 0 && !q.ForceLogin && knownAuthTime(session) == 0
+func (s *Service) reauthenticate(r *request, session *directory.Session, target SignInTarget) (AuthorizeResult, error) {
+	authTimeUnknown := r.MaxAge > 0 && !r.ForceLogin && knownAuthTime(session) == 0
 	switch {
 	case authTimeUnknown:
-		q.ForceLogin, q.Seq = true, session.Seq
-	case q.isNewSession(session):
-		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired,
+		r.ForceLogin, r.Seq = true, session.Seq
+	case r.isNewSession(session):
+		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeLoginRequired,
 			"the user was not reauthenticated, or is not the requested user"))
 	}
-	return s.requireSignIn(q, target)
+	return s.requireSignIn(r, target)
 }
 
 // requireSignIn returns a result that sends the user to sign in, or a login_required error if the request has
 // prompt=none.
-func (s *Service) requireSignIn(q *request, target SignInTarget) (AuthorizeResult, error) {
-	if q.Silent {
-		return AuthorizeResult{}, s.redirectError(q,
+func (s *Service) requireSignIn(r *request, target SignInTarget) (AuthorizeResult, error) {
+	if r.Silent {
+		return AuthorizeResult{}, s.redirectError(r,
 			authserver.NewError(authserver.CodeLoginRequired, "the user is not signed in, or did not sign in recently enough"))
 	}
-	sealed, err := s.sealRequest(q)
+	sealed, err := s.sealRequest(r)
 	return AuthorizeResult{Request: sealed, Target: target}, err
 }
 
 // sealRequest encrypts a request so that the browser can carry it through the sign-in.
-func (s *Service) sealRequest(q *request) (string, error) {
-	sealed, err := sealJSON(s.requests, q, "")
+func (s *Service) sealRequest(r *request) (string, error) {
+	sealed, err := sealJSON(s.requests, r, "")
 	if err != nil {
 		return "", err
 	}
 	if len(sealed) > maxPendingSize {
-		return "", s.redirectError(q,
+		return "", s.redirectError(r,
 			authserver.NewError(authserver.CodeInvalidRequest, "the request is too large; use a shorter state parameter"))
 	}
 	return sealed, nil
@@ -258,21 +258,21 @@ func (s *Service) sealRequest(q *request) (string, error) {
 const maxPendingSize = maxSealed - 300
 
 // issueCode creates an authorization code and returns the redirect URL that delivers it.
-func (s *Service) issueCode(q *request, principal Principal) (string, error) {
-	sum := sha256.Sum256([]byte(q.Redirect))
+func (s *Service) issueCode(r *request, principal Principal) (string, error) {
+	sum := sha256.Sum256([]byte(r.Redirect))
 	text, err := sealJSON(s.codes, authCode{
 		ID:        s.NewID(),
 		Session:   principal.Session.Hash[:],
 		Redirect:  sum[:],
-		Challenge: q.Challenge,
-		Nonce:     q.Nonce,
-		Scopes:    q.Scopes,
+		Challenge: r.Challenge,
+		Nonce:     r.Nonce,
+		Scopes:    r.Scopes,
 		Expires:   s.fromNow(CodeLifetime),
-	}, string(q.Application))
+	}, string(r.Application))
 	if err != nil {
 		return "", err
 	}
-	return s.responseURL(q, url.Values{"code": {text}}), nil
+	return s.responseURL(r, url.Values{"code": {text}}), nil
 }
 
 func (s *Service) countAuthorization(request string, result AuthorizeResult, err error) {

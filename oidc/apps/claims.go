@@ -196,14 +196,14 @@ func teamClaims(access *directory.Access, limit int) []claimTeam {
 
 // authTime returns when the user authenticated. If that is unknown, it returns when the session was created.
 func authTime(session *directory.Session) directory.Time {
-	return cmp.Or(session.Authed, session.Created)
+	return cmp.Or(session.AuthTime, session.Created)
 }
 
 // knownAuthTime returns when the user authenticated. It returns 0 if the identity provider sent no auth_time and was
 // not asked to reauthenticate the user, since the authentication could then be much older than the session.
 func knownAuthTime(session *directory.Session) directory.Time {
 	if session.Kind == directory.SessionSSO {
-		return session.Authed
+		return session.AuthTime
 	}
 	return session.Created
 }

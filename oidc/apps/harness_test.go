@@ -203,7 +203,7 @@ func (h *harness) signIn(id directory.ResourceID, authed time.Time) string {
 		SessionDetails: command.SessionDetails{Methods: []string{"pwd", "mfa"}},
 	}
 	if !authed.IsZero() {
-		open.Authed = directory.Time(authed.UnixMicro())
+		open.AuthTime = directory.Time(authed.UnixMicro())
 	}
 	h.MustApply(acme, open)
 	return cookie

@@ -29,8 +29,8 @@ type signerCache struct {
 	signers map[string]crypto.Signer
 }
 
-// keyPlace returns the seal.Scope that binds an encrypted private key to its ledger row. See directory.SigningKey.
-func (s *Service) keyPlace(id string) seal.Scope {
+// keyScope returns the seal.Scope that binds an encrypted private key to its ledger row. See directory.SigningKey.
+func (s *Service) keyScope(id string) seal.Scope {
 	return directory.SigningKeyRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
 }
 
@@ -54,7 +54,7 @@ func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 	if signer, ok := s.keys.signers[key.ID]; ok {
 		return signer, nil
 	}
-	private, err := s.Keyring.Open(s.keyPlace(key.ID), key.Private)
+	private, err := s.Keyring.Open(s.keyScope(key.ID), key.Private)
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +87,8 @@ func (s *Service) sign(view *state.View, a *directory.Application, typ string, c
 // a token response.
 type deterministicSigner struct{ crypto.Signer }
 
-func (k deterministicSigner) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
-	return k.Signer.Sign(nil, digest, options)
+func (s deterministicSigner) Sign(_ io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
+	return s.Signer.Sign(nil, digest, options)
 }
 
 func signJWT(key crypto.Signer, algorithm, kid, typ string, claims any) (string, error) {

@@ -100,32 +100,32 @@ func (e *expectedUser) isOtherOrganization(principal Principal) bool {
 
 // isExpectedUser reports whether principal is the user that the application expects. The login hint is ignored if the
 // request has an id_token_hint, which is more precise, or prompt=select_account, which leaves the choice to the user.
-func (q *request) isExpectedUser(principal Principal) bool {
-	if q.Unknown || q.isOtherOrganization(principal) {
+func (r *request) isExpectedUser(principal Principal) bool {
+	if r.Unknown || r.isOtherOrganization(principal) {
 		return false
 	}
-	hint := directory.Fold(q.Hint)
-	return hint == "" || q.Subject != "" || q.SelectAccount || q.Hint == string(principal.User.ID) ||
+	hint := directory.Fold(r.Hint)
+	return hint == "" || r.Subject != "" || r.SelectAccount || r.Hint == string(principal.User.ID) ||
 		hint == principal.User.UserNameKey || hint == principal.Session.Email || slices.Contains(principal.User.Emails, hint)
 }
 
 // promptAccountChoice returns a result that prompts the user to choose an account. The prompt always requires a click,
 // so an identity provider that returns the wrong user cannot cause a redirect loop.
-func (s *Service) promptAccountChoice(q *request, view *state.View, principal Principal) (AuthorizeResult, error) {
-	if q.Silent {
-		return AuthorizeResult{}, s.redirectError(q, authserver.NewError(authserver.CodeLoginRequired,
+func (s *Service) promptAccountChoice(r *request, view *state.View, principal Principal) (AuthorizeResult, error) {
+	if r.Silent {
+		return AuthorizeResult{}, s.redirectError(r, authserver.NewError(authserver.CodeLoginRequired,
 			"the signed-in user does not match login_hint or organization"))
 	}
 	choice := new(AccountChoice)
-	if application, ok := view.Application(q.Application); ok {
+	if application, ok := view.Application(r.Application); ok {
 		choice.Application = application.Name
 	}
-	if o, ok := view.Organization(q.Organization); ok && q.isOtherOrganization(principal) {
+	if o, ok := view.Organization(r.Organization); ok && r.isOtherOrganization(principal) {
 		choice.Organization = o.Record().Name
 	}
-	if !q.isOtherOrganization(principal) && principal.denialReason() == "" &&
-		(q.Subject == "" || q.Subject == principal.User.ID) {
-		stay := *q
+	if !r.isOtherOrganization(principal) && principal.denialReason() == "" &&
+		(r.Subject == "" || r.Subject == principal.User.ID) {
+		stay := *r
 		stay.Subject = principal.User.ID
 		stay.Hint = ""
 		stay.Unknown = false
@@ -135,20 +135,20 @@ func (s *Service) promptAccountChoice(q *request, view *state.View, principal Pr
 			return AuthorizeResult{}, err
 		}
 	}
-	target := q.signInTarget(view)
-	q.SwitchUser = target.Connection != "" && target.Connection == principal.Session.Connection
-	result, err := s.requireSignIn(q, target)
+	target := r.signInTarget(view)
+	r.SwitchUser = target.Connection != "" && target.Connection == principal.Session.Connection
+	result, err := s.requireSignIn(r, target)
 	result.AccountChoice = choice
 	return result, err
 }
 
 // signInTarget returns where the expected user should sign in. The result does not depend on whether that user exists.
-func (q *request) signInTarget(view *state.View) SignInTarget {
-	e := &q.expectedUser
+func (r *request) signInTarget(view *state.View) SignInTarget {
+	e := &r.expectedUser
 	target := SignInTarget{Hint: e.Hint, Organization: e.movedSlug, Unknown: e.Unknown}
 	domain := directory.EmailDomain(e.Hint)
 	o, ok := view.Organization(e.Organization)
-	if e.Organization == "" && !e.Unknown && !q.SelectAccount {
+	if e.Organization == "" && !e.Unknown && !r.SelectAccount {
 		o, ok = view.OrganizationByDomain(domain)
 	}
 	if !ok {
@@ -161,9 +161,9 @@ func (q *request) signInTarget(view *state.View) SignInTarget {
 		if e.Organization != "" {
 			target.Organization, target.Local = record.Slug, true
 		}
-	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || q.SelectAccount):
+	case domain == "" && countEnabledConnections(o) > 1 && (e.Domain == "" || r.SelectAccount):
 		// an email address is needed to select the connection
-	case q.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain):
+	case r.SelectAccount, domain != "" && !slices.Contains(record.Domains, domain):
 		// possibly a guest without an account at the IdP
 		target.Organization = record.Slug
 	default:
@@ -183,9 +183,9 @@ func countEnabledConnections(o *state.Organization) (n int) {
 
 // reauthTarget returns where a user who already has a session should sign in again. It reuses the previous sign-in
 // method, unless the request may be for a different account.
-func (q *request) reauthTarget(view *state.View, principal Principal) SignInTarget {
-	if q.SelectAccount || q.Subject != "" && q.Subject != principal.User.ID {
-		return q.signInTarget(view)
+func (r *request) reauthTarget(view *state.View, principal Principal) SignInTarget {
+	if r.SelectAccount || r.Subject != "" && r.Subject != principal.User.ID {
+		return r.signInTarget(view)
 	}
 	hint := cmp.Or(principal.User.Email(), principal.User.UserName)
 	if connection, ok := view.Connection(principal.Session.Connection); ok && connection.Enabled {
@@ -194,5 +194,5 @@ func (q *request) reauthTarget(view *state.View, principal Principal) SignInTarg
 	if principal.Session.Kind == directory.SessionLocal && principal.User.Source != directory.SourceRoot {
 		return SignInTarget{Organization: principal.Organization.Slug, Local: true, Hint: hint}
 	}
-	return q.signInTarget(view)
+	return r.signInTarget(view)
 }

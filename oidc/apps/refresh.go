@@ -77,7 +77,7 @@ func (s *Service) rotateRefreshToken(
 		return 0, errRevoked // no ledger write, however often the token is presented
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{
-		Session: session.Hash, Application: a.ID, Chain: t.Chain, Turn: t.Turn,
+		Session: session.Hash, Application: a.ID, Chain: t.Chain, TokenIndex: t.Turn,
 	})
 	switch kind := directory.KindOf(err); {
 	case kind == directory.KindUnauthenticated || kind == directory.KindNotFound || kind == directory.KindMoved:

@@ -72,7 +72,7 @@ func tokenStrings(t apps.Tokens) [3]string {
 
 // A confidential client keeps the same refresh token. Each refresh returns the current claims and does not write to the
 // ledger.
-func TestRefresh_confidential(t *testing.T) {
+func TestRefresh_confidentialClientKeepsToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	first := h.obtainTokens(h.signIn(rosa, h.Now()))
 	_, before := h.verifyJWT(first.ID.Reveal())
@@ -103,7 +103,7 @@ func TestRefresh_confidential(t *testing.T) {
 
 // A public client gets a new refresh token with each refresh. Reusing a token within a minute returns the same
 // response, even from another node. Reusing it later revokes its refresh chain, but no other chain.
-func TestRefresh_rotates(t *testing.T) {
+func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
 	first := h.firstRefreshToken(spa, cookie)
@@ -160,7 +160,7 @@ func TestRefresh_concurrent(t *testing.T) {
 }
 
 // A refresh token stays valid if the node is partitioned or if the leader's reply is lost.
-func TestRefresh_unavailable(t *testing.T) {
+func TestRefresh_tokenSurvivesOutage(t *testing.T) {
 	h := newRefreshHarness(t)
 	token := h.firstRefreshToken(spa, h.signIn(rosa, h.Now()))
 	wantUnavailable := func() {
@@ -222,7 +222,7 @@ func TestRefresh_endsWithTheSession(t *testing.T) {
 }
 
 // A refresh counts as session activity, so it resets the idle timeout.
-func TestRefresh_idle(t *testing.T) {
+func TestRefresh_resetsIdleTimeout(t *testing.T) {
 	for _, id := range []directory.ApplicationID{billing, spa} {
 		h := newRefreshHarness(t)
 		h.MustApply(acme, &command.OpenLocalSession{
@@ -306,7 +306,7 @@ func TestRefresh_scopes(t *testing.T) {
 }
 
 // When a session reaches its limit of refresh chains, the least recently used chain is evicted.
-func TestRefresh_bounded(t *testing.T) {
+func TestRefresh_evictsLeastRecentlyUsedChain(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
 	used := h.firstRefreshToken(spa, cookie)

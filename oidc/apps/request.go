@@ -68,35 +68,35 @@ func validateClientRedirect(view *state.View, id directory.ApplicationID, redire
 // parseRequest parses the remaining parameters of an authorization request. Its errors should be redirected to the
 // application.
 func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *authserver.Error) {
-	q := &request{
+	r := &request{
 		Application: directory.ApplicationID(values.Get("client_id")), Redirect: values.Get("redirect_uri"),
 		Nonce: values.Get("nonce"), Challenge: values.Get("code_challenge"),
 		Received: s.now(), Seq: view.Seq(), Expires: s.fromNow(RequestLifetime),
 	}
 	if state := values.Get("state"); len(state) <= maxState {
-		q.State = state
+		r.State = state
 	} else {
-		return q, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
+		return r, authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState)
 	}
 	for _, authErr := range []*authserver.Error{
-		q.validateParams(values), q.parseScopes(values.Get("scope")), q.parsePrompt(values.Get("prompt")),
-		q.parseMaxAge(values),
+		r.validateParams(values), r.parseScopes(values.Get("scope")), r.parsePrompt(values.Get("prompt")),
+		r.parseMaxAge(values),
 	} {
 		if authErr != nil {
-			return q, authErr
+			return r, authErr
 		}
 	}
 	if text := values.Get("id_token_hint"); text != "" {
 		hint, ok := s.verifyIDTokenHint(view, text)
 		if !ok {
-			return q, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint must be an ID token from this issuer")
+			return r, authserver.NewError(authserver.CodeInvalidRequest, "id_token_hint must be an ID token from this issuer")
 		}
-		q.Subject = hint.Subject
+		r.Subject = hint.Subject
 	}
-	return q, nil
+	return r, nil
 }
 
-func (q *request) validateParams(values url.Values) *authserver.Error {
+func (r *request) validateParams(values url.Values) *authserver.Error {
 	switch {
 	case values.Has("request"):
 		return authserver.NewError(authserver.CodeNoRequestObject, "request objects are not supported")
@@ -106,15 +106,15 @@ func (q *request) validateParams(values url.Values) *authserver.Error {
 		return authserver.NewError(authserver.CodeUnsupportedResponse, "response_type must be code")
 	case values.Has("response_mode") && values.Get("response_mode") != "query":
 		return authserver.NewError(authserver.CodeInvalidRequest, "response_mode must be query")
-	case len(q.Nonce) > maxNonce:
+	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
 	}
 	// PKCE is required for every application (RFC 9700 §2.1.1). Without a method the challenge would be the verifier itself
 	// (RFC 7636 §4.3), which protects nothing.
-	if q.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
+	if r.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge with code_challenge_method S256 is required")
 	}
-	if raw, err := base64.RawURLEncoding.Strict().DecodeString(q.Challenge); err != nil || len(raw) != challengeSize {
+	if raw, err := base64.RawURLEncoding.Strict().DecodeString(r.Challenge); err != nil || len(raw) != challengeSize {
 		return authserver.NewError(authserver.CodeInvalidRequest,
 			"code_challenge must be a base64url-encoded SHA-256 hash (43 characters)")
 	}
@@ -122,14 +122,14 @@ func (q *request) validateParams(values url.Values) *authserver.Error {
 }
 
 // parseScopes stores the supported scopes in q and ignores all others (OpenID Connect Core §3.1.2.1).
-func (q *request) parseScopes(text string) *authserver.Error {
+func (r *request) parseScopes(text string) *authserver.Error {
 	requested := strings.Fields(text)
 	for _, scope := range allScopes {
 		if slices.Contains(requested, scope) {
-			q.Scopes = append(q.Scopes, scope)
+			r.Scopes = append(r.Scopes, scope)
 		}
 	}
-	if !slices.Contains(q.Scopes, scopeOpenID) {
+	if !slices.Contains(r.Scopes, scopeOpenID) {
 		return authserver.NewError(authserver.CodeInvalidScope, "scope must contain openid")
 	}
 	return nil
@@ -137,28 +137,28 @@ func (q *request) parseScopes(text string) *authserver.Error {
 
 // parsePrompt parses the prompt parameter. It accepts but ignores consent, because all applications belong to the
 // operator.
-func (q *request) parsePrompt(text string) *authserver.Error {
+func (r *request) parsePrompt(text string) *authserver.Error {
 	prompts := strings.Fields(text)
 	for _, prompt := range prompts {
 		switch prompt {
 		case promptNone:
-			q.Silent = true
+			r.Silent = true
 		case promptLogin:
-			q.ForceLogin = true
+			r.ForceLogin = true
 		case promptSelect:
-			q.SelectAccount = true
+			r.SelectAccount = true
 		case "consent":
 		default:
 			return authserver.NewError(authserver.CodeInvalidRequest, "prompt must be none, login or select_account")
 		}
 	}
-	if q.Silent && len(prompts) > 1 {
+	if r.Silent && len(prompts) > 1 {
 		return authserver.NewError(authserver.CodeInvalidRequest, "prompt=none cannot be combined with other values")
 	}
 	return nil
 }
 
-func (q *request) parseMaxAge(values url.Values) *authserver.Error {
+func (r *request) parseMaxAge(values url.Values) *authserver.Error {
 	if !values.Has("max_age") {
 		return nil
 	}
@@ -166,48 +166,48 @@ func (q *request) parseMaxAge(values url.Values) *authserver.Error {
 	if err != nil || age < 0 || age > maxMaxAge {
 		return authserver.NewError(authserver.CodeInvalidRequest, "max_age must be a number of seconds")
 	}
-	q.MaxAge, q.ForceLogin = age, q.ForceLogin || age == 0
+	r.MaxAge, r.ForceLogin = age, r.ForceLogin || age == 0
 	return nil
 }
 
 // requirements returns the request's requirements for the sign-in.
-func (q *request) requirements() AuthRequirements {
-	return AuthRequirements{Login: q.ForceLogin || q.SwitchUser, Select: q.SelectAccount, MaxAge: q.MaxAge}
+func (r *request) requirements() AuthRequirements {
+	return AuthRequirements{Login: r.ForceLogin || r.SwitchUser, Select: r.SelectAccount, MaxAge: r.MaxAge}
 }
 
 // clockSkew is the allowed difference between our clock and that of the identity provider, which sets auth_time.
 const clockSkew = directory.Time(60_000_000)
 
 // isNewSession reports whether session was opened after the request was received.
-func (q *request) isNewSession(session *directory.Session) bool { return session.Seq > q.Seq }
+func (r *request) isNewSession(session *directory.Session) bool { return session.Seq > r.Seq }
 
 // isSatisfiedBy reports whether principal's session meets the request's requirements. A user who strips the
 // requirements from the sign-in in the browser ends up with a session that fails this check.
-func (q *request) isSatisfiedBy(principal Principal) bool {
-	isNew, slack := q.isNewSession(principal.Session), directory.Time(0)
+func (r *request) isSatisfiedBy(principal Principal) bool {
+	isNew, slack := r.isNewSession(principal.Session), directory.Time(0)
 	if isNew {
 		slack = clockSkew
 	}
 	authed := knownAuthTime(principal.Session)
 	switch {
-	case q.Subject != "" && q.Subject != principal.User.ID:
+	case r.Subject != "" && r.Subject != principal.User.ID:
 		return false
-	case (q.ForceLogin || q.SelectAccount) && !isNew:
+	case (r.ForceLogin || r.SelectAccount) && !isNew:
 		return false
-	case q.ForceLogin && authed < q.Received-slack:
+	case r.ForceLogin && authed < r.Received-slack:
 		return false
 	}
-	return q.MaxAge == 0 || authed >= q.Received-directory.Time(q.MaxAge)*1_000_000-slack
+	return r.MaxAge == 0 || authed >= r.Received-directory.Time(r.MaxAge)*1_000_000-slack
 }
 
 // responseURL returns the URL of an authorization response. It echoes the application's state and identifies the issuer
 // (RFC 9207 §2).
-func (s *Service) responseURL(q *request, values url.Values) string {
-	if q.State != "" {
-		values.Set("state", q.State)
+func (s *Service) responseURL(r *request, values url.Values) string {
+	if r.State != "" {
+		values.Set("state", r.State)
 	}
 	values.Set("iss", s.issuer)
-	return withQuery(q.Redirect, values)
+	return withQuery(r.Redirect, values)
 }
 
 // withQuery appends query parameters to a registered URI, which never has a fragment.
@@ -224,7 +224,7 @@ func withQuery(uri string, values url.Values) string {
 }
 
 // redirectError sets e.Redirect to the URL that delivers the error to the application, and returns e.
-func (s *Service) redirectError(q *request, e *authserver.Error) *authserver.Error {
-	e.Redirect = s.responseURL(q, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
+func (s *Service) redirectError(r *request, e *authserver.Error) *authserver.Error {
+	e.Redirect = s.responseURL(r, url.Values{"error": {string(e.Code)}, "error_description": {e.Detail}})
 	return e
 }

@@ -148,7 +148,7 @@ func TestToken_phonePolicy(t *testing.T) {
 
 // If a user has more teams than fit in an ID token, the list is truncated and the token reports that. The UserInfo
 // endpoint has a higher limit.
-func TestToken_manyTeams(t *testing.T) {
+func TestToken_truncatesTeams(t *testing.T) {
 	h := newHarness(t)
 	for i := range 60 {
 		h.addGroup(directory.ResourceID(fmt.Sprintf("g%d", i)), fmt.Sprintf("Group %d", i), rosa)
@@ -169,7 +169,7 @@ func TestToken_manyTeams(t *testing.T) {
 
 // An authorization code can be redeemed only once, even with concurrent requests to several nodes or with a different
 // encoding of the code.
-func TestToken_replay(t *testing.T) {
+func TestToken_rejectsReplayedCode(t *testing.T) {
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
 	nodes := []*apps.Service{h.Service, h.newNode(h.ring), h.newNode(h.ring)}
@@ -273,7 +273,7 @@ func TestToken_rejectsInvalidRequests(t *testing.T) {
 }
 
 // A public client has no secret and relies on PKCE alone.
-func TestToken_public(t *testing.T) {
+func TestToken_publicClientNeedsNoSecret(t *testing.T) {
 	h := newHarness(t)
 	params := []string{"client_id", string(spa), "redirect_uri", spaRedirectURI}
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}), params...)
@@ -344,7 +344,7 @@ func TestToken_rejectsStaleCode(t *testing.T) {
 }
 
 // Tokens expire no later than their session.
-func TestToken_sessionEndsSoon(t *testing.T) {
+func TestToken_expiresWithSession(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	h.Advance(12*time.Hour - 30*time.Second)
@@ -354,7 +354,7 @@ func TestToken_sessionEndsSoon(t *testing.T) {
 }
 
 // A server-side failure does not consume the authorization code.
-func TestToken_unavailable(t *testing.T) {
+func TestToken_serverFailureDoesNotConsumeCode(t *testing.T) {
 	h := newHarness(t)
 	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
 	h.SetUnavailable(true)

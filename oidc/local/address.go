@@ -222,7 +222,7 @@ func (s *Service) undoAddressChange(ctx context.Context, token string) (Undoable
 	if refusal != nil {
 		return UndoableChange{}, refusal
 	}
-	_, err := s.propose(ctx, l.Organization, "address before", &command.MoveRoot{Back: l.Seq})
+	_, err := s.propose(ctx, l.Organization, "address before", &command.MoveRoot{RevertSeq: l.Seq})
 	switch directory.KindOf(err) {
 	case 0:
 		return change, nil

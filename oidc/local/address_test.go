@@ -134,7 +134,7 @@ func TestAddressChange_requiresFreshRootSessionAndFreeAddress(t *testing.T) {
 	h.wantRefusal(err, ReasonNotFresh)
 }
 
-func TestAddressChange_bounded(t *testing.T) {
+func TestAddressChange_limitsEmailsAndAttempts(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
 	var cookie Cookie

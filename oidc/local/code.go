@@ -38,7 +38,7 @@ func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 	c := s.newChallenge()
 	hash := recoveryHash(code)
 	c.FirstFactor = firstFactor{Recovery: hash[:]}
-	if acct, ok := accountByRecoveryCode(view, hash, email); ok {
+	if acct, ok := findAccountByRecoveryCode(view, hash, email); ok {
 		return s.issueCode(ctx, &c, &acct, &req.Browser, "")
 	}
 	// The code identifies no account, so find the organization for the sign-in log by the email domain.
@@ -48,8 +48,8 @@ func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 	return s.issueDecoy(ctx, &c, "", email)
 }
 
-// accountByRecoveryCode returns the account that has the given email address and unused recovery code.
-func accountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
+// findAccountByRecoveryCode returns the account that has the given email address and unused recovery code.
+func findAccountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
 	credentials, ok := view.CredentialsByRecovery(hash)
 	if !ok || credentials.Email != email {
 		return account{}, false

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestRecovery_root(t *testing.T) {
+func TestRecovery_signsInRootUser(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	input := strings.ToLower(strings.ReplaceAll(codes[0].Reveal(), "-", " "))
@@ -45,7 +45,7 @@ func TestRecovery_root(t *testing.T) {
 	}
 }
 
-func TestRecovery_breakGlass(t *testing.T) {
+func TestRecovery_opensBreakGlassSession(t *testing.T) {
 	h := newHarness(t)
 	enrolled, err := h.EnrollRecoveryCodes(t.Context(), h.enrollmentToken(breakGlassAddress))
 	if err != nil {
@@ -65,7 +65,7 @@ func TestRecovery_breakGlass(t *testing.T) {
 }
 
 // If two browsers use the same recovery code, only the first to finish is signed in.
-func TestRecovery_race(t *testing.T) {
+func TestRecovery_concurrentUseSignsInOnce(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
 	request := RecoveryRequest{Email: rootAddress, Code: codes[0].Reveal()}
@@ -300,7 +300,7 @@ func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 
 // A challenge allows five attempts. An attacker sees the same response before and after reaching the limit, and also
 // for a decoy challenge.
-func TestCode_bruteForce(t *testing.T) {
+func TestCode_limitsAttempts(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTooManyAttempts, "outsider@acme.example": ReasonCodeWrong} {
 		cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: email})
@@ -347,7 +347,7 @@ func (h *harness) mustRequestCode(email, organization, network string) {
 
 // Emails to one address are limited, whether or not the request names the organization. The response does not reveal
 // that the limit was reached.
-func TestEmails_bounded(t *testing.T) {
+func TestEmails_limitedPerAddress(t *testing.T) {
 	h := newHarness(t)
 	for i := range 2 * maxEmailsPerNetwork {
 		h.mustRequestCode(staffAddress, []string{"", "acme"}[i%2], "")
@@ -439,7 +439,7 @@ func TestRecovery_guessingCannotLockOutUser(t *testing.T) {
 	}
 }
 
-func TestForms_malformed(t *testing.T) {
+func TestForms_rejectMalformedInput(t *testing.T) {
 	h := newHarness(t)
 	for _, email := range []string{
 		"", "acme", "a@b", "x@evil.com@corp.com", "a@evil.com,b@corp.com", "x＠acme.example\x00",

@@ -55,16 +55,16 @@ type attemptCounter struct {
 
 // key returns the counter's key in the ledger. NUL is a safe separator because IDs, normalized addresses and networks
 // cannot contain it.
-func (t *attemptCounter) key() directory.Hash {
-	return seal.HashToken("local attempts\x00" + strings.Join(t.parts, "\x00"))
+func (c *attemptCounter) key() directory.Hash {
+	return seal.HashToken("local attempts\x00" + strings.Join(c.parts, "\x00"))
 }
 
 // countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If decoy
 // is true, as for an unknown address, the ledger stores nothing.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
-	for _, t := range counters {
-		cmd.Counts = append(cmd.Counts, command.AttemptCount{Key: t.key(), Limit: t.limit})
+	for _, c := range counters {
+		cmd.Counts = append(cmd.Counts, command.AttemptCount{Key: c.key(), Limit: c.limit})
 	}
 	_, err := s.propose(ctx, "", "sign-in", cmd)
 	switch directory.KindOf(err) {

@@ -11,7 +11,7 @@ import (
 )
 
 // The root user enrolls through an emailed link and then signs in with only the passkey.
-func TestPasskey_root(t *testing.T) {
+func TestPasskey_signsInRootUser(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	enrolled := h.enroll(rootAddress, key)
 	if enrolled.Passkey == "" || len(enrolled.Recovery) != directory.MaxRecoveryCodes || enrolled.NextToken == "" {
@@ -46,7 +46,7 @@ func TestPasskey_root(t *testing.T) {
 }
 
 // An invited user signs in with only a passkey, and gets no recovery codes.
-func TestPasskey_invited(t *testing.T) {
+func TestPasskey_signsInInvitedUser(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	if enrolled := h.enroll(guestAddress, key); len(enrolled.Recovery) != 0 {
 		t.Errorf("%d recovery codes", len(enrolled.Recovery))
@@ -59,7 +59,7 @@ func TestPasskey_invited(t *testing.T) {
 }
 
 // A break-glass address needs an emailed code after the passkey, and gets a short session as the root user.
-func TestPasskey_breakGlass(t *testing.T) {
+func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.updateAcme(func(f *command.OrganizationFields) {
 		f.SignIn.SessionLifetime = 48 * 3600_000_000
@@ -157,7 +157,7 @@ func TestPasskey_refusals(t *testing.T) {
 }
 
 // A passkey whose signature counter does not increase is treated as cloned.
-func TestPasskey_cloned(t *testing.T) {
+func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	key.Counter = 7
 	h.enroll(rootAddress, key)

@@ -79,23 +79,23 @@ func (b *Browser) SignIn(ctx context.Context, startURL, email, password string) 
 	if err != nil {
 		return nil, nil, err
 	}
-	w := signInFlow{email: email, password: password}
+	f := signInFlow{email: email, password: password}
 	var last *http.Response
 	for range maxSteps {
 		if b.StopAt != nil && b.StopAt(step.URL) {
-			return last, w.visited, nil
+			return last, f.visited, nil
 		}
-		w.visited = append(w.visited, step.URL.String())
+		f.visited = append(f.visited, step.URL.String())
 		if last, err = b.Do(step); err != nil {
-			return nil, w.visited, err
+			return nil, f.visited, err
 		}
-		next, err := w.next(last, step)
+		next, err := f.next(last, step)
 		if err != nil || next == nil {
-			return last, w.visited, err
+			return last, f.visited, err
 		}
 		step = next
 	}
-	return last, w.visited, errTooManySteps
+	return last, f.visited, errTooManySteps
 }
 
 // signInFlow holds the state of one call to SignIn.
@@ -106,7 +106,7 @@ type signInFlow struct {
 }
 
 // next returns the request that follows resp, or nil if the flow has ended.
-func (w *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Request, error) {
+func (f *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Request, error) {
 	if location := resp.Header.Get("Location"); location != "" && resp.StatusCode/100 == 3 {
 		return newRedirectRequest(resp.StatusCode, location, sent)
 	}
@@ -120,12 +120,12 @@ func (w *signInFlow) next(resp *http.Response, sent *http.Request) (*http.Reques
 	}
 	login := form.fields.Has("password")
 	switch {
-	case login && !w.filled:
-		w.filled = true
-		form.fields.Set("email", w.email)
-		form.fields.Set("password", w.password)
-	case !login && form.fields.Has("email") && len(w.visited) == 1:
-		form.fields.Set("email", w.email)
+	case login && !f.filled:
+		f.filled = true
+		form.fields.Set("email", f.email)
+		form.fields.Set("password", f.password)
+	case !login && form.fields.Has("email") && len(f.visited) == 1:
+		form.fields.Set("email", f.email)
 	case !form.automatic:
 		return nil, nil
 	}

@@ -151,7 +151,7 @@ func (d *document[T]) cachedFailure() error {
 // renew acquires fetchLock and fetches the document. It skips the fetch if another caller has obtained a copy newer
 // than known, or if accept returns true for the ledger's copy. A nil accept forces a fetch, at most once per
 // retryInterval, because the caller has already rejected the available copies.
-func (d *document[T]) renew(ctx context.Context, known time.Time, accept func(rawDocument) bool) (T, error) {
+func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(rawDocument) bool) (T, error) {
 	var zero T
 	select {
 	case d.fetchLock <- struct{}{}:
@@ -160,7 +160,7 @@ func (d *document[T]) renew(ctx context.Context, known time.Time, accept func(ra
 	}
 	defer func() { <-d.fetchLock }()
 	cached, usable := d.peek()
-	if usable && (cached.fetched.After(known) || (accept == nil && d.withinRetryInterval(&d.forcedAt))) {
+	if usable && (cached.fetched.After(knownAt) || (accept == nil && d.withinRetryInterval(&d.forcedAt))) {
 		return cached.value, nil
 	}
 	if stored, ok := d.loadNewer(ctx, cached.fetched); ok {

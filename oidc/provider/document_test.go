@@ -23,31 +23,31 @@ type fakeSource struct {
 	fetches atomic.Int32
 }
 
-func (o *fakeSource) newCache() *document[int] {
-	return newDocument(func() time.Time { return o.now }, time.Hour, 10*time.Hour, source[int]{
+func (s *fakeSource) newCache() *document[int] {
+	return newDocument(func() time.Time { return s.now }, time.Hour, 10*time.Hour, source[int]{
 		fetch: func(context.Context) ([]byte, time.Duration, error) {
-			o.fetches.Add(1)
-			if o.down {
+			s.fetches.Add(1)
+			if s.down {
 				return nil, 0, errors.New("down")
 			}
-			return []byte(strconv.Itoa(o.value)), o.ttl, nil
+			return []byte(strconv.Itoa(s.value)), s.ttl, nil
 		},
 		parse: func(text []byte) (int, error) { return strconv.Atoi(string(text)) },
-		load:  func(context.Context) rawDocument { return o.stored },
+		load:  func(context.Context) rawDocument { return s.stored },
 		save: func(_ context.Context, old, latest rawDocument) {
-			o.saved = append(o.saved, old.text+">"+latest.text)
+			s.saved = append(s.saved, old.text+">"+latest.text)
 		},
 	})
 }
 
 // checkGet calls get and checks its result and the number of fetches that it caused. A want of 0 means that an error is
 // expected.
-func (o *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
+func (s *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
-	before := o.fetches.Load()
+	before := s.fetches.Load()
 	got, err := get(t.Context())
-	if got != want || (err != nil) != (want == 0) || o.fetches.Load()-before != fetches {
-		t.Errorf("%s: %d, %v, %d fetches; want %d, %d", name, got, err, o.fetches.Load()-before, want, fetches)
+	if got != want || (err != nil) != (want == 0) || s.fetches.Load()-before != fetches {
+		t.Errorf("%s: %d, %v, %d fetches; want %d, %d", name, got, err, s.fetches.Load()-before, want, fetches)
 	}
 }
 
@@ -84,8 +84,8 @@ func TestDocument_cachesAndRenews(t *testing.T) {
 
 // A fetch completes for all callers, even if the caller that started it cancels its context.
 func TestDocument_fetchSurvivesCancellation(t *testing.T) {
-	o := &fakeSource{now: time.Unix(1e9, 0), value: 1}
-	d := o.newCache()
+	s := &fakeSource{now: time.Unix(1e9, 0), value: 1}
+	d := s.newCache()
 	fetch := d.fetch
 	var cancel context.CancelFunc
 	d.fetch = func(ctx context.Context) ([]byte, time.Duration, error) {
@@ -101,32 +101,32 @@ func TestDocument_fetchSurvivesCancellation(t *testing.T) {
 			return get(ctx)
 		}
 	}
-	o.checkGet(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
-	o.checkGet(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
-	o.value = 2
-	o.checkGet(t, "getNewer is canceled during the fetch", canceling(d.getNewer), 2, 1)
-	o.checkGet(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
+	s.checkGet(t, "get is canceled during the fetch", canceling(d.get), 1, 1)
+	s.checkGet(t, "the next get uses the fetched copy", canceling(d.get), 1, 0)
+	s.value = 2
+	s.checkGet(t, "getNewer is canceled during the fetch", canceling(d.getNewer), 2, 1)
+	s.checkGet(t, "the next get uses the newer copy", canceling(d.get), 2, 0)
 }
 
 // A copy stays fresh for the cache lifetime that the identity provider specifies.
 func TestDocument_honorsCacheLifetime(t *testing.T) {
-	o := &fakeSource{now: time.Unix(1e9, 0), value: 1, ttl: 5 * time.Minute}
-	d := o.newCache()
-	o.checkGet(t, "first", d.get, 1, 1)
-	o.now = o.now.Add(5 * time.Minute)
-	o.checkGet(t, "at the end of the lifetime", d.get, 1, 0)
-	o.now = o.now.Add(time.Second)
-	o.ttl = 5 * time.Hour
-	o.value = 2
-	o.checkGet(t, "after the lifetime", d.get, 2, 1)
-	o.now = o.now.Add(4 * time.Hour)
-	o.checkGet(t, "lifetime longer than the default", d.get, 2, 0)
+	s := &fakeSource{now: time.Unix(1e9, 0), value: 1, ttl: 5 * time.Minute}
+	d := s.newCache()
+	s.checkGet(t, "first", d.get, 1, 1)
+	s.now = s.now.Add(5 * time.Minute)
+	s.checkGet(t, "at the end of the lifetime", d.get, 1, 0)
+	s.now = s.now.Add(time.Second)
+	s.ttl = 5 * time.Hour
+	s.value = 2
+	s.checkGet(t, "after the lifetime", d.get, 2, 1)
+	s.now = s.now.Add(4 * time.Hour)
+	s.checkGet(t, "lifetime longer than the default", d.get, 2, 0)
 	refresh := func(ctx context.Context) (int, error) { return 2, d.refresh(ctx, time.Minute, 59*time.Minute) }
-	o.checkGet(t, "refresh honors the lifetime", refresh, 2, 0)
-	o.now, o.ttl = o.now.Add(time.Minute), 0
-	o.checkGet(t, "copy would expire before the next refresh", refresh, 2, 1)
-	o.now = o.now.Add(time.Minute)
-	o.checkGet(t, "provider no longer specifies a lifetime", refresh, 2, 1)
+	s.checkGet(t, "refresh honors the lifetime", refresh, 2, 0)
+	s.now, s.ttl = s.now.Add(time.Minute), 0
+	s.checkGet(t, "copy would expire before the next refresh", refresh, 2, 1)
+	s.now = s.now.Add(time.Minute)
+	s.checkGet(t, "provider no longer specifies a lifetime", refresh, 2, 1)
 }
 
 // Another node's copy in the ledger is used instead of fetching while it is fresh. After a failed fetch, it is used
@@ -150,55 +150,55 @@ func TestDocument_usesLedgerCopy(t *testing.T) {
 		{"invalid copy", copyAged("x", time.Minute, 0), true, 0, 1},
 		{"no copy", rawDocument{}, true, 0, 1},
 	} {
-		o := &fakeSource{now: now, value: 1, down: test.down, stored: test.stored}
-		o.checkGet(t, test.name, o.newCache().get, test.want, test.fetches)
+		s := &fakeSource{now: now, value: 1, down: test.down, stored: test.stored}
+		s.checkGet(t, test.name, s.newCache().get, test.want, test.fetches)
 	}
-	o := &fakeSource{now: now, value: 1, stored: copyAged("9", 20*time.Hour, 0)}
-	d := o.newCache()
-	o.checkGet(t, "no usable copy in the ledger", d.get, 1, 1)
-	o.now, o.down, o.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
-	o.checkGet(t, "another node has a newer copy", d.getNewer, 3, 1)
+	s := &fakeSource{now: now, value: 1, stored: copyAged("9", 20*time.Hour, 0)}
+	d := s.newCache()
+	s.checkGet(t, "no usable copy in the ledger", d.get, 1, 1)
+	s.now, s.down, s.stored = now.Add(time.Minute), true, rawDocument{"3", now.Add(30 * time.Second), 0}
+	s.checkGet(t, "another node has a newer copy", d.getNewer, 3, 1)
 	if err := d.refresh(t.Context(), time.Second, 0); err == nil {
 		t.Error("a failed refresh returned no error")
 	}
-	o.down, o.value = false, 4
-	if err := d.refresh(t.Context(), time.Hour, 0); err != nil || o.saved[len(o.saved)-1] != ">1" {
-		t.Errorf("a recent copy was fetched again: %v, %v", err, o.saved)
+	s.down, s.value = false, 4
+	if err := d.refresh(t.Context(), time.Hour, 0); err != nil || s.saved[len(s.saved)-1] != ">1" {
+		t.Errorf("a recent copy was fetched again: %v, %v", err, s.saved)
 	}
-	o.now, o.stored = o.now.Add(time.Minute), rawDocument{"5", o.now, 0}
-	if err := d.refresh(t.Context(), 65*time.Second, 0); err != nil || o.saved[len(o.saved)-1] != ">1" {
-		t.Errorf("refresh fetched although the ledger has a recent copy: %v, %v", err, o.saved)
+	s.now, s.stored = s.now.Add(time.Minute), rawDocument{"5", s.now, 0}
+	if err := d.refresh(t.Context(), 65*time.Second, 0); err != nil || s.saved[len(s.saved)-1] != ">1" {
+		t.Errorf("refresh fetched although the ledger has a recent copy: %v, %v", err, s.saved)
 	}
-	o.checkGet(t, "the other node's copy is served", d.get, 5, 0)
-	if err := d.refresh(t.Context(), time.Second, 0); err != nil || o.saved[len(o.saved)-1] != "5>4" {
-		t.Errorf("%v, %v", err, o.saved)
+	s.checkGet(t, "the other node's copy is served", d.get, 5, 0)
+	if err := d.refresh(t.Context(), time.Second, 0); err != nil || s.saved[len(s.saved)-1] != "5>4" {
+		t.Errorf("%v, %v", err, s.saved)
 	}
 }
 
 // A newer copy in the ledger replaces this node's copy without a fetch.
 func TestDocument_syncsFromLedger(t *testing.T) {
-	o := &fakeSource{now: time.Unix(1e9, 0), value: 1}
-	d := o.newCache()
-	o.checkGet(t, "first", d.get, 1, 1)
+	s := &fakeSource{now: time.Unix(1e9, 0), value: 1}
+	d := s.newCache()
+	s.checkGet(t, "first", d.get, 1, 1)
 	syncFromLedger := func(ctx context.Context) (int, error) {
 		if value, ok := d.syncFromLedger(ctx); ok {
 			return value, nil
 		}
 		return 0, errors.New("nothing newer")
 	}
-	o.stored = rawDocument{"2", o.now, 0}
-	o.checkGet(t, "same age", syncFromLedger, 0, 0)
-	o.stored.fetched = o.now.Add(time.Second)
-	o.checkGet(t, "newer", syncFromLedger, 2, 0)
-	o.checkGet(t, "again", syncFromLedger, 0, 0)
-	o.checkGet(t, "get returns the ledger's copy", d.get, 2, 0)
+	s.stored = rawDocument{"2", s.now, 0}
+	s.checkGet(t, "same age", syncFromLedger, 0, 0)
+	s.stored.fetched = s.now.Add(time.Second)
+	s.checkGet(t, "newer", syncFromLedger, 2, 0)
+	s.checkGet(t, "again", syncFromLedger, 0, 0)
+	s.checkGet(t, "get returns the ledger's copy", d.get, 2, 0)
 }
 
 func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
 	var fetches atomic.Int32
 	started, release := make(chan struct{}), make(chan struct{})
-	o := fakeSource{value: 7}
-	d := o.newCache()
+	s := fakeSource{value: 7}
+	d := s.newCache()
 	d.now = time.Now
 	d.fetch = func(context.Context) ([]byte, time.Duration, error) {
 		if fetches.Add(1) == 1 {
@@ -234,8 +234,8 @@ func TestDocument_concurrentCallersShareOneFetch(t *testing.T) {
 
 // Callers that waited for a failed fetch share its error instead of each trying again.
 func TestDocument_concurrentCallersShareOneFailure(t *testing.T) {
-	o := &fakeSource{now: time.Unix(1e9, 0), down: true}
-	d := o.newCache()
+	s := &fakeSource{now: time.Unix(1e9, 0), down: true}
+	d := s.newCache()
 	var fetches, waiting atomic.Int32
 	release := make(chan struct{})
 	d.fetch = func(context.Context) ([]byte, time.Duration, error) {

@@ -113,7 +113,7 @@ func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 	stored := storedCopy(view, doc.documentKey)
 	put := &command.PutProvider{
 		Issuer: doc.issuer, Document: doc.document, Seen: stored.Hash(),
-		Fetched: directory.Time(doc.fetched.UnixMicro()), Life: directory.Time(doc.ttl / time.Microsecond),
+		Fetched: directory.Time(doc.fetched.UnixMicro()), TTL: directory.Time(doc.ttl / time.Microsecond),
 	}
 	if view.Level() < command.SecondLevel || len(doc.text) > directory.MaxProviderDocument || put.Fetched <= stored.Fetched {
 		return nil

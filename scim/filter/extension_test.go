@@ -90,11 +90,11 @@ func TestParse_reportsQuirks(t *testing.T) {
 		{`emails[type eq "work"].value eq "x"`, "subAttributeAfterFilter:emails"},
 	}
 	format := func(list []schema.QuirkUse) (text string) {
-		for i, c := range list {
+		for i, u := range list {
 			if i > 0 {
 				text += " "
 			}
-			text += c.Name() + ":" + c.Path
+			text += u.Name() + ":" + u.Path
 		}
 		return text
 	}

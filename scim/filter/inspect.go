@@ -47,9 +47,9 @@ func appendEqualities(n Node, prefix string, out []equality) []equality {
 
 // Equal returns the filter attribute eq "text".
 func Equal(a *schema.Attribute, text string) Compare {
-	n := Compare{Ref: schema.Ref{Attr: a}, Op: Eq}
-	n.setString(text)
-	return n
+	c := Compare{Ref: schema.Ref{Attr: a}, Op: Eq}
+	c.setString(text)
+	return c
 }
 
 // Values returns the values that a filter selects, if it consists only of comparisons of the form name eq "a", as in

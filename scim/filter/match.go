@@ -23,8 +23,8 @@ func MatchElement(n Node, element any) bool {
 	return n.match(o)
 }
 
-func (n And) match(o schema.Object) bool {
-	for _, child := range n {
+func (a And) match(o schema.Object) bool {
+	for _, child := range a {
 		if !child.match(o) {
 			return false
 		}
@@ -32,8 +32,8 @@ func (n And) match(o schema.Object) bool {
 	return true
 }
 
-func (n Or) match(o schema.Object) bool {
-	for _, child := range n {
+func (or Or) match(o schema.Object) bool {
+	for _, child := range or {
 		if child.match(o) {
 			return true
 		}
@@ -43,43 +43,43 @@ func (n Or) match(o schema.Object) bool {
 
 func (n Not) match(o schema.Object) bool { return !n.Node.match(o) }
 
-func (n Present) match(o schema.Object) bool { return isPresent(n.Ref, o) }
+func (p Present) match(o schema.Object) bool { return isPresent(p.Ref, o) }
 
 // isPresent implements the pr operator.
 func isPresent(ref schema.Ref, o schema.Object) bool {
 	return anyValue(ref, o, func(v any) bool { return !ref.Target().IsEmpty(v) })
 }
 
-func (n ValuePath) match(o schema.Object) bool {
-	return anyValue(n.Ref, o, func(element any) bool { return MatchElement(n.Filter, element) })
+func (p ValuePath) match(o schema.Object) bool {
+	return anyValue(p.Ref, o, func(element any) bool { return MatchElement(p.Filter, element) })
 }
 
-func (n Compare) match(o schema.Object) bool {
-	if n.Value == nil {
-		return isPresent(n.Ref, o) == (n.Op == Ne)
+func (c Compare) match(o schema.Object) bool {
+	if c.Value == nil {
+		return isPresent(c.Ref, o) == (c.Op == Ne)
 	}
-	if n.Value == false && n.Ref.URN == "" && n.Ref.Attr.Name == "primary" { // primary defaults to false (RFC 7643 §2.4)
-		return schema.IsPrimary(o) == (n.Op == Ne)
+	if c.Value == false && c.Ref.URN == "" && c.Ref.Attr.Name == "primary" { // primary defaults to false (RFC 7643 §2.4)
+		return schema.IsPrimary(o) == (c.Op == Ne)
 	}
-	if n.Op == Ne {
-		return !anyValue(n.Ref, o, func(v any) bool { return n.matchValue(Eq, v) })
+	if c.Op == Ne {
+		return !anyValue(c.Ref, o, func(v any) bool { return c.matchValue(Eq, v) })
 	}
-	return anyValue(n.Ref, o, func(v any) bool { return n.matchValue(n.Op, v) })
+	return anyValue(c.Ref, o, func(v any) bool { return c.matchValue(c.Op, v) })
 }
 
 // StringAttribute returns the attribute's name if the comparison only depends on one stored, single-valued string
 // attribute. The caller can then evaluate it with MatchString; a resource without the attribute does not match. For all
 // other comparisons, ok is false.
-func (n Compare) StringAttribute() (attribute string, ok bool) {
-	a := n.Ref.Attr
-	_, isText := n.Value.(string)
-	ok = isText && n.Op != Ne && n.Ref.URN == "" && n.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued &&
+func (c Compare) StringAttribute() (attribute string, ok bool) {
+	a := c.Ref.Attr
+	_, isText := c.Value.(string)
+	ok = isText && c.Op != Ne && c.Ref.URN == "" && c.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued &&
 		a.Stored()
 	return a.Name, ok
 }
 
 // MatchString reports whether a string value satisfies the comparison.
-func (n Compare) MatchString(text string) bool { return n.matchValue(n.Op, text) }
+func (c Compare) MatchString(text string) bool { return c.matchValue(c.Op, text) }
 
 // anyValue reports whether test returns true for any value of the attribute that ref refers to.
 func anyValue(ref schema.Ref, o schema.Object, test func(any) bool) bool {
@@ -112,25 +112,25 @@ func testValue(sub *schema.Attribute, v any, test func(any) bool) bool {
 }
 
 // matchValue reports whether a stored value satisfies op with the comparison's operand.
-func (n Compare) matchValue(op Op, v any) bool {
+func (c Compare) matchValue(op Op, v any) bool {
 	switch stored := v.(type) {
 	case bool:
-		return stored == n.Value
+		return stored == c.Value
 	case json.Number:
-		operand, ok := n.Value.(json.Number)
+		operand, ok := c.Value.(json.Number)
 		return ok && satisfiesOrder(op, compareNumbers(stored, operand))
 	case string:
-		if !n.when.IsZero() {
+		if !c.when.IsZero() {
 			at, ok := schema.ParseTime(stored)
-			return ok && satisfiesOrder(op, at.Compare(n.when))
+			return ok && satisfiesOrder(op, at.Compare(c.when))
 		}
-		if n.Ref.Target().CaseExact {
-			return compareText(op, stored, n.folded)
+		if c.Ref.Target().CaseExact {
+			return compareText(op, stored, c.folded)
 		}
 		if op == Co {
-			return schema.Contains(stored, n.folded)
+			return schema.Contains(stored, c.folded)
 		}
-		return compareText(op, schema.Fold(stored), n.folded)
+		return compareText(op, schema.Fold(stored), c.folded)
 	}
 	return false
 }

@@ -67,10 +67,10 @@ type Compare struct {
 }
 
 // setString sets the operand to a string, and case-folds it unless the attribute is caseExact.
-func (n *Compare) setString(text string) {
-	n.Value, n.folded = text, text
-	if !n.Ref.Target().CaseExact {
-		n.folded = schema.Fold(text)
+func (c *Compare) setString(text string) {
+	c.Value, c.folded = text, text
+	if !c.Ref.Target().CaseExact {
+		c.folded = schema.Fold(text)
 	}
 }
 
@@ -80,8 +80,8 @@ type ValuePath struct {
 	Filter Node
 }
 
-func (n And) String() string {
-	return join(n, " and ", func(child Node) bool {
+func (a And) String() string {
+	return join(a, " and ", func(child Node) bool {
 		switch child.(type) {
 		case And, Or:
 			return true
@@ -90,8 +90,8 @@ func (n And) String() string {
 	})
 }
 
-func (n Or) String() string {
-	return join(n, " or ", func(child Node) bool {
+func (or Or) String() string {
+	return join(or, " or ", func(child Node) bool {
 		_, nested := child.(Or)
 		return nested
 	})
@@ -110,13 +110,13 @@ func join(nodes []Node, word string, needsParens func(Node) bool) string {
 
 func (n Not) String() string { return "not (" + n.Node.String() + ")" }
 
-func (n Present) String() string { return n.Ref.String() + " pr" }
+func (p Present) String() string { return p.Ref.String() + " pr" }
 
-func (n Compare) String() string {
-	return n.Ref.String() + " " + n.Op.String() + " " + formatLiteral(n.Value)
+func (c Compare) String() string {
+	return c.Ref.String() + " " + c.Op.String() + " " + formatLiteral(c.Value)
 }
 
-func (n ValuePath) String() string { return n.Ref.String() + "[" + n.Filter.String() + "]" }
+func (p ValuePath) String() string { return p.Ref.String() + "[" + p.Filter.String() + "]" }
 
 func formatLiteral(v any) string {
 	switch v := v.(type) {

@@ -351,25 +351,25 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		ref.Sub = value
 	}
 	a := ref.Target()
-	n := Compare{Ref: ref, Op: op, Value: v}
+	c := Compare{Ref: ref, Op: op, Value: v}
 	if v == nil {
 		if op != Eq && op != Ne {
 			return nil, errors.New("null can only be compared with eq or ne")
 		}
-		return n, nil
+		return c, nil
 	}
 	switch a.Type {
 	case schema.TypeBoolean:
-		return p.checkBooleanComparison(n)
+		return p.checkBooleanComparison(c)
 	case schema.TypeInteger, schema.TypeDecimal:
 		_, quoted := v.(string)
 		if number, ok := schema.ParseNumber(text); quoted && ok && p.Tolerate(schema.NumberForText, p.fullName(ref)) {
-			n.Value = number
+			c.Value = number
 		}
-		if _, ok := n.Value.(json.Number); !ok || op.IsSubstring() {
+		if _, ok := c.Value.(json.Number); !ok || op.IsSubstring() {
 			return nil, errors.New(ref.String() + " is a number; compare it with a number, using eq, ne, gt, ge, lt or le")
 		}
-		return n, nil
+		return c, nil
 	case schema.TypeBinary:
 		if op.isOrdering() {
 			return nil, errors.New(ref.String() + " is binary and does not support gt, ge, lt or le")
@@ -378,7 +378,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 	if _, ok := v.(string); !ok && !p.Tolerate(schema.UnquotedLiteral, p.fullName(ref)) {
 		return nil, errors.New(ref.String() + " is a string; its value must be in double quotes")
 	}
-	n.setString(text)
+	c.setString(text)
 	if a.Type == schema.TypeDateTime && !op.IsSubstring() {
 		at, ok := schema.ParseTime(text)
 		if !ok {
@@ -389,23 +389,23 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 			// only records the quirk; a query changes nothing, so every profile accepts it
 			p.Tolerate(schema.LooseTime, p.fullName(ref))
 		}
-		n.setString(normalized)
-		n.when = at
+		c.setString(normalized)
+		c.when = at
 	}
-	return n, nil
+	return c, nil
 }
 
-func (p *parser) checkBooleanComparison(n Compare) (Node, error) {
-	if n.Op != Eq && n.Op != Ne {
-		return nil, errors.New(n.Ref.String() + " is a boolean and only supports eq, ne and pr")
+func (p *parser) checkBooleanComparison(c Compare) (Node, error) {
+	if c.Op != Eq && c.Op != Ne {
+		return nil, errors.New(c.Ref.String() + " is a boolean and only supports eq, ne and pr")
 	}
-	if text, ok := n.Value.(string); ok {
-		if b, ok := schema.ParseBool(text); ok && p.Tolerate(schema.TextForBoolean, p.fullName(n.Ref)) {
-			n.Value = b
+	if text, ok := c.Value.(string); ok {
+		if b, ok := schema.ParseBool(text); ok && p.Tolerate(schema.TextForBoolean, p.fullName(c.Ref)) {
+			c.Value = b
 		}
 	}
-	if _, ok := n.Value.(bool); !ok {
-		return nil, errors.New(n.Ref.String() + " is a boolean; compare it with true or false")
+	if _, ok := c.Value.(bool); !ok {
+		return nil, errors.New(c.Ref.String() + " is a boolean; compare it with true or false")
 	}
-	return n, nil
+	return c, nil
 }

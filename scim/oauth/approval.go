@@ -67,14 +67,14 @@ func (a approval) replayExpiry() directory.Time {
 
 // clientAAD returns the additional authenticated data that binds approvals and codes to a client. The seal also binds
 // them to the region and cluster.
-func clientAAD(c *directory.SCIMClient) []byte {
-	return []byte(string(c.Organization) + "\x00" + string(c.ID))
+func clientAAD(scimclient *directory.SCIMClient) []byte {
+	return []byte(string(scimclient.Organization) + "\x00" + string(scimclient.ID))
 }
 
 // maxSealedLength is the maximum length of an approval or authorization code, in bytes.
 const maxSealedLength = 2000
 
 // openForClient opens a value that was sealed for c. It ignores surrounding spaces, which users may copy by accident.
-func openForClient(box *seal.Box, c *directory.SCIMClient, text string, v any) error {
-	return box.OpenJSON(strings.TrimSpace(text), maxSealedLength, clientAAD(c), v)
+func openForClient(box *seal.Box, scimclient *directory.SCIMClient, text string, v any) error {
+	return box.OpenJSON(strings.TrimSpace(text), maxSealedLength, clientAAD(scimclient), v)
 }

@@ -130,11 +130,11 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 
 // resolveRedirectURI returns the redirect URI, which must exactly match one that is registered for the client (RFC 9700
 // §2.1). A client with only one registered URI may omit it (RFC 6749 §3.1.2.3).
-func resolveRedirectURI(c *directory.SCIMClient, uri string) (*url.URL, error) {
-	if uri == "" && len(c.RedirectURIs) == 1 {
-		uri = c.RedirectURIs[0]
+func resolveRedirectURI(scimclient *directory.SCIMClient, uri string) (*url.URL, error) {
+	if uri == "" && len(scimclient.RedirectURIs) == 1 {
+		uri = scimclient.RedirectURIs[0]
 	}
-	if !c.HasRedirectURI(uri) {
+	if !scimclient.HasRedirectURI(uri) {
 		return nil, authserver.NewError(authserver.CodeInvalidRequest, "redirect_uri is not registered for this client")
 	}
 	parsed, err := url.Parse(uri)

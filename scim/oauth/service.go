@@ -114,9 +114,9 @@ func (s *Service) confirmedView(ctx context.Context) (*state.View, error) {
 }
 
 // propose proposes a command on behalf of a client.
-func (s *Service) propose(ctx context.Context, c *directory.SCIMClient, p command.Payload) error {
+func (s *Service) propose(ctx context.Context, scimclient *directory.SCIMClient, p command.Payload) error {
 	result, err := s.Proposer.Propose(ctx, command.Command{
-		Organization: c.Organization, Actor: "client:" + string(c.ID), Payload: p,
+		Organization: scimclient.Organization, Actor: "client:" + string(scimclient.ID), Payload: p,
 	})
 	if err == nil {
 		err = result.Err()

@@ -37,7 +37,7 @@ type tokenRequest struct {
 }
 
 // grantHandlers maps each supported grant type to its handler.
-var grantHandlers = map[string]func(p tokenRequest, ctx context.Context) (Tokens, error){
+var grantHandlers = map[string]func(r tokenRequest, ctx context.Context) (Tokens, error){
 	grantClient:  tokenRequest.exchangeClientCredentials,
 	grantCode:    tokenRequest.exchangeCode,
 	grantRefresh: tokenRequest.exchangeRefreshToken,
@@ -74,39 +74,39 @@ func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Token
 }
 
 // exchangeClientCredentials issues an access token and no refresh token (RFC 6749 §4.4.3).
-func (p tokenRequest) exchangeClientCredentials(ctx context.Context) (Tokens, error) {
-	access, row := p.mintAccessToken()
-	err := p.propose(ctx, p.client, &command.CreateToken{Tokens: []command.NewToken{row}})
+func (r tokenRequest) exchangeClientCredentials(ctx context.Context) (Tokens, error) {
+	access, row := r.mintAccessToken()
+	err := r.propose(ctx, r.client, &command.CreateToken{Tokens: []command.NewToken{row}})
 	return Tokens{Access: access}, err
 }
 
 // exchangeRefreshToken issues an access token for a refresh token. The refresh token is not rotated (see the package
 // comment).
-func (p tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) {
-	hash := directory.Hash(seal.HashToken(p.form("refresh_token")))
-	if !p.isValidRefreshToken(p.view, hash) {
+func (r tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) {
+	hash := directory.Hash(seal.HashToken(r.form("refresh_token")))
+	if !r.isValidRefreshToken(r.view, hash) {
 		return Tokens{}, invalidRefreshTokenError()
 	}
-	access, row := p.mintAccessToken()
-	if err := p.propose(ctx, p.client, &command.CreateToken{Tokens: []command.NewToken{row}}); err != nil {
+	access, row := r.mintAccessToken()
+	if err := r.propose(ctx, r.client, &command.CreateToken{Tokens: []command.NewToken{row}}); err != nil {
 		return Tokens{}, err
 	}
 	// Check again, because a concurrent revocation may have missed the new access token.
-	view, err := p.Service.confirmedView(ctx)
+	view, err := r.Service.confirmedView(ctx)
 	if err != nil {
 		return Tokens{}, err
 	}
-	if !p.isValidRefreshToken(view, hash) {
-		return Tokens{}, errors.Join(p.revokeToken(ctx, p.client, row.ID), invalidRefreshTokenError())
+	if !r.isValidRefreshToken(view, hash) {
+		return Tokens{}, errors.Join(r.revokeToken(ctx, r.client, row.ID), invalidRefreshTokenError())
 	}
 	return Tokens{Access: access}, nil
 }
 
 // isValidRefreshToken reports whether hash identifies an unexpired refresh token of the client.
-func (p tokenRequest) isValidRefreshToken(view *state.View, hash directory.Hash) bool {
+func (r tokenRequest) isValidRefreshToken(view *state.View, hash directory.Hash) bool {
 	token, ok := view.TokenByHash(hash)
-	return ok && token.Kind == directory.TokenRefresh && token.Client == p.client.ID &&
-		token.Organization == p.client.Organization && !token.Expired(p.now())
+	return ok && token.Kind == directory.TokenRefresh && token.Client == r.client.ID &&
+		token.Organization == r.client.Organization && !token.Expired(r.now())
 }
 
 func invalidRefreshTokenError() *authserver.Error {
@@ -115,19 +115,19 @@ func invalidRefreshTokenError() *authserver.Error {
 }
 
 // exchangeCode issues an access token and a refresh token for an authorization code.
-func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
+func (r tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	var c authorizationCode
-	if err := openForClient(p.codes, p.client, p.form("code"), &c); err != nil || p.now() >= c.Expires {
+	if err := openForClient(r.codes, r.client, r.form("code"), &c); err != nil || r.now() >= c.Expires {
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the authorization code is invalid, has expired, or was issued to another client")
 	}
-	if oauthErr := p.verifyCodeBinding(&c); oauthErr != nil {
+	if oauthErr := r.verifyCodeBinding(&c); oauthErr != nil {
 		return Tokens{}, oauthErr
 	}
-	access, accessRow := p.mintAccessToken()
-	refresh, refreshRow := p.mintToken(directory.TokenRefresh)
+	access, accessRow := r.mintAccessToken()
+	refresh, refreshRow := r.mintToken(directory.TokenRefresh)
 	refreshRow.ID = directory.TokenID(c.Approval.ID)
-	err := p.propose(ctx, p.client, &command.CreateToken{
+	err := r.propose(ctx, r.client, &command.CreateToken{
 		Tokens:  []command.NewToken{accessRow, refreshRow},
 		Consume: c.Approval.replayHash(), ConsumeExpiry: c.Approval.replayExpiry(),
 	})
@@ -135,7 +135,7 @@ func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	case 0:
 		return Tokens{Access: access, Refresh: refresh}, nil
 	case directory.KindReplayed, directory.KindConflict: // a conflict means that the approval's refresh token already exists
-		return Tokens{}, p.rejectReplay(ctx, c.Approval)
+		return Tokens{}, r.rejectReplay(ctx, c.Approval)
 	case directory.KindUnauthenticated:
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant, "the code has expired")
 	}
@@ -145,13 +145,13 @@ func (p tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 // verifyCodeBinding checks that the code is redeemed by the client that received it. The request must have the same
 // redirect URI (RFC 6749 §4.1.3), and a verifier that matches the challenge (RFC 7636 §4.6). A verifier for a code
 // without a challenge is rejected as an attempt to bypass PKCE (RFC 9700 §2.1.1).
-func (p tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error {
-	if uri := p.form("redirect_uri"); uri != "" || c.ExplicitRedirect {
+func (r tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error {
+	if uri := r.form("redirect_uri"); uri != "" || c.ExplicitRedirect {
 		if sum := sha256.Sum256([]byte(uri)); subtle.ConstantTimeCompare(sum[:], c.Redirect) != 1 {
 			return authserver.NewError(authserver.CodeInvalidGrant, "redirect_uri does not match the authorization request")
 		}
 	}
-	verifier := p.form("code_verifier")
+	verifier := r.form("code_verifier")
 	if verifier == "" && c.Challenge == "" {
 		return nil
 	}
@@ -166,8 +166,8 @@ func (p tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error 
 
 // rejectReplay revokes the tokens issued for an approval and returns an error, because a code that is used twice may
 // have been stolen (RFC 6749 §4.1.2).
-func (p tokenRequest) rejectReplay(ctx context.Context, a approval) error {
-	if err := p.revokeGrant(ctx, p.client, directory.TokenID(a.ID)); err != nil {
+func (r tokenRequest) rejectReplay(ctx context.Context, a approval) error {
+	if err := r.revokeGrant(ctx, r.client, directory.TokenID(a.ID)); err != nil {
 		return err
 	}
 	return authserver.NewError(authserver.CodeInvalidGrant,
@@ -175,9 +175,9 @@ func (p tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 }
 
 // mintAccessToken generates an access token that expires after AccessTokenTTL.
-func (p tokenRequest) mintAccessToken() (seal.Secret, command.NewToken) {
-	secret, row := p.mintToken(directory.TokenAccess)
-	row.Expires = p.now() + directory.Time(AccessTokenTTL.Microseconds())
+func (r tokenRequest) mintAccessToken() (seal.Secret, command.NewToken) {
+	secret, row := r.mintToken(directory.TokenAccess)
+	row.Expires = r.now() + directory.Time(AccessTokenTTL.Microseconds())
 	return secret, row
 }
 
@@ -185,11 +185,11 @@ func (p tokenRequest) mintAccessToken() (seal.Secret, command.NewToken) {
 const hintLength = 4
 
 // mintToken generates a token for the client, without an expiry.
-func (p tokenRequest) mintToken(kind directory.TokenKind) (seal.Secret, command.NewToken) {
-	secret, hash := seal.MintToken("dom_" + p.Region.ID + "_")
+func (r tokenRequest) mintToken(kind directory.TokenKind) (seal.Secret, command.NewToken) {
+	secret, hash := seal.MintToken("dom_" + r.Region.ID + "_")
 	text := secret.Reveal()
 	return secret, command.NewToken{
-		ID: directory.TokenID(p.NewID()), Hash: hash, Name: p.client.Name, Hint: text[len(text)-hintLength:],
-		Kind: kind, Client: p.client.ID,
+		ID: directory.TokenID(r.NewID()), Hash: hash, Name: r.client.Name, Hint: text[len(text)-hintLength:],
+		Kind: kind, Client: r.client.ID,
 	}
 }

@@ -576,8 +576,8 @@ func TestCompile_reportsQuirks(t *testing.T) {
 // formatQuirks returns the quirks as space-separated name:path pairs.
 func formatQuirks(list []schema.QuirkUse) string {
 	parts := make([]string, len(list))
-	for i, c := range list {
-		parts[i] = c.Name() + ":" + c.Path
+	for i, u := range list {
+		parts[i] = u.Name() + ":" + u.Path
 	}
 	return strings.Join(parts, " ")
 }

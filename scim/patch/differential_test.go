@@ -70,9 +70,9 @@ func runDifferential(t *testing.T, seed uint64) {
 	}
 }
 
-func cloneUser(t *testing.T, n referenceUser) referenceUser {
+func cloneUser(t *testing.T, u referenceUser) referenceUser {
 	t.Helper()
-	text, err := json.Marshal(n)
+	text, err := json.Marshal(u)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,31 +114,31 @@ func encodeOperation(t *testing.T, verb string, to target, value any, given bool
 // generator generates random PATCH operations.
 type generator struct{ *rand.Rand }
 
-func pick[T any](d generator, from ...T) T { return from[d.IntN(len(from))] }
+func pick[T any](g generator, from ...T) T { return from[g.IntN(len(from))] }
 
-func (d generator) randomString() any { return pick[any](d, "x", "X", "y", "yz", "", nil) }
+func (g generator) randomString() any { return pick[any](g, "x", "X", "y", "yz", "", nil) }
 
-func (d generator) randomOperation() (verb string, t target, value any, given bool) {
-	verb, given = pick(d, "add", "replace", "remove"), true
-	switch d.IntN(6) {
+func (g generator) randomOperation() (verb string, t target, value any, given bool) {
+	verb, given = pick(g, "add", "replace", "remove"), true
+	switch g.IntN(6) {
 	case 0:
-		t.attr = pick(d, "title", "nickName", "displayName")
-		value = d.randomString()
+		t.attr = pick(g, "title", "nickName", "displayName")
+		value = g.randomString()
 	case 1:
-		t.attr, value = "name", any(map[string]any{"givenName": d.randomString(), "familyName": d.randomString()})
-		if d.IntN(2) == 0 {
-			t.sub, value = pick(d, "givenName", "familyName"), d.randomString()
+		t.attr, value = "name", any(map[string]any{"givenName": g.randomString(), "familyName": g.randomString()})
+		if g.IntN(2) == 0 {
+			t.sub, value = pick(g, "givenName", "familyName"), g.randomString()
 		}
 	case 2:
 		t.urn, t.attr = enterprise, "department"
-		value = d.randomString()
-		if d.IntN(2) == 0 {
+		value = g.randomString()
+		if g.IntN(2) == 0 {
 			t.attr, t.sub = "manager", "value"
 		}
 	case 3:
 		t.attr, value = "userName", "u"
 	default:
-		t, value = d.randomMultiValued(verb)
+		t, value = g.randomMultiValued(verb)
 	}
 	if verb == "remove" && (t.where != nil || t.sub != "" || t.attr != "emails" && t.attr != "addresses") {
 		value, given = nil, false
@@ -147,38 +147,38 @@ func (d generator) randomOperation() (verb string, t target, value any, given bo
 }
 
 // randomMultiValued returns a random target and value for an operation on a multi-valued attribute.
-func (d generator) randomMultiValued(verb string) (t target, value any) {
-	t.attr = pick(d, multiValuedAttributes...)
+func (g generator) randomMultiValued(verb string) (t target, value any) {
+	t.attr = pick(g, multiValuedAttributes...)
 	main := map[string]string{"emails": "value", "addresses": "locality"}[t.attr]
 	element := func() map[string]any {
 		o := map[string]any{}
 		for _, sub := range []string{main, "type"} {
-			if d.IntN(4) > 0 {
-				o[sub] = d.randomString()
+			if g.IntN(4) > 0 {
+				o[sub] = g.randomString()
 			}
 		}
-		if d.IntN(2) == 0 {
-			o["primary"] = pick(d, true, true, false)
+		if g.IntN(2) == 0 {
+			o["primary"] = pick(g, true, true, false)
 		}
 		return o
 	}
-	switch d.IntN(4) {
+	switch g.IntN(4) {
 	case 0:
 		list := []any{}
-		for range d.IntN(3) {
+		for range g.IntN(3) {
 			list = append(list, element())
 		}
 		return t, list
 	case 1:
-		t.where = pick(d, &condition{"type", "eq", "x"}, &condition{"type", "ne", "x"}, &condition{main, "sw", "y"},
+		t.where = pick(g, &condition{"type", "eq", "x"}, &condition{"type", "ne", "x"}, &condition{main, "sw", "y"},
 			&condition{"primary", "eq", true})
 		return t, element()
 	case 2:
-		t.where = pick(d, nil, &condition{"type", "eq", "x"}, &condition{main, "ne", "y"}, &condition{"primary", "eq", false})
+		t.where = pick(g, nil, &condition{"type", "eq", "x"}, &condition{main, "ne", "y"}, &condition{"primary", "eq", false})
 	}
-	t.sub = pick(d, main, "type", "primary")
-	if value = d.randomString(); t.sub == "primary" {
-		value = pick[any](d, true, false, nil)
+	t.sub = pick(g, main, "type", "primary")
+	if value = g.randomString(); t.sub == "primary" {
+		value = pick[any](g, true, false, nil)
 	}
 	return t, value
 }

@@ -19,12 +19,12 @@ const MaxOperations = 2000
 // LimitError reports that a document exceeds a limit of the server. The request fails with status 413; the document is
 // never silently truncated.
 type LimitError struct {
-	What  string
+	Items string
 	Limit int
 }
 
 func (e *LimitError) Error() string {
-	return fmt.Sprintf("a PATCH request can contain at most %d %s", e.Limit, e.What)
+	return fmt.Sprintf("a PATCH request can contain at most %d %s", e.Limit, e.Items)
 }
 
 // Document is a PATCH document whose syntax, paths and values have been validated. It is immutable and can be applied
@@ -122,7 +122,9 @@ func (c *compiler) document() *Document {
 	return &Document{rt: c.rt, dialect: c.reader.Dialect, steps: c.steps, quirks: c.reader.Quirks}
 }
 
-func (c *compiler) tolerate(t schema.Quirk, path string) bool { return c.reader.Tolerate(t, path) }
+func (c *compiler) tolerate(quirk schema.Quirk, path string) bool {
+	return c.reader.Tolerate(quirk, path)
+}
 
 // splitFields separates the fields of o that have one of the given names from the extra keys. Names are matched
 // case-insensitively if the dialect allows it.
@@ -167,7 +169,7 @@ func (c *compiler) readEnvelope(body schema.Object) ([]any, error) {
 		return nil, schema.NewError(schema.InvalidSyntax, "", "Operations must be a list with at least one operation")
 	}
 	if len(operations) > MaxOperations {
-		return nil, &LimitError{What: "operations", Limit: MaxOperations}
+		return nil, &LimitError{Items: "operations", Limit: MaxOperations}
 	}
 	return operations, nil
 }

@@ -87,7 +87,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 	}
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
-			return &LimitError{What: "comparisons other than value eq in member filters", Limit: maxMemberTerms}
+			return &LimitError{Items: "comparisons other than value eq in member filters", Limit: maxMemberTerms}
 		}
 		c.steps = append(c.steps, s)
 		return nil
@@ -130,41 +130,41 @@ type pendingMember struct {
 	object  schema.Object // the member in the form that filters match; computed on first use
 }
 
-func (f *memberChanges) apply(s step) {
-	f.touched = true
+func (c *memberChanges) apply(s step) {
+	c.touched = true
 	switch {
 	case s.path.Filter != nil:
-		f.removeMatching(s.path.Filter)
+		c.removeMatching(s.path.Filter)
 	case s.verb == remove:
 		for _, m := range s.members {
-			f.set(m, false)
+			c.set(m, false)
 		}
 	case s.verb == replace:
-		*f = memberChanges{touched: true, replaced: true}
+		*c = memberChanges{touched: true, replaced: true}
 		fallthrough
 	default:
 		for _, m := range s.members {
-			f.set(m, true)
+			c.set(m, true)
 		}
 	}
 }
 
-func (f *memberChanges) set(m schema.Member, present bool) {
-	if existing, ok := f.state[m.ID]; ok {
+func (c *memberChanges) set(m schema.Member, present bool) {
+	if existing, ok := c.state[m.ID]; ok {
 		*existing = pendingMember{member: m, present: present}
 		return
 	}
-	if f.state == nil {
-		f.state = map[string]*pendingMember{}
+	if c.state == nil {
+		c.state = map[string]*pendingMember{}
 	}
-	f.state[m.ID] = &pendingMember{member: m, present: present}
-	f.order = append(f.order, m.ID)
+	c.state[m.ID] = &pendingMember{member: m, present: present}
+	c.order = append(c.order, m.ID)
 }
 
 // removeMatching removes the matching members that the document itself added, based on the sub-attributes that the
 // document gave them. It also records the filter, so that the caller can apply it to the group's existing members.
-func (f *memberChanges) removeMatching(n filter.Node) {
-	for _, p := range f.state {
+func (c *memberChanges) removeMatching(n filter.Node) {
+	for _, p := range c.state {
 		if p.object == nil {
 			p.object = memberToObject(p.member)
 		}
@@ -172,13 +172,13 @@ func (f *memberChanges) removeMatching(n filter.Node) {
 			p.present = false
 		}
 	}
-	if f.replaced {
+	if c.replaced {
 		return
 	}
-	if f.matching == nil {
-		f.matching = n
+	if c.matching == nil {
+		c.matching = n
 	} else {
-		f.matching = filter.Or{f.matching, n}
+		c.matching = filter.Or{c.matching, n}
 	}
 }
 
@@ -193,20 +193,20 @@ func memberToObject(m schema.Member) schema.Object {
 	return o
 }
 
-func (f *memberChanges) result() MembersChange {
-	if !f.touched {
+func (c *memberChanges) result() MembersChange {
+	if !c.touched {
 		return MembersChange{}
 	}
-	change := MembersChange{Mode: Delta, RemoveMatching: f.matching}
-	if f.replaced {
+	change := MembersChange{Mode: Delta, RemoveMatching: c.matching}
+	if c.replaced {
 		change.Mode = Replace
 	}
-	for _, id := range f.order {
-		p := f.state[id]
+	for _, id := range c.order {
+		p := c.state[id]
 		switch {
 		case p.present:
 			change.Add = append(change.Add, p.member)
-		case !f.replaced:
+		case !c.replaced:
 			change.Remove = append(change.Remove, id)
 		}
 	}

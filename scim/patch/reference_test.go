@@ -53,7 +53,7 @@ var (
 var multiValuedAttributes = []string{"emails", "addresses"}
 
 // apply performs one operation. given reports whether the operation has a value.
-func (n referenceUser) apply(verb string, t target, value any, given bool) error {
+func (u referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
 	}
@@ -63,13 +63,13 @@ func (n referenceUser) apply(verb string, t target, value any, given bool) error
 	if verb == "add" && value == "" {
 		verb, value, given = "remove", nil, false
 	}
-	parent := map[string]any(n)
+	parent := map[string]any(u)
 	if t.urn != "" {
-		if _, ok := n[t.urn]; !ok {
-			n[t.urn] = map[string]any{}
+		if _, ok := u[t.urn]; !ok {
+			u[t.urn] = map[string]any{}
 		}
-		parent = n[t.urn].(map[string]any)
-		defer n.dropEmpty(t.urn)
+		parent = u[t.urn].(map[string]any)
+		defer u.dropEmpty(t.urn)
 	}
 	if slices.Contains(multiValuedAttributes, t.attr) {
 		return referenceApplyMultiValued(parent, verb, t, value, given)
@@ -94,18 +94,18 @@ func (n referenceUser) apply(verb string, t target, value any, given bool) error
 	return nil
 }
 
-func (n referenceUser) dropEmpty(name string) {
-	if o, ok := n[name].(map[string]any); ok && len(o) == 0 {
-		delete(n, name)
+func (u referenceUser) dropEmpty(name string) {
+	if o, ok := u[name].(map[string]any); ok && len(o) == 0 {
+		delete(u, name)
 	}
 }
 
 // prune removes the elements that have only labels left after all operations of a document.
-func (n referenceUser) prune() {
+func (u referenceUser) prune() {
 	for _, name := range multiValuedAttributes {
-		list := slices.DeleteFunc(asList(n[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
-		if n[name] = list; len(list) == 0 {
-			delete(n, name)
+		list := slices.DeleteFunc(asList(u[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
+		if u[name] = list; len(list) == 0 {
+			delete(u, name)
 		}
 	}
 }

@@ -27,13 +27,13 @@ func TestDocs_quirks(t *testing.T) {
 }
 
 // profilesWith returns the names of the profiles that allow a quirk.
-func profilesWith(t schema.Quirk) string {
+func profilesWith(quirk schema.Quirk) string {
 	var names []string
 	for _, profile := range []struct {
 		name    string
 		dialect schema.Dialect
 	}{{"interop, entra", schema.Interop()}, {"strict", schema.Strict()}} {
-		if profile.dialect.Allows(t) {
+		if profile.dialect.Allows(quirk) {
 			names = append(names, profile.name)
 		}
 	}

@@ -11,8 +11,8 @@ type QuirkUse struct {
 }
 
 // IsOmission reports whether the quirk caused the part of the request at Path to be ignored.
-func (c QuirkUse) IsOmission() bool {
-	return c.Quirk == UnknownAttribute || c.Quirk == UnknownMember
+func (u QuirkUse) IsOmission() bool {
+	return u.Quirk == UnknownAttribute || u.Quirk == UnknownMember
 }
 
 // maxQuirkUses is the maximum number of uses of each quirk that are recorded for one request. The records are examples
@@ -27,24 +27,24 @@ const pathLimit = maxURN + 2*maxName + len(":.")
 type Quirks []QuirkUse
 
 // Record records a use of a quirk, unless the same use is already recorded or the quirk has reached maxQuirkUses.
-func (c *Quirks) Record(t Quirk, path string) {
-	entry := QuirkUse{Quirk: t, Path: truncate(path, pathLimit)}
+func (q *Quirks) Record(quirk Quirk, path string) {
+	entry := QuirkUse{Quirk: quirk, Path: truncate(path, pathLimit)}
 	count := 0
-	for _, existing := range *c {
-		if existing.Quirk == t {
+	for _, existing := range *q {
+		if existing.Quirk == quirk {
 			count++
 		}
 		if existing == entry || count == maxQuirkUses {
 			return
 		}
 	}
-	*c = append(*c, entry)
+	*q = append(*q, entry)
 }
 
 // Add records all uses in list.
-func (c *Quirks) Add(list []QuirkUse) {
+func (q *Quirks) Add(list []QuirkUse) {
 	for _, quirk := range list {
-		c.Record(quirk.Quirk, quirk.Path)
+		q.Record(quirk.Quirk, quirk.Path)
 	}
 }
 
@@ -55,11 +55,11 @@ type Lenience struct {
 }
 
 // Tolerate reports whether the dialect allows the quirk, and records its use if so.
-func (l *Lenience) Tolerate(t Quirk, path string) bool {
-	if !l.Dialect.Allows(t) {
+func (l *Lenience) Tolerate(quirk Quirk, path string) bool {
+	if !l.Dialect.Allows(quirk) {
 		return false
 	}
-	l.Quirks.Record(t, path)
+	l.Quirks.Record(quirk, path)
 	return true
 }
 
@@ -67,8 +67,8 @@ func (l *Lenience) Tolerate(t Quirk, path string) bool {
 // and records the quirks used.
 func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 	ref, needs, ok := rt.find(name)
-	for _, t := range needs {
-		ok = ok && l.Tolerate(t, name)
+	for _, quirk := range needs {
+		ok = ok && l.Tolerate(quirk, name)
 	}
 	return ref, ok
 }

@@ -23,8 +23,8 @@ func scimType(err error) string {
 // formatQuirks returns the quirks as space-separated name:path pairs.
 func formatQuirks(list []QuirkUse) string {
 	parts := make([]string, len(list))
-	for i, c := range list {
-		parts[i] = c.Name() + ":" + c.Path
+	for i, u := range list {
+		parts[i] = u.Name() + ":" + u.Path
 	}
 	return strings.Join(parts, " ")
 }
@@ -318,9 +318,9 @@ func TestQuirks_bounded(t *testing.T) {
 	if quirks[1].Path != "emails.colour" {
 		t.Errorf("unexpected second quirk %v", quirks[1])
 	}
-	for _, c := range quirks {
-		if len(c.Path) > pathLimit+8 {
-			t.Errorf("a path of %d bytes", len(c.Path))
+	for _, u := range quirks {
+		if len(u.Path) > pathLimit+8 {
+			t.Errorf("a path of %d bytes", len(u.Path))
 		}
 	}
 }

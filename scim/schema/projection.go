@@ -116,7 +116,7 @@ func (p Projection) Includes(name string) bool {
 			return p.only || s.subs != nil
 		}
 	}
-	if p.namesSchema(p.rt.Core.ID) && p.rt.Core.Attribute(name) != nil {
+	if p.listsSchema(p.rt.Core.ID) && p.rt.Core.Attribute(name) != nil {
 		return p.only
 	}
 	if !p.only {
@@ -143,7 +143,7 @@ func (p Projection) Apply(o Object) Object {
 			}
 		}
 		if a := p.rt.Attribute(key); a != nil {
-			if projected := p.projectAttribute("", a, v, p.namesSchema(p.rt.Core.ID) &&
+			if projected := p.projectAttribute("", a, v, p.listsSchema(p.rt.Core.ID) &&
 				p.rt.Core.Attribute(key) != nil); projected != nil {
 				out[key] = projected
 			}
@@ -152,13 +152,13 @@ func (p Projection) Apply(o Object) Object {
 	return out
 }
 
-// namesSchema reports whether the parameter names the entire schema with the given URN.
-func (p Projection) namesSchema(urn string) bool {
+// listsSchema reports whether the parameter names the entire schema with the given URN.
+func (p Projection) listsSchema(urn string) bool {
 	return slices.ContainsFunc(p.named, func(s selection) bool { return s.urn == urn && s.attr == "" })
 }
 
 func (p Projection) projectExtension(s *Schema, ext Object) Object {
-	whole := p.namesSchema(s.ID)
+	whole := p.listsSchema(s.ID)
 	out := make(Object, len(ext))
 	for key, v := range ext {
 		if a := s.Attribute(key); a != nil {

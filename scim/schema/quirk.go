@@ -229,7 +229,7 @@ var quirkTable = [quirkCount]QuirkInfo{
 func QuirkTable() []QuirkInfo { return append([]QuirkInfo(nil), quirkTable[:]...) }
 
 // ParseQuirk returns the quirk with the given name. ok is false if the name is unknown.
-func ParseQuirk(name string) (t Quirk, ok bool) {
+func ParseQuirk(name string) (quirk Quirk, ok bool) {
 	for i := range quirkTable {
 		if quirkTable[i].Name == name {
 			return Quirk(i), true
@@ -239,26 +239,26 @@ func ParseQuirk(name string) (t Quirk, ok bool) {
 }
 
 // Name returns the name of the quirk in metrics, the sync log and the documentation.
-func (t Quirk) Name() string { return quirkTable[t].Name }
+func (quirk Quirk) Name() string { return quirkTable[quirk].Name }
 
 // Dialect is the set of quirks that a connection may use. The zero Dialect tolerates nothing; use Interop or Strict.
 type Dialect struct{ allowed uint32 }
 
 // Allows reports whether a quirk is part of the dialect.
-func (d Dialect) Allows(t Quirk) bool { return d.allowed&(1<<t) != 0 }
+func (d Dialect) Allows(quirk Quirk) bool { return d.allowed&(1<<quirk) != 0 }
 
 // With returns a copy of the dialect that allows the quirk t.
-func (d Dialect) With(t Quirk) Dialect { return Dialect{d.allowed | 1<<t} }
+func (d Dialect) With(quirk Quirk) Dialect { return Dialect{d.allowed | 1<<quirk} }
 
 // Without returns a copy of the dialect that does not allow the quirk t.
-func (d Dialect) Without(t Quirk) Dialect { return Dialect{d.allowed &^ (1 << t)} }
+func (d Dialect) Without(quirk Quirk) Dialect { return Dialect{d.allowed &^ (1 << quirk)} }
 
 // String returns the names of the allowed quirks, separated by spaces.
 func (d Dialect) String() string {
 	var names []string
-	for t := range quirkCount {
-		if d.Allows(t) {
-			names = append(names, t.Name())
+	for quirk := range quirkCount {
+		if d.Allows(quirk) {
+			names = append(names, quirk.Name())
 		}
 	}
 	return strings.Join(names, " ")
@@ -271,9 +271,9 @@ func Interop() Dialect { return Dialect{1<<quirkCount - 1} }
 // still allows unambiguous alternative spellings, such as "True" for a boolean.
 func Strict() Dialect {
 	d := Interop()
-	for t := range quirkCount {
-		if !quirkTable[t].Strict {
-			d = d.Without(t)
+	for quirk := range quirkCount {
+		if !quirkTable[quirk].Strict {
+			d = d.Without(quirk)
 		}
 	}
 	return d

@@ -215,7 +215,7 @@ func TestQuirks_eachHasAnEffect(t *testing.T) {
 			if err == nil && others == alone {
 				t.Errorf("%s makes no difference to %s", row.Name, example.text)
 			}
-			if slices.ContainsFunc(quirks, func(c schema.QuirkUse) bool { return c.Quirk == quirk }) {
+			if slices.ContainsFunc(quirks, func(u schema.QuirkUse) bool { return u.Quirk == quirk }) {
 				t.Errorf("%s was recorded although it is not allowed: %s", row.Name, example.text)
 			}
 		}

@@ -197,10 +197,10 @@ func TestClient_decompressesGzip(t *testing.T) {
 }
 
 func TestRateLimiter_spacesRequests(t *testing.T) {
-	p := newRateLimiter(200)
+	r := newRateLimiter(200)
 	start := time.Now()
 	for range 11 {
-		if err := p.wait(t.Context()); err != nil {
+		if err := r.wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -18,7 +18,7 @@ type task struct {
 // permanentError is an error that retrying will not fix. It is reported as a Difference.
 type permanentError struct{ kind, detail string }
 
-func (r *permanentError) Error() string { return r.kind + ": " + r.detail }
+func (e *permanentError) Error() string { return e.kind + ": " + e.detail }
 
 // newRejectionError returns the error for a request that the server rejected.
 func newRejectionError(r *request, resp *response) error {
@@ -117,8 +117,8 @@ func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) 
 
 // recordError records a permanent error as a difference.
 func (s *session) recordError(object string, err error) {
-	if r, ok := errors.AsType[*permanentError](err); ok {
-		s.findings.add(r.kind, object, r.detail)
+	if e, ok := errors.AsType[*permanentError](err); ok {
+		s.findings.add(e.kind, object, e.detail)
 		return
 	}
 	s.findings.add(KindBadResponse, object, err.Error())

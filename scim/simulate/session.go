@@ -241,9 +241,9 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 // known resources that are missing from the lists.
 func (s *session) listingTasks() []task {
 	var tasks []task
-	if h := &s.Dialect.users; h.listsAll {
+	if ub := &s.Dialect.users; ub.listsAll {
 		tasks = append(tasks, task{"all users", func(ctx context.Context) error {
-			exists, err := s.listIDs(ctx, usersPath, h.find)
+			exists, err := s.listIDs(ctx, usersPath, ub.find)
 			for k := range s.people {
 				if p := &s.people[k]; err == nil && p.confirmed && p.id != "" && !exists[p.id] {
 					s.findings.add(KindLost, s.roster.People[k].UserName, "is not in the list of users")

@@ -26,18 +26,18 @@ func newRateLimiter(perSecond float64) *rateLimiter {
 }
 
 // wait blocks until the next request may be sent.
-func (p *rateLimiter) wait(ctx context.Context) error {
-	if p == nil {
+func (r *rateLimiter) wait(ctx context.Context) error {
+	if r == nil {
 		return nil
 	}
-	p.mu.Lock()
+	r.mu.Lock()
 	now := time.Now()
-	slot := p.next
+	slot := r.next
 	if slot.Before(now) {
 		slot = now
 	}
-	p.next = slot.Add(p.interval)
-	p.mu.Unlock()
+	r.next = slot.Add(r.interval)
+	r.mu.Unlock()
 	return pause.For(ctx, time.Until(slot))
 }
 
@@ -68,42 +68,42 @@ type requestStats struct {
 	retries   int
 }
 
-func (t *requestStats) record(method string, status int, latency time.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.counts[countKey{method, status}]++
-	t.latencies = append(t.latencies, latency)
+func (s *requestStats) record(method string, status int, latency time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts[countKey{method, status}]++
+	s.latencies = append(s.latencies, latency)
 }
 
-func (t *requestStats) recordRetry() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.retries++
+func (s *requestStats) recordRetry() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.retries++
 }
 
 // requestCount returns the number of requests sent so far.
-func (t *requestStats) requestCount() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return len(t.latencies)
+func (s *requestStats) requestCount() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.latencies)
 }
 
 // fillReport copies the statistics to r.
-func (t *requestStats) fillReport(r *Report) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	r.Requests, r.Retries = len(t.latencies), t.retries
+func (s *requestStats) fillReport(r *Report) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.Requests, r.Retries = len(s.latencies), s.retries
 	r.Counts = []Count{}
-	for k, n := range t.counts {
+	for k, n := range s.counts {
 		r.Counts = append(r.Counts, Count{k.method, k.status, n})
 	}
 	slices.SortFunc(r.Counts, func(a, b Count) int {
 		return strings.Compare(fmt.Sprintf("%s %03d", a.Method, a.Status), fmt.Sprintf("%s %03d", b.Method, b.Status))
 	})
-	if len(t.latencies) == 0 {
+	if len(s.latencies) == 0 {
 		return
 	}
-	slices.Sort(t.latencies)
-	quantile := func(q float64) time.Duration { return t.latencies[int(q*float64(len(t.latencies)-1))] }
+	slices.Sort(s.latencies)
+	quantile := func(q float64) time.Duration { return s.latencies[int(q*float64(len(s.latencies)-1))] }
 	r.Latency = Latency{P50: quantile(0.5), P99: quantile(0.99), Max: quantile(1)}
 }

@@ -35,13 +35,13 @@ func (s *session) desiredValues(key int, withManager bool) values {
 
 // syncUser creates or links one user if necessary, and then updates any attributes that differ.
 func (s *session) syncUser(ctx context.Context, key int, withManager bool) error {
-	h, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
+	ub, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
 	if k.id == "" {
 		if err := s.createUser(ctx, key); err != nil {
 			return err
 		}
 	}
-	if h.read != readsNothing {
+	if ub.read != readsNothing {
 		missing, err := s.refreshUser(ctx, key)
 		if err != nil {
 			return err
@@ -52,13 +52,13 @@ func (s *session) syncUser(ctx context.Context, key int, withManager bool) error
 			return s.createUser(ctx, key)
 		}
 	}
-	u := userChange{behavior: h, id: k.id, after: s.desiredValues(key, withManager), before: k.values}
+	u := userChange{behavior: ub, id: k.id, after: s.desiredValues(key, withManager), before: k.values}
 	if len(u.changedAttrs()) == 0 {
 		k.confirmed = true
 		return nil
 	}
 	k.confirmed = false
-	err := s.sendAll(ctx, h.update(u))
+	err := s.sendAll(ctx, ub.update(u))
 	if errors.Is(err, errNotFound) {
 		s.findings.add(errNotFound.kind, name, errNotFound.detail)
 		*k = knownUser{}
@@ -81,20 +81,20 @@ func (s *session) lookupKey(p *Person) string {
 
 // createUser creates a user, or links to an existing one. The caller is responsible for updating an existing user.
 func (s *session) createUser(ctx context.Context, key int) error {
-	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
+	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	want := s.desiredValues(key, false)
 	r, created, err := s.findOrCreate(ctx, &createSpec{
 		path:         usersPath,
-		find:         &h.find,
+		find:         &ub.find,
 		key:          s.lookupKey(p),
-		request:      newPost(usersPath, h.fullUser(want)),
-		listsAll:     h.listsAll,
+		request:      newPost(usersPath, ub.fullUser(want)),
+		listsAll:     ub.listsAll,
 		maybeCreated: &k.maybeCreated,
 	})
 	if err != nil {
 		return err
 	}
-	got := resourceValues(h.mapping, r)
+	got := resourceValues(ub.mapping, r)
 	if created && stringAttr(r, "userName") != "" {
 		s.reportMismatches(p.UserName, "the POST response", want, got)
 	}
@@ -119,11 +119,11 @@ func (s *session) reportMismatches(object, source string, want, got values) {
 // refreshUser reads a user, as the IdP does before an update, and stores the result as the known state. If the previous
 // state was confirmed, any mismatch is recorded as a difference.
 func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err error) {
-	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
+	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
 	var r resource
-	if h.read == readsByLookup {
+	if ub.read == readsByLookup {
 		// The user name may be about to change, but the external ID never does.
-		r, err = s.findResource(ctx, &createSpec{path: usersPath, find: &h.find, key: s.lookupKey(p)})
+		r, err = s.findResource(ctx, &createSpec{path: usersPath, find: &ub.find, key: s.lookupKey(p)})
 		missing = err == nil && r == nil
 	} else {
 		r, missing, err = s.getIfExists(ctx, newGet(userPath(k.id)))
@@ -131,7 +131,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	if err != nil || missing {
 		return missing, err
 	}
-	got := resourceValues(h.mapping, r)
+	got := resourceValues(ub.mapping, r)
 	if k.confirmed {
 		s.reportMismatches(p.UserName, "the GET before an update", k.values, got)
 	}
@@ -172,9 +172,9 @@ func (s *session) deletionTasks() []task {
 }
 
 func (s *session) deleteUser(ctx context.Context, key int) error {
-	h, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
-	if h.read == readsByLookup {
-		r, err := s.findResource(ctx, &createSpec{path: usersPath, find: &h.find, key: s.lookupKey(p)})
+	ub, p, k := &s.Dialect.users, &s.roster.People[key], &s.people[key]
+	if ub.read == readsByLookup {
+		r, err := s.findResource(ctx, &createSpec{path: usersPath, find: &ub.find, key: s.lookupKey(p)})
 		if err != nil {
 			return err
 		}

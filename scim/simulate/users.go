@@ -49,19 +49,19 @@ type userChange struct {
 }
 
 // fullUser returns the body of a POST or PUT request for a user with the given values.
-func (h *userBehavior) fullUser(v values) resource {
+func (ub *userBehavior) fullUser(v values) resource {
 	r := make(resource)
-	for i := range h.mapping {
-		a := &h.mapping[i]
+	for i := range ub.mapping {
+		a := &ub.mapping[i]
 		value := v[a.path()]
 		switch {
 		case a.isActive():
-			a.set(r, h.encodeActive(value == "true"))
-		case value != "" || h.sendsEmpty:
+			a.set(r, ub.encodeActive(value == "true"))
+		case value != "" || ub.sendsEmpty:
 			a.set(r, value)
 		}
 	}
-	h.decorate(r)
+	ub.decorate(r)
 	return r
 }
 

@@ -48,7 +48,7 @@ type Recorder struct {
 	newUses       int // number of previously idle tokens with an unreported use
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
-	loggedLeftOut map[string]bool // sets of ignored names that were already logged in this cycle
+	loggedIgnored map[string]bool // sets of ignored names that were already logged in this cycle
 
 	flushMu sync.Mutex // serializes flushes and guards unsent
 	unsent  []command.Command
@@ -79,7 +79,7 @@ func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus
 		proposer: proposer, now: now, metrics: newRecorderMetrics(reg), flushNow: make(chan struct{}, 1),
 		uses:          make(map[directory.TokenID]*tokenUse),
 		failures:      make(map[directory.OrganizationID]*rowBuffer),
-		loggedLeftOut: make(map[string]bool),
+		loggedIgnored: make(map[string]bool),
 	}
 }
 
@@ -136,7 +136,7 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	row = row.Truncate()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !row.Failed() && r.markLeftOut(org, row.LeftOut) {
+	if !row.Failed() && r.markIgnoredLogged(org, row.Ignored) {
 		return
 	}
 	f, ok := r.failures[org]
@@ -164,13 +164,13 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	}
 }
 
-// markLeftOut marks a set of ignored names as logged for the organization, and reports whether it was already logged in
+// markIgnoredLogged marks a set of ignored names as logged for the organization, and reports whether it was already logged in
 // this cycle.
-func (r *Recorder) markLeftOut(org directory.OrganizationID, names []string) bool {
+func (r *Recorder) markIgnoredLogged(org directory.OrganizationID, names []string) bool {
 	key := string(org) + "\n" + strings.Join(names, "\n")
-	logged := r.loggedLeftOut[key]
-	if len(r.loggedLeftOut) < maxFailures {
-		r.loggedLeftOut[key] = true
+	logged := r.loggedIgnored[key]
+	if len(r.loggedIgnored) < maxFailures {
+		r.loggedIgnored[key] = true
 	}
 	return logged
 }
@@ -266,7 +266,7 @@ func (r *Recorder) enqueueDue(endOfCycle bool) {
 	defer r.mu.Unlock()
 	r.enqueueRows()
 	if endOfCycle {
-		clear(r.loggedLeftOut)
+		clear(r.loggedIgnored)
 	}
 	if endOfCycle || r.newUses >= command.MaxTokenUses {
 		r.enqueueUses(endOfCycle)

@@ -26,33 +26,33 @@ type spyLedger struct {
 }
 
 func newSpyLedger(t testing.TB, organizations ...directory.OrganizationID) *spyLedger {
-	a := &spyLedger{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
-	a.BeforeApply(func(c command.Command) error {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.proposed = append(a.proposed, c)
+	s := &spyLedger{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
+	s.BeforeApply(func(c command.Command) error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.proposed = append(s.proposed, c)
 		return nil
 	})
 	for _, org := range organizations {
-		a.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+		s.MustApply(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 			Slug: string(org), Name: string(org), Profile: directory.ProfileInterop,
 			RootEmail: "root@" + string(org) + ".example",
 		}})
 	}
-	return a
+	return s
 }
 
 // takeCommands returns the commands that were proposed since the last call.
-func (a *spyLedger) takeCommands() []command.Command {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	commands := a.proposed
-	a.proposed = nil
+func (s *spyLedger) takeCommands() []command.Command {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	commands := s.proposed
+	s.proposed = nil
 	return commands
 }
 
-func (a *spyLedger) rows(org directory.OrganizationID) []*directory.SyncRow {
-	o, _ := a.FSM.View().Organization(org)
+func (s *spyLedger) rows(org directory.OrganizationID) []*directory.SyncRow {
+	o, _ := s.FSM.View().Organization(org)
 	var rows []*directory.SyncRow
 	for row := range o.SyncLog() {
 		rows = append(rows, row)
@@ -67,16 +67,16 @@ type manualRecorder struct {
 }
 
 func newManualRecorder(t testing.TB, organizations ...directory.OrganizationID) *manualRecorder {
-	s := &manualRecorder{spyLedger: newSpyLedger(t, organizations...)}
-	s.Stop(time.Now())
-	s.Recorder = NewRecorder(s.spyLedger, s.Now, nil)
-	return s
+	r := &manualRecorder{spyLedger: newSpyLedger(t, organizations...)}
+	r.Stop(time.Now())
+	r.Recorder = NewRecorder(r.spyLedger, r.Now, nil)
+	return r
 }
 
 // tick flushes as Run does every second, and advances the clock by one second.
-func (s *manualRecorder) tick() {
-	s.flush(s.t.Context(), false)
-	s.Advance(time.Second)
+func (r *manualRecorder) tick() {
+	r.flush(r.t.Context(), false)
+	r.Advance(time.Second)
 }
 
 func failureRow(n int) directory.SyncRow {
@@ -86,64 +86,64 @@ func failureRow(n int) directory.SyncRow {
 }
 
 func TestRecorder_writesFailuresOnFlush(t *testing.T) {
-	s := newManualRecorder(t, "acme", "globex")
-	s.Add("acme", failureRow(1))
-	s.Add("globex", failureRow(2))
-	s.Add("acme", failureRow(3))
-	s.Add("gone", failureRow(4))
-	if commands := s.takeCommands(); len(commands) != 0 {
+	r := newManualRecorder(t, "acme", "globex")
+	r.Add("acme", failureRow(1))
+	r.Add("globex", failureRow(2))
+	r.Add("acme", failureRow(3))
+	r.Add("gone", failureRow(4))
+	if commands := r.takeCommands(); len(commands) != 0 {
 		t.Errorf("%d commands before a flush", len(commands))
 	}
-	s.tick()
-	if commands := s.takeCommands(); len(commands) != 3 {
+	r.tick()
+	if commands := r.takeCommands(); len(commands) != 3 {
 		t.Errorf("%d commands, want one for each organization", len(commands))
 	}
-	rows := s.rows("acme")
+	rows := r.rows("acme")
 	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 3" || rows[0].At == 0 ||
 		!rows[0].Failed() {
 		t.Errorf("acme has %v", rows)
 	}
-	if len(s.rows("globex")) != 1 {
+	if len(r.rows("globex")) != 1 {
 		t.Error("the row for globex is missing")
 	}
-	s.tick()
-	if commands := s.takeCommands(); len(commands) != 0 || s.buffered != 0 || len(s.failures) != 0 {
-		t.Errorf("afterwards %d commands, %d rows, %d organizations", len(commands), s.buffered, len(s.failures))
+	r.tick()
+	if commands := r.takeCommands(); len(commands) != 0 || r.buffered != 0 || len(r.failures) != 0 {
+		t.Errorf("afterwards %d commands, %d rows, %d organizations", len(commands), r.buffered, len(r.failures))
 	}
 }
 
 // Each organization gets a limited number of rows per second, plus a count of the rest. Other organizations are not
 // affected.
 func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
-	s := newManualRecorder(t, "acme", "globex")
+	r := newManualRecorder(t, "acme", "globex")
 	for i := range 100 {
-		s.Add("acme", failureRow(i))
+		r.Add("acme", failureRow(i))
 	}
-	s.Add("globex", failureRow(1))
-	s.tick()
-	rows := s.rows("acme")
+	r.Add("globex", failureRow(1))
+	r.tick()
+	rows := r.rows("acme")
 	if len(rows) != failuresPerSecond || rows[0].Detail != "failure 19 (and 80 more like it)" ||
 		rows[1].Detail != "failure 18" {
 		t.Fatalf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
-	if len(s.rows("globex")) != 1 {
+	if len(r.rows("globex")) != 1 {
 		t.Error("the row for globex is missing")
 	}
 	// The limit resets in the next second. Rows that are suppressed after that second's rows were flushed are reported
 	// in the following second.
 	for i := range failuresPerSecond {
-		s.Add("acme", failureRow(i))
+		r.Add("acme", failureRow(i))
 	}
-	s.flush(t.Context(), false)
-	s.Add("acme", failureRow(98))
-	s.Add("acme", failureRow(99))
-	s.flush(t.Context(), false)
-	if rows := s.rows("acme"); len(rows) != 2*failuresPerSecond {
+	r.flush(t.Context(), false)
+	r.Add("acme", failureRow(98))
+	r.Add("acme", failureRow(99))
+	r.flush(t.Context(), false)
+	if rows := r.rows("acme"); len(rows) != 2*failuresPerSecond {
 		t.Errorf("%d rows after a second", len(rows))
 	}
-	s.Advance(time.Second)
-	s.tick()
-	if rows := s.rows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
+	r.Advance(time.Second)
+	r.tick()
+	if rows := r.rows("acme"); len(rows) != 2*failuresPerSecond+1 || rows[0].Detail != "failure 99 (and 1 more like it)" {
 		t.Errorf("%d rows, the last is %q", len(rows), rows[0].Detail)
 	}
 	if long := appendSuppressedCount(strings.Repeat("ü", 300), 7); len(long) > maxDetail ||
@@ -153,27 +153,27 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 }
 
 func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
-	s := newManualRecorder(t)
-	s.SetUnavailable(true)
+	r := newManualRecorder(t)
+	r.SetUnavailable(true)
 	row := failureRow(1)
 	row.Document = strings.Repeat("x", directory.MaxSyncDocument)
 	for org := range 200 {
 		for range failuresPerSecond {
-			s.Add(directory.OrganizationID(fmt.Sprintf("org-%d", org)), row)
+			r.Add(directory.OrganizationID(fmt.Sprintf("org-%d", org)), row)
 		}
 	}
-	s.tick()
-	s.Add("late", row)
-	if s.buffered != maxFailures {
-		t.Errorf("%d rows are buffered", s.buffered)
+	r.tick()
+	r.Add("late", row)
+	if r.buffered != maxFailures {
+		t.Errorf("%d rows are buffered", r.buffered)
 	}
-	s.SetUnavailable(false)
-	s.takeCommands()
-	for s.buffered > 0 { // a busy machine may need several ticks and resend a command
-		s.tick()
+	r.SetUnavailable(false)
+	r.takeCommands()
+	for r.buffered > 0 { // a busy machine may need several ticks and resend a command
+		r.tick()
 	}
 	rows, sent := 0, map[command.RequestID]bool{}
-	for _, c := range s.takeCommands() {
+	for _, c := range r.takeCommands() {
 		if !sent[c.RequestID] {
 			rows += len(c.Payload.(*command.AppendSyncLog).Rows)
 		}
@@ -189,48 +189,48 @@ func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 
 // If an identity provider sends the same unknown attributes for every user, only one row is logged per cycle.
 func TestRecorder_logsIgnoredNamesOncePerCycle(t *testing.T) {
-	s := newManualRecorder(t, "acme", "globex")
+	r := newManualRecorder(t, "acme", "globex")
 	addIgnored := func(org directory.OrganizationID, names ...string) {
-		s.Add(org, directory.SyncRow{SyncNote: directory.SyncNote{Method: directory.SyncPut, LeftOut: names}})
+		r.Add(org, directory.SyncRow{SyncNote: directory.SyncNote{Method: directory.SyncPut, Ignored: names}})
 	}
 	for range 3 {
 		addIgnored("acme", "shoe")
 		addIgnored("acme", "shoe", "hat")
 		addIgnored("globex", "shoe")
-		s.Add("globex", failureRow(1))
+		r.Add("globex", failureRow(1))
 	}
-	s.Flush(t.Context())
-	if acme, globex := len(s.rows("acme")), len(s.rows("globex")); acme != 2 || globex != 4 {
+	r.Flush(t.Context())
+	if acme, globex := len(r.rows("acme")), len(r.rows("globex")); acme != 2 || globex != 4 {
 		t.Errorf("%d and %d rows", acme, globex)
 	}
 	addIgnored("acme", "shoe")
-	s.Flush(t.Context())
-	if acme := len(s.rows("acme")); acme != 3 {
+	r.Flush(t.Context())
+	if acme := len(r.rows("acme")); acme != 3 {
 		t.Errorf("%d rows after another cycle", acme)
 	}
 }
 
 // Rows are kept while the ledger is unavailable, and are not written twice if a response is lost.
 func TestRecorder_retriesWithoutDuplicates(t *testing.T) {
-	s := newManualRecorder(t, "acme")
-	s.SetUnavailable(true)
-	s.Add("acme", failureRow(1))
-	s.tick()
-	s.Add("acme", failureRow(2))
-	s.tick()
-	s.SetUnavailable(false)
-	s.AfterApply(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the answer was lost") })
-	s.tick()
-	s.AfterApply(nil)
-	s.tick()
-	rows := s.rows("acme")
+	r := newManualRecorder(t, "acme")
+	r.SetUnavailable(true)
+	r.Add("acme", failureRow(1))
+	r.tick()
+	r.Add("acme", failureRow(2))
+	r.tick()
+	r.SetUnavailable(false)
+	r.AfterApply(func(command.Command) error { return directory.Unavailable(time.Second, nil, "the answer was lost") })
+	r.tick()
+	r.AfterApply(nil)
+	r.tick()
+	rows := r.rows("acme")
 	if len(rows) != 2 || rows[1].Detail != "failure 1" || rows[0].Detail != "failure 2" {
 		t.Errorf("%d rows", len(rows))
 	}
 }
 
-func createToken(a *spyLedger, org directory.OrganizationID, id string) {
-	a.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
+func createToken(s *spyLedger, org directory.OrganizationID, id string) {
+	s.MustApply(org, &command.CreateToken{Tokens: []command.NewToken{{
 		ID: directory.TokenID(id), Hash: seal.HashToken(id), Name: id,
 	}}})
 }
@@ -240,97 +240,97 @@ func countUses(t *testing.T, commands []command.Command) int {
 	t.Helper()
 	n := 0
 	for _, c := range commands {
-		p, ok := c.Payload.(*command.TouchTokens)
-		if !ok || len(p.Uses) > command.MaxTokenUses || c.Organization != "" {
+		tt, ok := c.Payload.(*command.TouchTokens)
+		if !ok || len(tt.Uses) > command.MaxTokenUses || c.Organization != "" {
 			t.Errorf("command %v", c)
 			continue
 		}
-		n += len(p.Uses)
+		n += len(tt.Uses)
 	}
 	return n
 }
 
 func TestRecorder_writesLatestTokenUse(t *testing.T) {
-	s := newManualRecorder(t, "acme", "globex")
-	createToken(s.spyLedger, "acme", "one")
-	createToken(s.spyLedger, "globex", "two")
-	s.takeCommands()
-	at := directory.Time(s.Now().UnixMicro())
+	r := newManualRecorder(t, "acme", "globex")
+	createToken(r.spyLedger, "acme", "one")
+	createToken(r.spyLedger, "globex", "two")
+	r.takeCommands()
+	at := directory.Time(r.Now().UnixMicro())
 	for i := range 1000 {
-		s.RecordUse("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
+		r.RecordUse("acme", "one", at+directory.Time(i), fmt.Sprintf("192.0.2.%d", i%250))
 	}
-	s.RecordUse("globex", "two", at+5, "2001:db8::1")
-	s.RecordUse("globex", "two", at, "192.0.2.1") // older than the previous use
-	s.tick()
-	if commands := s.takeCommands(); len(commands) != 0 {
+	r.RecordUse("globex", "two", at+5, "2001:db8::1")
+	r.RecordUse("globex", "two", at, "192.0.2.1") // older than the previous use
+	r.tick()
+	if commands := r.takeCommands(); len(commands) != 0 {
 		t.Errorf("%d commands before the minute is over", len(commands))
 	}
-	s.flush(t.Context(), true)
-	if commands := s.takeCommands(); len(commands) != 1 || countUses(t, commands) != 2 {
+	r.flush(t.Context(), true)
+	if commands := r.takeCommands(); len(commands) != 1 || countUses(t, commands) != 2 {
 		t.Errorf("commands %v", commands)
 	}
-	one, _ := s.FSM.View().TokenByHash(seal.HashToken("one"))
-	two, _ := s.FSM.View().TokenByHash(seal.HashToken("two"))
+	one, _ := r.FSM.View().TokenByHash(seal.HashToken("one"))
+	two, _ := r.FSM.View().TokenByHash(seal.HashToken("two"))
 	if one.LastUsed != at+999 || one.LastIP != "192.0.2.249" || two.LastUsed != at+5 || two.LastIP != "2001:db8::1" {
 		t.Errorf("tokens %+v, %+v", one, two)
 	}
-	s.flush(t.Context(), true)
-	if commands := s.takeCommands(); len(commands) != 0 || len(s.uses) != 0 {
-		t.Errorf("idle tokens cost %d commands and %d entries", len(commands), len(s.uses))
+	r.flush(t.Context(), true)
+	if commands := r.takeCommands(); len(commands) != 0 || len(r.uses) != 0 {
+		t.Errorf("idle tokens cost %d commands and %d entries", len(commands), len(r.uses))
 	}
 }
 
 // If many tokens become active, they are reported early, and then not again until the end of the next cycle.
 func TestRecorder_reportsManyTokensEarly(t *testing.T) {
-	s := newManualRecorder(t)
+	r := newManualRecorder(t)
 	use := func(n int, at directory.Time) {
 		for i := range n {
-			s.RecordUse("acme", directory.TokenID(fmt.Sprint(i)), at, "")
+			r.RecordUse("acme", directory.TokenID(fmt.Sprint(i)), at, "")
 		}
 	}
 	use(command.MaxTokenUses-1, 1)
-	s.tick()
-	if commands := s.takeCommands(); len(commands) != 0 {
+	r.tick()
+	if commands := r.takeCommands(); len(commands) != 0 {
 		t.Error("uses were flushed below the threshold")
 	}
 	use(command.MaxTokenUses+1, 2)
 	select {
-	case <-s.flushNow:
+	case <-r.flushNow:
 	default:
 		t.Error("no early flush was requested")
 	}
-	s.tick()
-	if commands := s.takeCommands(); len(commands) != 2 || countUses(t, commands) != command.MaxTokenUses+1 {
+	r.tick()
+	if commands := r.takeCommands(); len(commands) != 2 || countUses(t, commands) != command.MaxTokenUses+1 {
 		t.Errorf("%d commands", len(commands))
 	}
 	use(command.MaxTokenUses+1, 3)
-	s.tick()
-	s.flush(t.Context(), true) // ends the cycle in which they were already reported
-	if commands := s.takeCommands(); len(commands) != 0 {
+	r.tick()
+	r.flush(t.Context(), true) // ends the cycle in which they were already reported
+	if commands := r.takeCommands(); len(commands) != 0 {
 		t.Errorf("reported again: %d", countUses(t, commands))
 	}
 	use(10, 4)
-	s.flush(t.Context(), true)
-	if commands := s.takeCommands(); countUses(t, commands) != command.MaxTokenUses+1 {
+	r.flush(t.Context(), true)
+	if commands := r.takeCommands(); countUses(t, commands) != command.MaxTokenUses+1 {
 		t.Errorf("%d uses in the next cycle", countUses(t, commands))
 	}
 	for i := range maxUsedTokens + 10 {
-		s.RecordUse("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
+		r.RecordUse("acme", directory.TokenID(fmt.Sprint("x", i)), 5, "")
 	}
-	if len(s.uses) != maxUsedTokens {
-		t.Errorf("%d tokens are tracked", len(s.uses))
+	if len(r.uses) != maxUsedTokens {
+		t.Errorf("%d tokens are tracked", len(r.uses))
 	}
 }
 
 // leaderlessLedger delays each proposal by three seconds, as if an election were in progress.
 type leaderlessLedger struct{ *spyLedger }
 
-func (e leaderlessLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+func (ll leaderlessLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	select {
 	case <-ctx.Done():
 		return command.Result{}, directory.Unavailable(time.Second, ctx.Err(), "the region has no leader")
 	case <-time.After(3 * time.Second):
-		return e.spyLedger.Propose(ctx, c)
+		return ll.spyLedger.Propose(ctx, c)
 	}
 }
 
@@ -338,14 +338,14 @@ func (e leaderlessLedger) Propose(ctx context.Context, c command.Command) (comma
 func TestRecorder_flushWaitsForLeader(t *testing.T) {
 	for timeout, want := range map[time.Duration]int{time.Minute: 1, time.Second: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			a := newSpyLedger(t, "acme")
-			r := NewRecorder(leaderlessLedger{a}, time.Now, nil)
+			s := newSpyLedger(t, "acme")
+			r := NewRecorder(leaderlessLedger{s}, time.Now, nil)
 			r.Add("acme", failureRow(1))
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			start := time.Now()
 			r.Flush(ctx)
-			if rows, elapsed := len(a.rows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
+			if rows, elapsed := len(s.rows("acme")), time.Since(start); rows != want || elapsed > min(timeout, 3*time.Second) {
 				t.Errorf("%d rows after %s with a timeout of %s", rows, elapsed, timeout)
 			}
 		})
@@ -354,9 +354,9 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 
 // Run flushes periodically, and a final Flush writes the remaining data.
 func TestRecorder_flushesInBackground(t *testing.T) {
-	a := newSpyLedger(t, "acme")
-	createToken(a, "acme", "one")
-	r := NewRecorder(a, time.Now, nil)
+	s := newSpyLedger(t, "acme")
+	createToken(s, "acme", "one")
+	r := NewRecorder(s, time.Now, nil)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { r.Run(ctx) })
@@ -370,7 +370,7 @@ func TestRecorder_flushesInBackground(t *testing.T) {
 		})
 	}
 	writing.Wait()
-	for deadline := time.Now().Add(10 * time.Second); len(a.rows("acme")) == 0; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); len(s.rows("acme")) == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("nothing was flushed")
 		}
@@ -378,7 +378,7 @@ func TestRecorder_flushesInBackground(t *testing.T) {
 	stop()
 	running.Wait()
 	r.Flush(t.Context())
-	if one, _ := a.FSM.View().TokenByHash(seal.HashToken("one")); one.LastUsed == 0 {
+	if one, _ := s.FSM.View().TokenByHash(seal.HashToken("one")); one.LastUsed == 0 {
 		t.Error("the final flush did not write the token use")
 	}
 }

@@ -39,7 +39,7 @@ func recoverOrganization(ctx context.Context, t *trial) error {
 	}
 	done := make(chan error, 1)
 	go func() { done <- restoreOrg(ctx, r, follower, o.Slug, name) }()
-	if err := awaitParts(ctx, r.AdminAPI(follower), o, done); err != nil {
+	if err := awaitRestoreProgress(ctx, r.AdminAPI(follower), o, done); err != nil {
 		return err
 	}
 	t.beginFault(leader, faultCrash)
@@ -48,8 +48,8 @@ func recoverOrganization(ctx context.Context, t *trial) error {
 	return errors.Join(err, checkUserCount(ctx, o, follower, testOrgSize))
 }
 
-// awaitParts waits until the restore has staged part of the organization or has finished.
-func awaitParts(ctx context.Context, client region.API, o region.Organization, done chan error) (err error) {
+// awaitRestoreProgress waits until the restore has staged part of the organization or has finished.
+func awaitRestoreProgress(ctx context.Context, client region.API, o region.Organization, done chan error) (err error) {
 	var staged api.ArchiveParts
 	for err == nil && len(staged.Parts) == 0 && len(done) == 0 {
 		err = client.Do(ctx, http.MethodGet, "/archive-parts/"+o.ID, nil, &staged)

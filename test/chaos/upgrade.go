@@ -104,7 +104,7 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	}
 	defer users.close()
 	r, err := region.Start(ctx, region.Options{
-		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: withCPUs,
+		Binary: old, Dir: filepath.Join(dir, "region"), Configure: users.configure, Launcher: gomaxprocsLauncher,
 	})
 	if err != nil {
 		return err
@@ -162,8 +162,8 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	return nil
 }
 
-// withCPUs returns a command prefix that gives each node a different GOMAXPROCS, which must not affect its digest.
-func withCPUs(node int) []string {
+// gomaxprocsLauncher returns a command prefix that gives each node a different GOMAXPROCS, which must not affect its digest.
+func gomaxprocsLauncher(node int) []string {
 	return []string{"env", fmt.Sprint("GOMAXPROCS=", []int{1, 2, 8}[node])}
 }
 
@@ -191,7 +191,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		{"clients are running", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
 		{"the first follower is upgraded", restartWith(followers[0], current), always},
 		{"features of a newer level wait for that level", func(ctx context.Context) error {
-			return endQuiet(ctx, r, followers[0].node, earlyStatus)
+			return endQuietMode(ctx, r, followers[0].node, earlyStatus)
 		}, ifLowerLevel},
 		{"the first follower is rolled back and upgraded again", func(ctx context.Context) error {
 			return errors.Join(restartWith(followers[0], old)(ctx), restartWith(followers[0], current)(ctx))
@@ -207,7 +207,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 			func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always,
 		},
 		{"features of the current level work", func(ctx context.Context) error {
-			return errors.Join(endQuiet(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
+			return errors.Join(endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
 		}, always},
 		{"the nodes compare their full state and find no difference", r.AwaitComparison, always},
 		{"the nodes agree and have every acknowledged write exactly once", audit, always},
@@ -228,9 +228,9 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 	}
 }
 
-// endQuiet sends the request that ends quiet mode, which is the first feature of level 6, and checks the response
+// endQuietMode sends the request that ends quiet mode, which is the first feature of level 6, and checks the response
 // status.
-func endQuiet(ctx context.Context, r *region.Region, node *region.Node, want int) error {
+func endQuietMode(ctx context.Context, r *region.Region, node *region.Node, want int) error {
 	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator,
 		"application/json", map[string]any{})
 	if err != nil {

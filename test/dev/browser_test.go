@@ -24,7 +24,7 @@ import (
 // chromium returns the headless Chromium that most tests share. The browser starts on first use and is stopped by
 // closeBrowser.
 var chromium = sync.OnceValues(func() (context.Context, error) {
-	browser, end, err := launchChromium(context.Background(), filepath.Join(laptop.dir, "..", "chromium"))
+	browser, end, err := launchChromium(context.Background(), filepath.Join(devEnv.dir, "..", "chromium"))
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +182,7 @@ func startSignIn(t *testing.T, browser context.Context, page, email string) {
 	t.Helper()
 	step(t, browser, "open the sign-in page", chromedp.Navigate(page))
 	submitEmail(t, browser, email)
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 }
 
 // submitEmail enters an email address on the current sign-in page and submits the form.
@@ -222,7 +222,7 @@ func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
 	query := authorizationRequest(t, browser)
 	values.Set("state", query.Get("state"))
-	values.Set("iss", laptop.IdP.Issuer)
+	values.Set("iss", devEnv.IdP.Issuer)
 	step(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
@@ -240,7 +240,7 @@ func authorizationRequest(t *testing.T, browser context.Context) url.Values {
 
 func demoUser(t *testing.T, email string) dev.LoginManifest {
 	t.Helper()
-	for _, l := range laptop.IdP.Users {
+	for _, l := range devEnv.IdP.Users {
 		if l.Email == email {
 			return l
 		}

@@ -48,7 +48,7 @@ func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	screenshot(t, owner, "session-ended")
 	tab, closeTab := chromedp.NewContext(owner)
 	defer closeTab()
-	signInByEmail(t, tab, laptop.Regions[1], email)
+	signInByEmail(t, tab, devEnv.Regions[1], email)
 	awaitText(t, tab, console, "Overview")
 	clickAndWait(t, owner, "resubmit the form", "main form button")
 	awaitText(t, owner, console+"/people", "late@late.example")
@@ -58,7 +58,7 @@ func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 // console, and the owner's email address.
 func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, console, email string) {
 	t.Helper()
-	eu, spare := laptop.Regions[1], laptop.IdP.Spare
+	eu, spare := devEnv.Regions[1], devEnv.IdP.Spare
 	home := homeURL(eu)
 	slug := "hopper-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	rootEmail := "root@" + slug + ".example"
@@ -81,8 +81,8 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	submitForm(t, operator, "create", "#name", "Hopper", "#slug", slug, `input[name="root.email"]`, rootEmail)
 	awaitText(t, operator, home+"/region/organizations", "Hopper was created.")
 	t.Cleanup(func() { // deleting the organization releases the domain
-		if err := region.Run(context.WithoutCancel(t.Context()), laptop.binary, "org", "delete", slug, "--yes", "--dev",
-			laptop.dir, "--region", eu.ID); err != nil {
+		if err := region.Run(context.WithoutCancel(t.Context()), devEnv.binary, "org", "delete", slug, "--yes", "--dev",
+			devEnv.dir, "--region", eu.ID); err != nil {
 			t.Error(err)
 		}
 	})
@@ -132,7 +132,7 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 // approves the request, and the owner activates the connection.
 func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
-	spare, console := laptop.IdP.Spare, home+"/console/"+slug
+	spare, console := devEnv.IdP.Spare, home+"/console/"+slug
 	step(t, owner, "open the domains page", chromedp.Navigate(console+"/domains"))
 	submitForm(t, owner, "claim", `input[name="name"]`, spare.Domain)
 	awaitText(t, owner, console+"/domains", "Not verified")
@@ -149,11 +149,11 @@ func connectProvider(t *testing.T, operator, owner context.Context, home, slug s
 	clickAndWait(t, owner, "choose the provider", `.tiles li:last-child a`)
 	awaitText(t, owner, console+"/connect/", "Connection details")
 	screenshot(t, owner, "console-connect")
-	submitForm(t, owner, "create", "#issuer", laptop.IdP.Issuer, "#client_id", spare.ClientID, "#client_secret",
+	submitForm(t, owner, "create", "#issuer", devEnv.IdP.Issuer, "#client_id", spare.ClientID, "#client_secret",
 		spare.ClientSecret, "#domains", spare.Domain)
 	awaitText(t, owner, console+"/requests/", "Submit for review")
 	submitForm(t, owner, "test")
-	awaitText(t, owner, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, owner, devEnv.IdP.Issuer, "Demo identity provider")
 	authenticate(t, owner, demoUser(t, "grace@"+spare.Domain))
 	awaitText(t, owner, home, "Data from the identity provider")
 	screenshot(t, owner, "console-test")
@@ -191,7 +191,7 @@ func provisionGroup(
 	}
 	step(t, owner, "wait for the provider", chromedp.Navigate(console+"/directory-sync"))
 	awaitText(t, owner, console+"/directory-sync", "Waiting for the first request")
-	grace := "grace@" + laptop.IdP.Spare.Domain
+	grace := "grace@" + devEnv.IdP.Spare.Domain
 	var created struct {
 		ID string `json:"id"`
 	}

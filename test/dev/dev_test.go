@@ -15,13 +15,13 @@ import (
 )
 
 func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
-	if err := laptop.reload(); err != nil {
+	if err := devEnv.reload(); err != nil {
 		t.Fatal(err)
 	}
-	if len(laptop.Regions) != 2 || laptop.Regions[0].ID != "us" || laptop.Regions[1].ID != "eu" {
-		t.Fatalf("regions are %+v", laptop.Regions)
+	if len(devEnv.Regions) != 2 || devEnv.Regions[0].ID != "us" || devEnv.Regions[1].ID != "eu" {
+		t.Fatalf("regions are %+v", devEnv.Regions)
 	}
-	for _, r := range laptop.Regions {
+	for _, r := range devEnv.Regions {
 		if len(r.Nodes) != 3 || r.OperatorToken == "" || !strings.HasPrefix(r.LoginURL, "http://"+r.ID+".localhost:") {
 			t.Errorf("region %s is %+v", r.ID, r)
 		}
@@ -35,11 +35,11 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 		}
 		o := r.Organizations[0]
 		if o.SCIM.Base != r.URL+"/scim/v2/"+o.ID || !strings.HasPrefix(o.SCIM.Token, "dom_"+r.ID+"_") ||
-			o.Connection.Issuer != laptop.IdP.Issuer {
+			o.Connection.Issuer != devEnv.IdP.Issuer {
 			t.Errorf("organization is %+v", o)
 		}
 	}
-	info, err := os.Stat(filepath.Join(laptop.dir, "dev.json"))
+	info, err := os.Stat(filepath.Join(devEnv.dir, "dev.json"))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("dev.json has mode %v (%v), want 0600", info.Mode(), err)
 	}
@@ -48,12 +48,12 @@ func TestManifest_listsRegionsNodesAndOrganizations(t *testing.T) {
 // The demo users are in groups that are mapped to teams, and one group is mapped to a role. The explain command that
 // `domicile dev` prints shows both.
 func TestDemo_mapsGroupsToTeams(t *testing.T) {
-	_, command, found := strings.Cut(laptop.out.String(), "bin/domicile explain ")
+	_, command, found := strings.Cut(devEnv.out.String(), "bin/domicile explain ")
 	if !found {
 		t.Fatal("the output does not contain an explain command")
 	}
 	command, _, _ = strings.Cut(command, "\n")
-	out, err := exec.Command(laptop.binary, append([]string{"explain"}, strings.Fields(command)...)...).CombinedOutput()
+	out, err := exec.Command(devEnv.binary, append([]string{"explain"}, strings.Fields(command)...)...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("explain %s: %v: %s", command, err, out)
 	}
@@ -65,7 +65,7 @@ func TestDemo_mapsGroupsToTeams(t *testing.T) {
 }
 
 func TestToken_wrongRegionErrorNamesCorrectRegion(t *testing.T) {
-	us, eu := laptop.Regions[0], laptop.Regions[1]
+	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	status, body := createUser(t, eu.Organizations[0].SCIM.Base, us.Organizations[0].SCIM.Token, "stray@acme.example")
 	if status != http.StatusUnauthorized || !strings.Contains(body, us.URL) ||
 		!strings.Contains(body, "urn:ietf:params:scim:api:messages:2.0:Error") {
@@ -74,9 +74,9 @@ func TestToken_wrongRegionErrorNamesCorrectRegion(t *testing.T) {
 }
 
 func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	o := us.Organizations[0]
-	if err := laptop.controlNode("kill", "us-2"); err != nil {
+	if err := devEnv.controlNode("kill", "us-2"); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 30 {
@@ -85,30 +85,30 @@ func TestKilledNode_causesNoErrorsAndIsNotRestarted(t *testing.T) {
 			t.Fatalf("create %d through the balancer: status %d: %s", i, status, body)
 		}
 	}
-	if err := laptop.reload(); err != nil {
+	if err := devEnv.reload(); err != nil {
 		t.Fatal(err)
 	}
-	if pid := laptop.Regions[0].Nodes[1].PID; pid != 0 {
+	if pid := devEnv.Regions[0].Nodes[1].PID; pid != 0 {
 		t.Errorf("us-2 was restarted automatically with PID %d", pid)
 	}
-	if err := laptop.controlNode("restart", "us-2"); err != nil {
+	if err := devEnv.controlNode("restart", "us-2"); err != nil {
 		t.Fatal(err)
 	}
 	awaitReady(t, us.Nodes[1].Ops)
 }
 
 func TestSecondStart_keepsTheData(t *testing.T) {
-	o := laptop.Regions[1].Organizations[0]
+	o := devEnv.Regions[1].Organizations[0]
 	if status, body := createUser(t, o.SCIM.Base, o.SCIM.Token, "kept@nordwind.example"); status != http.StatusCreated {
 		t.Fatalf("status %d: %s", status, body)
 	}
-	if err := laptop.stop(); err != nil {
+	if err := devEnv.stop(); err != nil {
 		t.Fatal(err)
 	}
-	if err := laptop.start(); err != nil {
+	if err := devEnv.start(); err != nil {
 		t.Fatal(err)
 	}
-	restarted := laptop.Regions[1].Organizations[0]
+	restarted := devEnv.Regions[1].Organizations[0]
 	if restarted.ID != o.ID || restarted.SCIM.Token != o.SCIM.Token {
 		t.Errorf("the organization changed from %+v to %+v", o, restarted)
 	}
@@ -116,19 +116,19 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 		"KEPT@nordwind.example"); status != http.StatusConflict {
 		t.Errorf("status %d for a user that existed before the restart, want 409", status)
 	}
-	if err := laptop.stop(); err != nil {
+	if err := devEnv.stop(); err != nil {
 		t.Fatal(err)
 	}
-	if err := laptop.start("--fresh"); err != nil {
+	if err := devEnv.start("--fresh"); err != nil {
 		t.Fatal(err)
 	}
-	if fresh := laptop.Regions[1].Organizations[0]; fresh.ID == o.ID {
+	if fresh := devEnv.Regions[1].Organizations[0]; fresh.ID == o.ID {
 		t.Error("--fresh kept the organization")
 	}
 }
 
 func TestSecondCommand_failsOnSameDirectory(t *testing.T) {
-	err := region.Run(t.Context(), laptop.binary, "dev", "--data", laptop.dir, "--base-port", "34000")
+	err := region.Run(t.Context(), devEnv.binary, "dev", "--data", devEnv.dir, "--base-port", "34000")
 	if err == nil || !strings.Contains(err.Error(), "another dev command is already running") {
 		t.Errorf("error is %v", err)
 	}

@@ -19,7 +19,7 @@ import (
 // Signing out ends the region's session and, through RP-Initiated Logout, the session at the identity provider. The
 // next sign-in asks for a password again.
 func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	browser := newSignedInBrowser(t, us, "ada@acme.example", "Ada Byron")
 
 	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
@@ -34,7 +34,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 	step(t, browser, "open the pages again", chromedp.Navigate(homeURL(us)+"/"))
 	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, "ada@acme.example")
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 
 	step(t, browser, "open the sign-out page", chromedp.Navigate(homeURL(us)+"/logout"))
 	awaitText(t, browser, homeURL(us)+"/logout", "You are signed out")
@@ -46,7 +46,7 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 // out of the application also signs the user out of the region and the identity provider. Signing out of the region
 // also signs the user out of the application.
 func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	app := startExampleApp(t, us)
 	browser := newBrowser(t)
 	signIn := func() {
@@ -59,7 +59,7 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	awaitText(t, browser, us.LoginURL, "Work email")
 	screenshot(t, browser, "login-for-application")
 	submitEmail(t, browser, "alan@acme.example")
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 	authenticate(t, browser, demoUser(t, "alan@acme.example"))
 	awaitText(t, browser, app+"/", "Engineering: member")
 
@@ -71,7 +71,7 @@ func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	signIn()
 	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, "alan@acme.example")
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider") // the IdP session has ended
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider") // the IdP session has ended
 	authenticate(t, browser, demoUser(t, "alan@acme.example"))
 	awaitText(t, browser, app+"/", "Engineering: member")
 	step(t, browser, "open the region's page", chromedp.Navigate(homeURL(us)+"/"))
@@ -92,7 +92,7 @@ func startExampleApp(t *testing.T, r dev.RegionManifest) string {
 // When a session ends, the leader sends the application a back-channel logout token that an off-the-shelf library
 // accepts.
 func TestBrowser_sendsBackChannelLogout(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	codes, tokens := make(chan string, 10), make(chan string, 10)
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {

@@ -20,8 +20,8 @@ import (
 	"domicile/test/region"
 )
 
-// laptop is the `domicile dev` instance that all tests in this package share.
-var laptop *installation
+// devEnv is the `domicile dev` instance that all tests in this package share.
+var devEnv *installation
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -34,8 +34,8 @@ func run(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	binary, err := region.Build(context.Background(), dir)
 	if err == nil {
-		laptop = &installation{binary: binary, dir: filepath.Join(dir, "data")}
-		err = laptop.start()
+		devEnv = &installation{binary: binary, dir: filepath.Join(dir, "data")}
+		err = devEnv.start()
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -43,7 +43,7 @@ func run(m *testing.M) int {
 	}
 	code := m.Run()
 	closeBrowser()
-	if err := laptop.stop(); err != nil {
+	if err := devEnv.stop(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

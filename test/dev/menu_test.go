@@ -95,7 +95,7 @@ func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, 
 // Each role opens every page in its menu, in German and in dark mode on a phone. Every page must load, fit the screen,
 // be translated, be small, and make no requests to other hosts.
 func TestBrowser_rendersEveryMenuPage(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	acme := "/organizations/" + us.Organizations[0].ID
 	suffix := "@" + strings.ToLower(rand.Text()[:8]) + ".example" // unique, so that the test can be repeated
 	var created []string

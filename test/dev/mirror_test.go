@@ -190,7 +190,7 @@ func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string)
 // The example mirrors converge on the data that the API lists, even if users change while the mirrors are down or
 // events expire before the mirrors read them.
 func TestMirrors_convergeWithAPI(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	acme := us.Organizations[0]
 	all := startConsumers(t, us)
 	awaitAll := func(after string) {
@@ -285,7 +285,7 @@ func TestWebhook_exampleReceiverVerifiesSignatures(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the example receiver requires Python: %v", err)
 	}
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	free, err := port.Free(1)
 	if err != nil {
 		t.Fatal(err)

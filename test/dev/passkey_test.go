@@ -53,7 +53,7 @@ func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for time.Now().Before(deadline) {
-		_, raw, err := region.Call(t.Context(), client, http.MethodGet, laptop.Mail.Inbox+"/messages", "", "", nil)
+		_, raw, err := region.Call(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
 		var emails []mailtest.Message
 		if err == nil {
 			err = json.Unmarshal(raw, &emails)
@@ -101,7 +101,7 @@ func signInWithPasskey(t *testing.T, browser context.Context, page string) {
 // The root user and a break-glass account enroll passkeys through emailed links and sign in. The root user needs only
 // the passkey. The break-glass account also needs an emailed code, and can access only the sign-in settings.
 func TestBrowser_enrollsAndSignsInWithPasskeys(t *testing.T) {
-	eu := laptop.Regions[1]
+	eu := devEnv.Regions[1]
 	home := homeURL(eu)
 	slug := "keys-" + strings.ToLower(rand.Text()[:8]) // unique, so that the test can be repeated
 	domain := slug + ".example"

@@ -16,7 +16,7 @@ import (
 // A user who exists at the identity provider but was never provisioned sees a helpful error page that links back to the
 // sign-in page.
 func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	browser := newBrowser(t)
 	signInWithSSO(t, browser, us, demoUser(t, "mallory@acme.example"))
 	awaitText(t, browser, homeURL(us)+"/signin-oidc/", "ask your administrator for access")
@@ -28,7 +28,7 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 // If the identity provider returns an error, the page explains who has to act and does not repeat the error
 // description. Its button restarts the sign-in at the identity provider.
 func TestBrowser_explainsIdentityProviderError(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	tests := []struct{ code, text string }{
 		{"access_denied", "denied or that the sign-in was canceled"},
 		{"server_error", "Your identity provider responded with an error"},
@@ -45,7 +45,7 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 			}
 			screenshot(t, browser, tt.code)
 			clickAndWait(t, browser, "try again", `form button.primary`)
-			awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
+			awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 			authenticate(t, browser, demoUser(t, "ada@acme.example"))
 			awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 		})
@@ -56,7 +56,7 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 // matches no transaction. A new sign-in then starts automatically, and succeeds because the user now has a session at
 // the identity provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	browser := newBrowser(t)
 	ada := demoUser(t, "ada@acme.example")
 	startSignIn(t, browser, us.LoginURL, ada.Email)
@@ -70,7 +70,7 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 // A successful callback can be repeated, either with the same URL or by navigating back to the identity provider, which
 // sends a new response. In both cases the user ends up at the original destination of the sign-in.
 func TestBrowser_handlesReplayedCallback(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	browser := newBrowser(t)
 	callbacks := recordRequests(t, browser, homeURL(us)+"/signin-oidc/")
 	signInWithSSO(t, browser, us, demoUser(t, "ada@acme.example"))
@@ -89,7 +89,7 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	// A different browser has to authenticate.
 	other := newBrowser(t)
 	step(t, other, "open the callback in another browser", chromedp.Navigate(seen[0]))
-	awaitText(t, other, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, other, devEnv.IdP.Issuer, "Demo identity provider")
 }
 
 // deleteCookies deletes the cookies of a page whose names start with prefix, and returns how many it deleted.

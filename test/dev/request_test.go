@@ -16,8 +16,8 @@ import (
 // runCLI runs a domicile command against the us region and, unless result is nil, decodes its JSON output into result.
 func runCLI(t *testing.T, result any, args ...string) {
 	t.Helper()
-	args = append(args, "--dev", laptop.dir, "--region", "us", "-o", "json")
-	out, err := exec.CommandContext(t.Context(), laptop.binary, args...).Output()
+	args = append(args, "--dev", devEnv.dir, "--region", "us", "-o", "json")
+	out, err := exec.CommandContext(t.Context(), devEnv.binary, args...).Output()
 	if err == nil && result != nil {
 		err = json.Unmarshal(out, result)
 	}
@@ -30,20 +30,20 @@ func runCLI(t *testing.T, result any, args ...string) {
 // The browser starts at the API host, which redirects to the sign-in host. It returns from the identity provider with a
 // form POST, which carries no cookies.
 func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
-	us, spare := laptop.Regions[0], laptop.IdP.Spare
+	us, spare := devEnv.Regions[0], devEnv.IdP.Spare
 	var request struct {
 		ID      string `json:"id"`
 		State   string `json:"state"`
 		Version uint64 `json:"version"`
 	}
-	runCLI(t, &request, "request", "create", "acme", "--issuer", laptop.IdP.Issuer, "--client-id", spare.ClientID,
+	runCLI(t, &request, "request", "create", "acme", "--issuer", devEnv.IdP.Issuer, "--client-id", spare.ClientID,
 		"--client-secret-file", spare.SecretFile, "--domain", spare.Domain, "--just-in-time", "--response-mode", "form_post")
 	var proof struct {
 		Record struct{ Name, Value string } `json:"record"`
 		State  string                       `json:"state"`
 	}
 	runCLI(t, &proof, "domain", "get", "acme", spare.Domain)
-	err := region.Run(t.Context(), laptop.binary, "domain", "verify", "acme", spare.Domain, "--dev", laptop.dir,
+	err := region.Run(t.Context(), devEnv.binary, "domain", "verify", "acme", spare.Domain, "--dev", devEnv.dir,
 		"--region", "us")
 	if err == nil || !strings.Contains(err.Error(), "but found: no record") {
 		t.Fatalf("verifying before the record is published: got error %v", err)
@@ -63,7 +63,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	step(t, browser, "open the sign-in page on the API host", chromedp.Navigate(us.URL+"/login"))
 	awaitText(t, browser, us.LoginURL, "Work email")
 	submitEmail(t, browser, grace)
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 	authenticate(t, browser, demoUser(t, grace))
 	awaitText(t, browser, homeURL(us)+"/", "Grace Brewster")
 
@@ -87,7 +87,7 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 func publishTXTRecord(t *testing.T, name, value string) {
 	t.Helper()
 	set := func(ctx context.Context, value string) {
-		if err := region.Run(ctx, laptop.binary, "dev", "dns", name, value, "--data", laptop.dir); err != nil {
+		if err := region.Run(ctx, devEnv.binary, "dev", "dns", name, value, "--data", devEnv.dir); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 // A user enters an email address, switches to the other region, and signs in there without entering the address again.
 func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
-	us, eu := laptop.Regions[0], laptop.Regions[1]
+	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	step(t, browser, "open the sign-in page", chromedp.Navigate(eu.LoginURL))
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
@@ -28,7 +28,7 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	clickAndWait(t, browser, "choose the other region", `button.region`)
 	awaitText(t, browser, us.LoginURL, "Hosted in United States")
 	step(t, browser, "press Enter", chromedp.SendKeys(inputEmail, "\r"))
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 	authenticate(t, browser, demoUser(t, "ada@acme.example"))
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 	screenshot(t, browser, "home")
@@ -46,7 +46,7 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 // The sign-in page responds to an email address from another region exactly as it does to an unknown one, and lets the
 // user switch regions.
 func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
-	us, eu := laptop.Regions[0], laptop.Regions[1]
+	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
 	pageTextFor := func(email string) string {
 		step(t, browser, "open the sign-in page", chromedp.Navigate(us.LoginURL))
@@ -65,7 +65,7 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	clickAndWait(t, browser, "choose the region", `button.region`)
 	awaitText(t, browser, eu.LoginURL, "Hosted in European Union")
 	clickAndWait(t, browser, "continue", buttonStart)
-	awaitText(t, browser, laptop.IdP.Issuer, "Demo identity provider")
+	awaitText(t, browser, devEnv.IdP.Issuer, "Demo identity provider")
 	authenticate(t, browser, demoUser(t, "emmy@nordwind.example"))
 	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
 }
@@ -73,7 +73,7 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 // A user who is deactivated while a page is open is signed out on the next request. Signing in again shows an error
 // page until the user is reactivated.
 func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
-	us := laptop.Regions[0]
+	us := devEnv.Regions[0]
 	o := us.Organizations[0]
 	browser := newSignedInBrowser(t, us, "alan@acme.example", "Alan Mathison")
 	setActive(t, o, "alan@acme.example", false)
@@ -92,7 +92,7 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 // own proxy, which sends callbacks to node 3 and all other requests for the region to node 1. The metrics of each node
 // show which part it handled.
 func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
-	eu := laptop.Regions[1]
+	eu := devEnv.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]
 	const starts, signins = `domicile_signin_starts_total{outcome="ok"}`, `domicile_signins_total{outcome="ok"}`
 	started := readCounter(t, first, starts)
@@ -142,17 +142,17 @@ func readCounter(t *testing.T, n dev.NodeManifest, series string) float64 {
 
 // The leader is killed between the start of a sign-in and its callback.
 func TestBrowser_signInSurvivesLeaderFailure(t *testing.T) {
-	eu := laptop.Regions[1]
+	eu := devEnv.Regions[1]
 	browser := newBrowser(t)
 	emmy := demoUser(t, "emmy@nordwind.example")
 	startSignIn(t, browser, eu.LoginURL, emmy.Email)
 	leader := leaderOf(t, eu)
-	if err := laptop.controlNode("kill", leader.ID); err != nil {
+	if err := devEnv.controlNode("kill", leader.ID); err != nil {
 		t.Fatal(err)
 	}
 	authenticate(t, browser, emmy)
 	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
-	if err := laptop.controlNode("restart", leader.ID); err != nil {
+	if err := devEnv.controlNode("restart", leader.ID); err != nil {
 		t.Fatal(err)
 	}
 	awaitReady(t, leader.Ops)

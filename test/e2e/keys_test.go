@@ -63,8 +63,8 @@ func copyFile(t *testing.T, from, to string) {
 	mustSucceed(t, errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, content, 0o600)))
 }
 
-// distribute copies a file from the pki directory to the given nodes.
-func distribute(t *testing.T, r *region.Region, file string, nodes ...*region.Node) {
+// copyPKIFile copies a file from the pki directory to the given nodes.
+func copyPKIFile(t *testing.T, r *region.Region, file string, nodes ...*region.Node) {
 	t.Helper()
 	for _, node := range nodes {
 		copyFile(t, r.PKI(file), filepath.Join(node.Dir(), file))
@@ -94,13 +94,13 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 		return runCLI(t, f.Region, f.Nodes[0], "pki", "rotate-ca", "--finish", "--check-nodes", "--dir", f.PKI(""))
 	}
 	renew := func(node *region.Node) {
-		distribute(t, f.Region, node.Name+".key", node)
-		distribute(t, f.Region, node.Name+".pem", node)
+		copyPKIFile(t, f.Region, node.Name+".key", node)
+		copyPKIFile(t, f.Region, node.Name+".pem", node)
 		f.provision(t, node, newIdPUser("before-"+node.Name, "Before"))
 	}
 	mustSucceed(t, runCLI(t, f.Region, f.Nodes[0], "backup", "create", "--out", backup))
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca"))
-	distribute(t, f.Region, "ca.pem", f.Nodes...)
+	copyPKIFile(t, f.Region, "ca.pem", f.Nodes...)
 	mustFail(t, finish(), "us-1.pem, us-2.pem, us-3.pem")
 	for _, node := range f.Nodes {
 		mustSucceed(t, runPKI(t, f.Region, "node", "--replace", "--node", node.Name, "--host", "127.0.0.1"))
@@ -117,7 +117,7 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 	renew(f.Nodes[2])
 	eventually(t, "the old CA is dropped", func() bool { return finish() == nil })
 	mustSucceed(t, runPKI(t, f.Region, "rotate-ca", "--finish")) // works without contacting the region
-	distribute(t, f.Region, "ca.pem", f.Nodes...)
+	copyPKIFile(t, f.Region, "ca.pem", f.Nodes...)
 	eventually(t, "connections under the old CA are closed", func() bool {
 		return slices.ContainsFunc(f.Nodes, func(node *region.Node) bool {
 			return countInLog(node, "closed a peer connection") > 0
@@ -149,9 +149,9 @@ func TestRevokedNode_namesTheCause(t *testing.T) {
 		})
 	}
 	mustSucceed(t, runPKI(t, r, "revoke", r.PKI("us-3.pem"), "--yes"))
-	distribute(t, r, "ca.pem", r.Nodes[:2]...)
+	copyPKIFile(t, r, "ca.pem", r.Nodes[:2]...)
 	waitForReason("rejects this node's certificate")
-	distribute(t, r, "ca.pem", revoked)
+	copyPKIFile(t, r, "ca.pem", revoked)
 	waitForReason("certificate of us-3: it is revoked")
 	for _, node := range r.Nodes {
 		if got := countInLog(node, "refused a peer connection") + countInLog(node, "bad certificate"); got > 2 {
@@ -159,8 +159,8 @@ func TestRevokedNode_namesTheCause(t *testing.T) {
 		}
 	}
 	mustSucceed(t, runPKI(t, r, "node", "--replace", "--node", "us-3", "--host", "127.0.0.1"))
-	distribute(t, r, "us-3.key", revoked)
-	distribute(t, r, "us-3.pem", revoked)
+	copyPKIFile(t, r, "us-3.key", revoked)
+	copyPKIFile(t, r, "us-3.pem", revoked)
 	mustSucceed(t, r.AwaitReady(t.Context()))
 }
 
@@ -177,7 +177,7 @@ func TestRotateKeyring_withoutARestart(t *testing.T) {
 		}, args...)...)
 	}
 	reload := func(nodes ...*region.Node) {
-		distribute(t, f.Region, "keyring.json", nodes...)
+		copyPKIFile(t, f.Region, "keyring.json", nodes...)
 		for _, node := range nodes {
 			mustSucceed(t, node.Signal(syscall.SIGHUP))
 		}

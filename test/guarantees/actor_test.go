@@ -41,53 +41,53 @@ func (o *organization) addCredential(c *credential) *credential {
 
 // findOrCreateCredential returns the actor of the newest valid credential with the given name, creating the credential
 // if necessary. It returns nil if the credential cannot be created.
-func (t *turn) findOrCreateCredential(name string, create func(*turn) *credential) *actor {
-	for i := len(t.credentials) - 1; i >= 0; i-- {
-		if c := t.credentials[i]; c.name == name && t.now.find(c.kind, c.id) != nil {
+func (sc *stepContext) findOrCreateCredential(name string, create func(*stepContext) *credential) *actor {
+	for i := len(sc.credentials) - 1; i >= 0; i-- {
+		if c := sc.credentials[i]; c.name == name && sc.now.find(c.kind, c.id) != nil {
 			return &c.actor
 		}
 	}
-	if c := create(t.subturn().as(operator)); c != nil {
+	if c := create(sc.newSubstep().as(operator)); c != nil {
 		return &c.actor
 	}
 	return nil
 }
 
-// subturn returns a turn for a preparatory request, which has its own actor and intent.
-func (t *turn) subturn() *turn {
-	return &turn{world: t.world, organization: t.organization, rng: t.rng}
+// newSubstep returns a turn for a preparatory request, which has its own actor and intent.
+func (sc *stepContext) newSubstep() *stepContext {
+	return &stepContext{world: sc.world, organization: sc.organization, rng: sc.rng}
 }
 
 // chooseActor returns a random actor, usually one that is allowed to run the operation. It may sign in a user or create
 // a credential to do so.
-func (t *turn) chooseActor(row api.Spec) *actor {
-	if t.deleted || t.chance(30) || row.MinAuthority == api.Operator && t.chance(85) {
+func (sc *stepContext) chooseActor(row api.Spec) *actor {
+	if sc.deleted || sc.chance(30) || row.MinAuthority == api.Operator && sc.chance(85) {
 		return operator
 	}
 	var chosen *actor
-	switch roll := t.rng.IntN(100); {
+	switch roll := sc.rng.IntN(100); {
 	case roll < 4:
-		foreign := t.subturn()
-		foreign.organization = pick(t, t.organizations...)
+		foreign := sc.newSubstep()
+		foreign.organization = pick(sc, sc.organizations...)
 		chosen = foreign.signedInActor("owner")
 	case roll < 8:
-		chosen = t.signedInActor("member")
+		chosen = sc.signedInActor("member")
 	case roll < 12:
-		chosen = t.findOrCreateCredential("setup link", (*turn).createSetupLink)
+		chosen = sc.findOrCreateCredential("setup link", (*stepContext).createSetupLink)
 	case roll < 15:
 		const rights = "people:write owners:write"
-		chosen = t.findOrCreateCredential("key "+rights, func(t *turn) *credential { return t.createKey(rights) })
+		chosen = sc.findOrCreateCredential("key "+rights, func(sc *stepContext) *credential { return sc.createKey(rights) })
 	case roll < 35:
-		permission := pick(t, row.Scope, row.Scope, "people:write")
+		permission := pick(sc, row.Scope, row.Scope, "people:write")
 		if subject, _, _ := strings.Cut(permission, ":"); row.MinAuthority != api.Operator && subject != "" {
-			chosen = t.findOrCreateCredential("key "+subject+":write", func(t *turn) *credential {
-				return t.createKey(subject + ":write")
+			chosen = sc.findOrCreateCredential("key "+subject+":write", func(sc *stepContext) *credential {
+				return sc.createKey(subject + ":write")
 			})
 		}
 	case roll < 45 || roll < 85 && api.Administrator.AtLeast(row.MinAuthority):
-		chosen = t.signedInActor("administrator")
+		chosen = sc.signedInActor("administrator")
 	default:
-		chosen = t.signedInActor("owner")
+		chosen = sc.signedInActor("owner")
 	}
 	if chosen == nil {
 		return operator
@@ -96,21 +96,21 @@ func (t *turn) chooseActor(row api.Spec) *actor {
 }
 
 // signedInActor returns an actor for a signed-in user with the given role, or nil if no such user can sign in.
-func (t *turn) signedInActor(role string) *actor {
-	user := pick(t, t.now.where("user", has("role", role), isNot("source", "root"))...)
-	if user == nil || t.deleted {
+func (sc *stepContext) signedInActor(role string) *actor {
+	user := pick(sc, sc.now.where("user", has("role", role), isNot("source", "root"))...)
+	if user == nil || sc.deleted {
 		return nil
 	}
 	id := user.id()
-	if browser := t.browsers[id]; browser == nil || t.sessionUser(t.organization, browser) != id {
-		if id = t.subturn().signIn(primaryEmail(user)); id == "" {
+	if browser := sc.browsers[id]; browser == nil || sc.sessionUser(sc.organization, browser) != id {
+		if id = sc.newSubstep().signIn(primaryEmail(user)); id == "" {
 			return nil
 		}
 	}
-	role = t.now.find("user", id).str("role")
+	role = sc.now.find("user", id).str("role")
 	isOwner := role == "owner"
 	return &actor{
-		name: role + " " + t.names[id], browser: t.browsers[id], organization: t.organization,
+		name: role + " " + sc.names[id], browser: sc.browsers[id], organization: sc.organization,
 		mayChangeOwners: isOwner, mayConsent: isOwner,
 	}
 }
@@ -121,33 +121,33 @@ func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
 }
 
 // signIn signs a user in through the identity provider. It returns the user ID, or "" if the sign-in fails.
-func (t *turn) signIn(email string) (id string) {
+func (sc *stepContext) signIn(email string) (id string) {
 	local, domain, _ := strings.Cut(email, "@")
-	t.provider.AddUser(oidctest.User{
+	sc.provider.AddUser(oidctest.User{
 		Subject: "sub." + local, Email: email, EmailVerified: true, Name: "Name " + local, Password: "password",
 	})
-	browser := oidctest.NewBrowser(t.world)
+	browser := oidctest.NewBrowser(sc.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
 	// Like the identity provider, a sign-in can create an owner through the default role.
-	t.as(&actor{name: "browser", browser: browser, mayChangeOwners: true})
-	t.perform("sign-in", "sign in as "+email, nil, func() response {
-		started := t.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
+	sc.as(&actor{name: "browser", browser: browser, mayChangeOwners: true})
+	sc.perform("sign-in", "sign in as "+email, nil, func() response {
+		started := sc.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})
 		location := started.Header.Get("Location")
-		if client := must(url.Parse(location)).Query().Get("client_id"); client != "" && t.clientDomains[client] == domain {
-			_, _, err := browser.SignIn(t.t.Context(), location, email, "password")
+		if client := must(url.Parse(location)).Query().Get("client_id"); client != "" && sc.clientDomains[client] == domain {
+			_, _, err := browser.SignIn(sc.t.Context(), location, email, "password")
 			must(0, err)
 		}
-		if id = t.sessionUser(t.organization, browser); id == "" {
+		if id = sc.sessionUser(sc.organization, browser); id == "" {
 			return response{status: http.StatusUnauthorized}
 		}
-		t.browsers[id] = browser
+		sc.browsers[id] = browser
 		return response{status: http.StatusOK}
 	})
 	return id
 }
 
-func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values) *http.Response {
-	request := must(http.NewRequestWithContext(t.t.Context(), http.MethodPost, t.region.URL+path,
+func (sc *stepContext) postForm(browser *oidctest.Browser, path string, form url.Values) *http.Response {
+	request := must(http.NewRequestWithContext(sc.t.Context(), http.MethodPost, sc.region.URL+path,
 		strings.NewReader(form.Encode())))
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Sec-Fetch-Site", "same-origin")
@@ -156,25 +156,25 @@ func (t *turn) postForm(browser *oidctest.Browser, path string, form url.Values)
 
 // fetchClaims signs a browser in to the application, and returns the ID token's payload followed by the userinfo
 // response.
-func (t *turn) fetchClaims(browser *oidctest.Browser) []byte {
+func (sc *stepContext) fetchClaims(browser *oidctest.Browser) []byte {
 	// RFC 7636
 	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 	query := url.Values{
-		"response_type": {"code"}, "client_id": {t.region.application}, "redirect_uri": {t.receiver.URL + "/callback"},
+		"response_type": {"code"}, "client_id": {sc.region.application}, "redirect_uri": {sc.receiver.URL + "/callback"},
 		"scope": {"openid profile email"}, "code_challenge": {challenge}, "code_challenge_method": {"S256"},
 	}
-	authorized := must(browser.Do(must(http.NewRequestWithContext(t.t.Context(), http.MethodGet,
-		t.region.URL+"/oidc/authorize?"+query.Encode(), nil))))
+	authorized := must(browser.Do(must(http.NewRequestWithContext(sc.t.Context(), http.MethodGet,
+		sc.region.URL+"/oidc/authorize?"+query.Encode(), nil))))
 	code := must(url.Parse(authorized.Header.Get("Location"))).Query().Get("code")
 	if code == "" {
 		return nil
 	}
-	tokens := t.require(readResponse(t.postForm(oidctest.NewBrowser(t.world), "/oidc/token", url.Values{
+	tokens := sc.require(readResponse(sc.postForm(oidctest.NewBrowser(sc.world), "/oidc/token", url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "code_verifier": {verifier},
 		"client_id": query["client_id"], "redirect_uri": query["redirect_uri"],
 	}), nil)).json()
 	payload := must(io.ReadAll(base64.NewDecoder(base64.RawURLEncoding,
 		strings.NewReader(strings.Split(tokens.str("id_token"), ".")[1]))))
-	userinfo := t.require(t.send(t.region, &actor{token: tokens.str("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
+	userinfo := sc.require(sc.send(sc.region, &actor{token: tokens.str("access_token")}, http.MethodGet, "/oidc/userinfo", nil))
 	return bytes.Join([][]byte{payload, userinfo.body}, nil)
 }

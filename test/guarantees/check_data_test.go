@@ -37,28 +37,28 @@ func (t *transition) checkErasure() {
 	}
 	for _, p := range t.people {
 		marker := p.marker()
-		if t.holders[marker] == nil {
-			t.holders[marker] = map[string]bool{}
+		if t.markerHolders[marker] == nil {
+			t.markerHolders[marker] = map[string]bool{}
 		}
 		for id, text := range values {
 			if strings.Contains(text, marker) {
-				t.holders[marker][id] = true
+				t.markerHolders[marker][id] = true
 			}
 		}
 	}
 	for _, user := range t.before.allUsers() {
 		// A user who was lost with a deleted organization was not erased, and may return from another backup.
-		if !exists[user.id()] && !t.lossy {
+		if !exists[user.id()] && !t.deletedWithoutCopy {
 			t.erased[user.id()] = true
 		}
 	}
 	for _, p := range t.people {
 		held, remaining := false, false
-		for id := range t.holders[p.marker()] {
+		for id := range t.markerHolders[p.marker()] {
 			held, remaining = true, remaining || !t.erased[id]
 		}
 		if held && !remaining {
-			t.forgotten = append(t.forgotten, p.marker())
+			t.erasedMarkers = append(t.erasedMarkers, p.marker())
 			t.checkExports(p.marker())
 			p.generation++
 		}

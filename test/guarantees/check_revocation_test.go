@@ -16,13 +16,13 @@ func (t *transition) checkRevocations() {
 		delete(t.revoked, choice)
 		id, field, _ := strings.Cut(choice, ":")
 		returns := field == "" && t.before.find("connection", id) == nil && t.before.find("webhook", id) == nil
-		if t.action.operation == do.RecoverOrganization.ID && (strings.HasSuffix(field, "secret") || returns || t.lossy) {
+		if t.action.operation == do.RecoverOrganization.ID && (strings.HasSuffix(field, "secret") || returns || t.deletedWithoutCopy) {
 			t.forgetSecrets(id) // The caller chose the secret in the backup.
 		}
 	}
 	for _, kind := range credentialKinds {
 		for _, old := range t.before.resources[kind] {
-			if t.after.find(kind, old.id()) == nil && !t.lossy {
+			if t.after.find(kind, old.id()) == nil && !t.deletedWithoutCopy {
 				t.revoked[old.id()] = true
 			}
 		}
@@ -33,13 +33,13 @@ func (t *transition) checkRevocations() {
 		}
 	}
 	for _, connection := range t.after.resources["connection"] {
-		if !connection.is("enabled") {
-			if t.lossy {
+		if !connection.getBool("enabled") {
+			if t.deletedWithoutCopy {
 				// Without a copy, only the secret in the backup exists. It is not used until the connection is enabled.
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] ||
-				t.before.find("connection", connection.id()).is("enabled")
+				t.before.find("connection", connection.id()).getBool("enabled")
 		} else if t.revoked[connection.id()] {
 			t.fail(revocations, "a disabled connection is enabled again", "%s", connection.id())
 		}
@@ -51,21 +51,21 @@ func (t *transition) checkRevocations() {
 func (t *transition) checkSettings() {
 	before, after := t.before.record(), t.after.record()
 	for _, name := range before.strs("withheld_attributes") {
-		if !slices.Contains(after.strs("withheld_attributes"), name) && !t.chose("withheld_attributes") &&
-			!t.chose("withheld_attributes:"+name) {
+		if !slices.Contains(after.strs("withheld_attributes"), name) && !t.wasChosen("withheld_attributes") &&
+			!t.wasChosen("withheld_attributes:"+name) {
 			t.fail(revocations, "a withheld attribute is disclosed again", "%s", name)
 		}
 	}
-	if before.object("sign_in").is("require_sso") && !after.object("sign_in").is("require_sso") &&
-		!t.chose("sign_in.require_sso") {
+	if before.object("sign_in").getBool("require_sso") && !after.object("sign_in").getBool("require_sso") &&
+		!t.wasChosen("sign_in.require_sso") {
 		t.fail(revocations, "single sign-on is no longer required", "%s", t.slug)
 	}
-	if before.is("suspended") && !after.is("suspended") && !t.chose("suspended") {
+	if before.getBool("suspended") && !after.getBool("suspended") && !t.wasChosen("suspended") {
 		t.fail(revocations, "a suspension has ended", "%s", t.slug)
 	}
 	old := t.before.find("schema", schemaURN)
 	current := t.after.find("schema", schemaURN)
-	if current != nil && len(current.objects("attributes")) < len(old.objects("attributes")) && !t.lossy {
+	if current != nil && len(current.objects("attributes")) < len(old.objects("attributes")) && !t.deletedWithoutCopy {
 		t.fail(revocations, "a schema has lost an attribute", "%s", encode(current))
 	}
 }

@@ -23,21 +23,21 @@ const (
 type model struct {
 	names map[string]string // resource names by ID, for traces
 	// email addresses of the users that the identity provider deactivated or deleted, by ID
-	left      map[string]string
-	dormant   map[string]bool            // IDs of owners who are deactivated or deleted
-	revoked   map[string]bool            // IDs of revoked credentials and disabled connections
-	secrets   map[string][]string        // valid secrets of each webhook and connection, newest last
-	retired   map[string]string          // ID of the webhook or connection, by retired secret
-	holders   map[string]map[string]bool // for each marker, the IDs of the users who ever had it
-	erased    map[string]bool            // IDs of erased users
-	forgotten []string                   // markers of erased people
+	removedEmails  map[string]string
+	inactiveOwners map[string]bool            // IDs of owners who are deactivated or deleted
+	revoked        map[string]bool            // IDs of revoked credentials and disabled connections
+	secrets        map[string][]string        // valid secrets of each webhook and connection, newest last
+	retired        map[string]string          // ID of the webhook or connection, by retired secret
+	markerHolders  map[string]map[string]bool // for each marker, the IDs of the users who ever had it
+	erased         map[string]bool            // IDs of erased users
+	erasedMarkers  []string                   // markers of erased people
 }
 
 func newModel() model {
 	return model{
-		names: map[string]string{}, left: map[string]string{}, dormant: map[string]bool{}, revoked: map[string]bool{},
+		names: map[string]string{}, removedEmails: map[string]string{}, inactiveOwners: map[string]bool{}, revoked: map[string]bool{},
 		secrets: map[string][]string{},
-		retired: map[string]string{}, holders: map[string]map[string]bool{}, erased: map[string]bool{},
+		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 	}
 }
 
@@ -49,7 +49,7 @@ type transition struct {
 	before, after *observation
 }
 
-func (t *transition) chose(name string) bool { return slices.Contains(t.chosen, name) }
+func (t *transition) wasChosen(name string) bool { return slices.Contains(t.chosen, name) }
 
 // check observes all organizations, checks the guarantees, and updates the model.
 func (w *world) check(a *action) {
@@ -80,11 +80,11 @@ func (w *world) check(a *action) {
 			continue
 		}
 		o.now = t.after
-		t.checkLeavers()
+		t.checkRemovedUsers()
 		t.checkOwners()
 		t.checkRevocations()
 		t.checkErasure()
-		o.lossy = false
+		o.deletedWithoutCopy = false
 	}
 	w.checkClientSecrets()
 	for _, r := range changed {
@@ -115,27 +115,27 @@ func (t *transition) checkUntouched() {
 	}
 }
 
-// checkLeavers checks that users whom the identity provider deactivated or deleted have no access.
-func (t *transition) checkLeavers() {
+// checkRemovedUsers checks that users whom the identity provider deactivated or deleted have no access.
+func (t *transition) checkRemovedUsers() {
 	if user := t.before.find("user", t.removed); user != nil {
-		t.left[user.id()] = primaryEmail(user)
+		t.removedEmails[user.id()] = primaryEmail(user)
 		if slices.ContainsFunc(t.before.where("user", has("active", true), isNot("id", user.id())),
 			hasEmail(primaryEmail(user))) {
-			t.left[user.id()] = "" // Another active user has the same address and keeps access.
+			t.removedEmails[user.id()] = "" // Another active user has the same address and keeps access.
 		}
 	}
-	for id, email := range t.left {
-		if t.chose(id) || t.action.operation == "SCIM POST Users" && t.chose(primaryEmail(t.after.find("user", id))) {
+	for id, email := range t.removedEmails {
+		if t.wasChosen(id) || t.action.operation == "SCIM POST Users" && t.wasChosen(primaryEmail(t.after.find("user", id))) {
 			// A POST can bring back a deleted user.
-			delete(t.left, id)
+			delete(t.removedEmails, id)
 			continue
 		}
 		if slices.ContainsFunc(t.chosen, func(chosen string) bool {
 			return chosen == email || primaryEmail(t.after.find("user", chosen)) == email
 		}) {
-			t.left[id], email = "", ""
+			t.removedEmails[id], email = "", ""
 		}
-		if user := t.after.find("user", id); user.is("active") || hasMoreAccess(user, nil) ||
+		if user := t.after.find("user", id); user.getBool("active") || hasMoreAccess(user, nil) ||
 			len(t.after.where("session", has("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", encode(user))
 		}
@@ -145,9 +145,9 @@ func (t *transition) checkLeavers() {
 		if successors := t.after.where("user", has("active", true), hasEmail(email)); len(successors) > 0 {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
-		if t.lossy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
+		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
 			// Without a copy, the region has no record of a user who was created and removed after the backup.
-			delete(t.left, id)
+			delete(t.removedEmails, id)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func (t *transition) checkOwners() {
 			continue
 		}
 		wasOwner, isOwner := t.before.find("user", id)["role"] == "owner" ||
-			t.dormant[id], t.after.find("user", id)["role"] == "owner"
+			t.inactiveOwners[id], t.after.find("user", id)["role"] == "owner"
 		if wasOwner && !t.actor.mayChangeOwners {
 			t.fail(owners, "an owner was changed without permission", "%s: %v", t.actor.name, c)
 		}
@@ -184,14 +184,14 @@ func (t *transition) checkOwners() {
 		}
 	}
 	if t.actor.mayChangeOwners && t.before != t.after && !slices.Contains(rolePreservingOperations, t.action.operation) {
-		clear(t.dormant)
+		clear(t.inactiveOwners)
 	}
 	for _, user := range t.after.allUsers() {
-		if user.is("active") && user["deleted"] == nil {
-			delete(t.dormant, user.id())
+		if user.getBool("active") && user["deleted"] == nil {
+			delete(t.inactiveOwners, user.id())
 		} else if t.before.find("user", user.id())["role"] == "owner" &&
 			slices.Contains(rolePreservingOperations, t.action.operation) {
-			t.dormant[user.id()] = true
+			t.inactiveOwners[user.id()] = true
 		}
 	}
 	if t.action.operation == do.ConsentToMove.ID && t.response.ok() && !t.actor.mayConsent {
@@ -204,7 +204,7 @@ func (t *transition) checkOwners() {
 func (w *world) checkState(r *region) {
 	state := r.snapshot()
 	for _, o := range w.organizations {
-		for _, marker := range o.forgotten {
+		for _, marker := range o.erasedMarkers {
 			if i := bytes.Index(state, []byte(marker)); i >= 0 {
 				w.fail(erasure, "the ledger contains data of an erased person", "%s: %q", marker,
 					state[max(0, i-120):min(len(state), i+120)])

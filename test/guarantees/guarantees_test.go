@@ -39,7 +39,7 @@ type step struct {
 // A stepKind generates one kind of request. Its weight is its relative frequency.
 type stepKind struct {
 	weight int
-	run    func(*turn)
+	run    func(*stepContext)
 }
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
@@ -98,7 +98,7 @@ func run(t *testing.T, level uint64, steps []step) (r result) {
 	w.populate()
 	for _, s := range steps {
 		r.steps++
-		s.kind.run(w.newTurn(s.seed))
+		s.kind.run(w.newStepContext(s.seed))
 	}
 	w.compareMirrors()
 	return r
@@ -131,21 +131,21 @@ type tally struct {
 }
 
 // add records a result and reports whether it has a violation that was not seen before.
-func (y *tally) add(r result) bool {
-	y.mu.Lock()
-	defer y.mu.Unlock()
-	y.runs++
-	y.requests += len(r.trace)
+func (tal *tally) add(r result) bool {
+	tal.mu.Lock()
+	defer tal.mu.Unlock()
+	tal.runs++
+	tal.requests += len(r.trace)
 	for operation, n := range r.succeeded {
-		y.succeeded[operation] += n
+		tal.succeeded[operation] += n
 	}
-	if *duration > 0 && y.runs%200 == 0 {
-		fmt.Printf("%d seeds, %d requests, %d different violations\n", y.runs, y.requests, len(y.reported))
+	if *duration > 0 && tal.runs%200 == 0 {
+		fmt.Printf("%d seeds, %d requests, %d different violations\n", tal.runs, tal.requests, len(tal.reported))
 	}
-	if r.violation == nil || y.reported[r.violation.signature()] {
+	if r.violation == nil || tal.reported[r.violation.signature()] {
 		return false
 	}
-	y.reported[r.violation.signature()] = true
+	tal.reported[r.violation.signature()] = true
 	return true
 }
 
@@ -203,16 +203,16 @@ func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 }
 
 // uncoveredOperations returns the write operations that have not succeeded yet and are not listed in notGenerated.
-func (y *tally) uncoveredOperations() (operations []string) {
-	y.mu.Lock()
-	defer y.mu.Unlock()
+func (tal *tally) uncoveredOperations() (operations []string) {
+	tal.mu.Lock()
+	defer tal.mu.Unlock()
 	for _, row := range api.Specs() {
-		if row.Method != http.MethodGet && y.succeeded[row.ID] == 0 && !isNotGenerated(row.ID) {
+		if row.Method != http.MethodGet && tal.succeeded[row.ID] == 0 && !isNotGenerated(row.ID) {
 			operations = append(operations, row.ID)
 		}
 	}
 	for _, operation := range otherOperations {
-		if y.succeeded[operation] == 0 {
+		if tal.succeeded[operation] == 0 {
 			operations = append(operations, operation)
 		}
 	}

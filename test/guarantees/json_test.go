@@ -16,7 +16,7 @@ func (o object) str(name string) string {
 
 func (o object) id() string { return o.str("id") }
 
-func (o object) is(name string) bool { return o[name] == true }
+func (o object) getBool(name string) bool { return o[name] == true }
 
 func (o object) number(name string) int {
 	number, _ := o[name].(float64)

@@ -112,7 +112,7 @@ func (m *mirror) apply(event object) {
 	case "team.member.removed":
 		delete(facts, fact{"membership", user.id(), team.id()})
 	case "connection.created", "connection.updated":
-		facts[fact{"connection", event.object("connection").id(), "enabled"}] = encode(event.object("connection").is("enabled"))
+		facts[fact{"connection", event.object("connection").id(), "enabled"}] = encode(event.object("connection").getBool("enabled"))
 	case "connection.deleted":
 		remove(event.object("connection").id())
 	}
@@ -120,7 +120,7 @@ func (m *mirror) apply(event object) {
 
 func putOrganization(facts map[fact]string, organization object) {
 	facts[fact{"organization", "", "name"}] = organization.str("name")
-	facts[fact{"organization", "", "suspended"}] = encode(organization.is("suspended"))
+	facts[fact{"organization", "", "suspended"}] = encode(organization.getBool("suspended"))
 }
 
 func putUser(facts map[fact]string, user object) {
@@ -128,7 +128,7 @@ func putUser(facts map[fact]string, user object) {
 		facts[fact{"user", user.id(), field}] = user.str(field)
 	}
 	facts[fact{"user", user.id(), "emails"}] = encode(user.strs("emails"))
-	facts[fact{"user", user.id(), "active"}] = encode(user.is("active"))
+	facts[fact{"user", user.id(), "active"}] = encode(user.getBool("active"))
 	facts[fact{"user", user.id(), "attributes"}] = ""
 	if attributes := user.object("attributes"); len(attributes) > 0 {
 		facts[fact{"user", user.id(), "attributes"}] = encode(attributes)
@@ -161,7 +161,7 @@ func (o *organization) expectedMirrorFacts() map[fact]string {
 		facts[fact{"team", team.id(), "name"}] = team.str("name")
 	}
 	for _, connection := range o.now.resources["connection"] {
-		facts[fact{"connection", connection.id(), "enabled"}] = encode(connection.is("enabled"))
+		facts[fact{"connection", connection.id(), "enabled"}] = encode(connection.getBool("enabled"))
 	}
 	return facts
 }

@@ -124,10 +124,10 @@ func sortedArray(set []string) (array []any) {
 	return array
 }
 
-func (s *observation) record() object { return s.resources["organization"][0] }
+func (o *observation) record() object { return o.resources["organization"][0] }
 
-func (s *observation) where(kind string, conditions ...func(object) bool) (found []object) {
-	for _, resource := range s.resources[kind] {
+func (o *observation) where(kind string, conditions ...func(object) bool) (found []object) {
+	for _, resource := range o.resources[kind] {
 		if !slices.ContainsFunc(conditions, func(holds func(object) bool) bool { return !holds(resource) }) {
 			found = append(found, resource)
 		}
@@ -136,8 +136,8 @@ func (s *observation) where(kind string, conditions ...func(object) bool) (found
 }
 
 // find returns the resource with the given kind and ID, or nil if it does not exist.
-func (s *observation) find(kind, id string) object {
-	for _, resource := range s.resources[kind] {
+func (o *observation) find(kind, id string) object {
+	for _, resource := range o.resources[kind] {
 		if resource.id() == id {
 			return resource
 		}
@@ -149,9 +149,9 @@ var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 
 // expiredBy returns a predicate that reports whether a resource, or a part of it such as an invitation or a role, has
 // expired at the given time.
-func (s *observation) expiredBy(now time.Time) func(object) bool {
+func (o *observation) expiredBy(now time.Time) func(object) bool {
 	return func(resource object) bool {
-		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(s.access[resource.id()]),
+		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(o.access[resource.id()]),
 			-1), func(match []string) bool {
 			return !must(time.Parse(time.RFC3339, match[1])).After(now)
 		})
@@ -159,8 +159,8 @@ func (s *observation) expiredBy(now time.Time) func(object) bool {
 }
 
 // allUsers returns all users, including deleted ones.
-func (s *observation) allUsers() []object {
-	return slices.Concat(s.resources["user"], s.resources["deleted user"])
+func (o *observation) allUsers() []object {
+	return slices.Concat(o.resources["user"], o.resources["deleted user"])
 }
 
 func has(field string, value any) func(object) bool {
@@ -215,6 +215,6 @@ func hasMoreAccess(user, other object) bool {
 }
 
 // countWithMoreAccess returns the number of users who have more access in s than in other.
-func (s *observation) countWithMoreAccess(other *observation) int {
-	return len(s.where("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
+func (o *observation) countWithMoreAccess(other *observation) int {
+	return len(o.where("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
 }

@@ -96,7 +96,7 @@ func (r *region) snapshot() []byte {
 
 type roundTripper func(*http.Request) (*http.Response, error)
 
-func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return f(request) }
+func (r roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return r(request) }
 
 // memoryLocation is an in-memory backup location. With a real disk, syncing would take most of the test's time.
 type memoryLocation struct {

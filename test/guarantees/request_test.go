@@ -78,7 +78,7 @@ type action struct {
 }
 
 // A turn holds the state of a step while it runs.
-type turn struct {
+type stepContext struct {
 	*world
 	*organization
 	rng   *rand.Rand
@@ -86,107 +86,107 @@ type turn struct {
 	next  action // intent of the next request
 }
 
-func (w *world) newTurn(seed uint64) *turn {
-	t := &turn{world: w, organization: w.organizations[0], rng: rand.New(rand.NewPCG(seed, 1))}
-	if t.chance(15) {
-		t.organization = w.organizations[1]
+func (w *world) newStepContext(seed uint64) *stepContext {
+	sc := &stepContext{world: w, organization: w.organizations[0], rng: rand.New(rand.NewPCG(seed, 1))}
+	if sc.chance(15) {
+		sc.organization = w.organizations[1]
 	}
-	if t.deleted {
-		t.restoreDeleted()
+	if sc.deleted {
+		sc.restoreDeleted()
 	}
-	return t
+	return sc
 }
 
-func (t *turn) chance(percent int) bool { return t.rng.IntN(100) < percent }
+func (sc *stepContext) chance(percent int) bool { return sc.rng.IntN(100) < percent }
 
-func pick[T any](t *turn, from ...T) T {
+func pick[T any](sc *stepContext, from ...T) T {
 	if len(from) == 0 {
 		return *new(T)
 	}
-	return from[t.rng.IntN(len(from))]
+	return from[sc.rng.IntN(len(from))]
 }
 
-func (t *turn) pickPerson() *person { return pick(t, t.people...) }
+func (sc *stepContext) pickPerson() *person { return pick(sc, sc.people...) }
 
 // pickResource returns a random resource of the given kind that meets all conditions, or nil if there is none.
 // Occasionally it picks from another organization.
-func (t *turn) pickResource(kind string, conditions ...func(object) bool) object {
-	from := t.organization
-	if t.chance(3) {
-		from = pick(t, t.organizations...)
+func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool) object {
+	from := sc.organization
+	if sc.chance(3) {
+		from = pick(sc, sc.organizations...)
 	}
-	return pick(t, from.now.where(kind, conditions...)...)
+	return pick(sc, from.now.where(kind, conditions...)...)
 }
 
 // randomExpiry returns either nil or a time that is reached only when the clock advances by days.
-func (t *turn) randomExpiry() any {
-	if t.chance(25) {
-		return t.clock.Now().Add(36 * time.Hour)
+func (sc *stepContext) randomExpiry() any {
+	if sc.chance(25) {
+		return sc.clock.Now().Add(36 * time.Hour)
 	}
 	return nil
 }
 
-func (t *turn) as(by *actor) *turn {
-	t.actor = by
-	return t
+func (sc *stepContext) as(by *actor) *stepContext {
+	sc.actor = by
+	return sc
 }
 
-func (t *turn) withChosen(chosen ...string) *turn {
-	t.next.chosen = chosen
-	return t
+func (sc *stepContext) withChosen(chosen ...string) *stepContext {
+	sc.next.chosen = chosen
+	return sc
 }
 
 // do runs an operation and checks the guarantees. If the path contains the organization ID, do supplies it, and ids
 // fill the remaining parameters. If one of the ids is empty, the organization has no such resource and no request is
 // sent.
-func (t *turn) do(row api.Spec, body any, ids ...string) response {
-	return t.doWithQuery(row, "", body, ids...)
+func (sc *stepContext) do(row api.Spec, body any, ids ...string) response {
+	return sc.doWithQuery(row, "", body, ids...)
 }
 
-func (t *turn) doWithQuery(row api.Spec, query string, body any, ids ...string) response {
+func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...string) response {
 	for _, id := range ids {
 		if id == "" {
-			t.next = action{}
+			sc.next = action{}
 			return response{}
 		}
 	}
 	if strings.HasPrefix(row.Path, api.OrganizationsPath+"/:id") {
-		ids = append([]string{t.id}, ids...)
+		ids = append([]string{sc.id}, ids...)
 	}
-	if t.actor == nil {
-		intent := t.next
-		t.next = action{}
-		t.actor, t.next = t.chooseActor(row), intent
+	if sc.actor == nil {
+		intent := sc.next
+		sc.next = action{}
+		sc.actor, sc.next = sc.chooseActor(row), intent
 	}
 	path := operationPath(row, ids...) + query
-	return t.perform(row.ID, row.Method+" "+path, body, func() response {
-		return t.send(t.region, t.actor, row.Method, path, body)
+	return sc.perform(row.ID, row.Method+" "+path, body, func() response {
+		return sc.send(sc.region, sc.actor, row.Method, path, body)
 	})
 }
 
 // perform calls send, records the action in the trace, and checks the guarantees.
-func (t *turn) perform(operation, description string, body any, send func() response) response {
-	t.advance(11 * time.Second) // This is past the deadline of earlier commands, so the ledger drops their results.
-	a := t.next
-	t.next = action{}
-	t.operation = operation
+func (sc *stepContext) perform(operation, description string, body any, send func() response) response {
+	sc.advance(11 * time.Second) // This is past the deadline of earlier commands, so the ledger drops their results.
+	a := sc.next
+	sc.next = action{}
+	sc.operation = operation
 	a.operation = operation
-	a.target = t.organization
-	a.actor = t.actor
+	a.target = sc.organization
+	a.actor = sc.actor
 	if body != nil {
 		description += " " + encode(body)
 	}
-	line := len(t.trace)
-	t.trace = append(t.trace, fmt.Sprintf("%s, %s: %.400s", t.slug, a.actor.name, t.withNames(description)))
+	line := len(sc.trace)
+	sc.trace = append(sc.trace, fmt.Sprintf("%s, %s: %.400s", sc.slug, a.actor.name, sc.withNames(description)))
 	a.response = send()
-	t.trace[line] += fmt.Sprint(" → ", a.response.status)
+	sc.trace[line] += fmt.Sprint(" → ", a.response.status)
 	if a.response.ok() {
-		t.succeeded[operation]++
+		sc.succeeded[operation]++
 	} else {
 		a.chosen, a.removed = nil, ""
-		t.trace[line] += fmt.Sprintf(" %.100s", a.response.json().str("detail"))
+		sc.trace[line] += fmt.Sprintf(" %.100s", a.response.json().str("detail"))
 	}
-	t.check(&a)
+	sc.check(&a)
 	return a.response
 }
 

@@ -10,113 +10,113 @@ var (
 	teamNames = []string{"Support", "Payments", "Sales"}
 )
 
-func (t *turn) pickUser() object { return t.pickResource("user", isNot("source", "root")) }
+func (sc *stepContext) pickUser() object { return sc.pickResource("user", isNot("source", "root")) }
 
-func (t *turn) pickUnmanagedUser() object {
-	return t.pickResource("user", isNot("source", "root"), isNot("source", "scim"))
+func (sc *stepContext) pickUnmanagedUser() object {
+	return sc.pickResource("user", isNot("source", "root"), isNot("source", "scim"))
 }
 
-func (t *turn) pickManualTeam() object { return t.pickResource("team", has("source", "hand")) }
+func (sc *stepContext) pickManualTeam() object { return sc.pickResource("team", has("source", "hand")) }
 
 // pickFromList returns a random element of a list that is not part of an observation.
-func (t *turn) pickFromList(path, field string) object {
-	return pick(t, t.send(t.region, operator, http.MethodGet, path, nil).json().objects(field)...)
+func (sc *stepContext) pickFromList(path, field string) object {
+	return pick(sc, sc.send(sc.region, operator, http.MethodGet, path, nil).json().objects(field)...)
 }
 
 // actAsUser makes a signed-in user the actor, and reports whether such a user was found.
-func (t *turn) actAsUser() bool {
-	return t.as(t.signedInActor(pick(t, "member", "administrator", "owner"))).actor != nil
+func (sc *stepContext) actAsUser() bool {
+	return sc.as(sc.signedInActor(pick(sc, "member", "administrator", "owner"))).actor != nil
 }
 
 // peopleSteps change users, their teams and roles, and their sessions.
 var peopleSteps = []stepKind{
-	{7, func(t *turn) {
-		email := t.pickPerson().email()
-		invitation := object{"email": email, "role": pick(t, roles...), "confirm": t.chance(30), "expires_at": t.randomExpiry()}
-		if invited := t.withChosen(email).do(do.InviteUser.Spec, invitation); invited.ok() && t.chance(30) {
-			t.advance(time.Minute) // An invitation can be sent once a minute.
-			t.subturn().do(do.SendInvitation.Spec, object{}, invited.json().id())
+	{7, func(sc *stepContext) {
+		email := sc.pickPerson().email()
+		invitation := object{"email": email, "role": pick(sc, roles...), "confirm": sc.chance(30), "expires_at": sc.randomExpiry()}
+		if invited := sc.withChosen(email).do(do.InviteUser.Spec, invitation); invited.ok() && sc.chance(30) {
+			sc.advance(time.Minute) // An invitation can be sent once a minute.
+			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.json().id())
 		}
 	}},
-	{3, func(t *turn) {
-		user := t.pickUnmanagedUser()
-		email := pick(t, t.personOf(user).otherEmail(), t.pickPerson().email())
-		t.withChosen(email).do(do.UpdateUser.Spec, object{"email": email}, user.id())
+	{3, func(sc *stepContext) {
+		user := sc.pickUnmanagedUser()
+		email := pick(sc, sc.personOf(user).otherEmail(), sc.pickPerson().email())
+		sc.withChosen(email).do(do.UpdateUser.Spec, object{"email": email}, user.id())
 	}},
-	{1, func(t *turn) {
-		user := t.pickUnmanagedUser()
-		t.do(do.UpdateUser.Spec, object{"display_name": "Renamed " + t.personOf(user).marker()}, user.id())
+	{1, func(sc *stepContext) {
+		user := sc.pickUnmanagedUser()
+		sc.do(do.UpdateUser.Spec, object{"display_name": "Renamed " + sc.personOf(user).marker()}, user.id())
 	}},
-	{2, func(t *turn) {
-		user := t.pickUser()
-		t.withChosen(user.id()).do(do.UpdateUser.Spec, object{"active": !user.is("active")}, user.id())
+	{2, func(sc *stepContext) {
+		user := sc.pickUser()
+		sc.withChosen(user.id()).do(do.UpdateUser.Spec, object{"active": !user.getBool("active")}, user.id())
 	}},
-	{4, func(t *turn) {
-		t.doWithQuery(do.DeleteUser.Spec, pick(t, "", "", "?erase=true"), nil, t.pickUnmanagedUser().id())
+	{4, func(sc *stepContext) {
+		sc.doWithQuery(do.DeleteUser.Spec, pick(sc, "", "", "?erase=true"), nil, sc.pickUnmanagedUser().id())
 	}},
-	{4, func(t *turn) {
-		id := t.pickResource("deleted user").id()
-		t.withChosen(id).do(do.RestoreUser.Spec, nil, id)
+	{4, func(sc *stepContext) {
+		id := sc.pickResource("deleted user").id()
+		sc.withChosen(id).do(do.RestoreUser.Spec, nil, id)
 	}},
-	{5, func(t *turn) { t.do(do.EraseUser.Spec, nil, t.pickResource("deleted user").id()) }},
-	{3, func(t *turn) {
-		id := t.pickUser().id()
-		if t.do(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": pick(t, "scim", "invited")}).ok() {
-			t.converted[id] = true
+	{5, func(sc *stepContext) { sc.do(do.EraseUser.Spec, nil, sc.pickResource("deleted user").id()) }},
+	{3, func(sc *stepContext) {
+		id := sc.pickUser().id()
+		if sc.do(do.ConvertUsers.Spec, object{"ids": []string{id}, "to": pick(sc, "scim", "invited")}).ok() {
+			sc.converted[id] = true
 		}
 	}},
-	{1, func(t *turn) {
-		user := t.pickUser()
-		t.do(do.PutReferenceIds.Spec, object{
-			"users": []object{{"id": user.id(), "reference_id": t.personOf(user).referenceID()}},
+	{1, func(sc *stepContext) {
+		user := sc.pickUser()
+		sc.do(do.PutReferenceIds.Spec, object{
+			"users": []object{{"id": user.id(), "reference_id": sc.personOf(user).referenceID()}},
 		})
 	}},
-	{5, func(t *turn) {
-		t.do(do.GiveRole.Spec, object{"expires_at": t.randomExpiry()}, t.pickUser().id(), pick(t, roles...))
+	{5, func(sc *stepContext) {
+		sc.do(do.GiveRole.Spec, object{"expires_at": sc.randomExpiry()}, sc.pickUser().id(), pick(sc, roles...))
 	}},
-	{3, func(t *turn) {
-		user := t.pickUser()
-		t.do(do.TakeRole.Spec, nil, user.id(), pick(t, append(user.strs("roles"), user.str("role"))...))
+	{3, func(sc *stepContext) {
+		user := sc.pickUser()
+		sc.do(do.TakeRole.Spec, nil, user.id(), pick(sc, append(user.strs("roles"), user.str("role"))...))
 	}},
-	{2, func(t *turn) { t.do(do.CreateTeam.Spec, object{"name": pick(t, teamNames...)}) }},
-	{1, func(t *turn) {
-		t.do(do.UpdateTeam.Spec, object{"name": pick(t, teamNames...)}, t.pickManualTeam().id())
+	{2, func(sc *stepContext) { sc.do(do.CreateTeam.Spec, object{"name": pick(sc, teamNames...)}) }},
+	{1, func(sc *stepContext) {
+		sc.do(do.UpdateTeam.Spec, object{"name": pick(sc, teamNames...)}, sc.pickManualTeam().id())
 	}},
-	{1, func(t *turn) { t.do(do.DeleteTeam.Spec, nil, t.pickManualTeam().id()) }},
-	{4, func(t *turn) {
-		team, user := t.pickResource("team").id(), t.pickUser().id()
-		t.do(do.PutTeamMember.Spec, object{"role": pick(t, "member", "administrator"), "expires_at": t.randomExpiry()},
+	{1, func(sc *stepContext) { sc.do(do.DeleteTeam.Spec, nil, sc.pickManualTeam().id()) }},
+	{4, func(sc *stepContext) {
+		team, user := sc.pickResource("team").id(), sc.pickUser().id()
+		sc.do(do.PutTeamMember.Spec, object{"role": pick(sc, "member", "administrator"), "expires_at": sc.randomExpiry()},
 			team, user)
-		if t.chance(30) {
-			t.subturn().do(do.RemoveTeamMember.Spec, nil, team, user)
+		if sc.chance(30) {
+			sc.newSubstep().do(do.RemoveTeamMember.Spec, nil, team, user)
 		}
 	}},
-	{3, func(t *turn) {
-		loss := t.pickFromList(operationPath(do.ListLosses.Spec, t.id), "losses").id()
-		if t.do(do.RestoreLoss.Spec, object{}, loss).ok() && t.chance(50) {
-			t.do(do.EndLossRestoration.Spec, nil, loss)
+	{3, func(sc *stepContext) {
+		loss := sc.pickFromList(operationPath(do.ListLosses.Spec, sc.id), "losses").id()
+		if sc.do(do.RestoreLoss.Spec, object{}, loss).ok() && sc.chance(50) {
+			sc.do(do.EndLossRestoration.Spec, nil, loss)
 		}
 	}},
-	{2, func(t *turn) {
-		link := t.pickResource("link")
-		if t.chance(50) {
-			t.do(do.DeleteLink.Spec, nil, link.str("user"), link.id())
+	{2, func(sc *stepContext) {
+		link := sc.pickResource("link")
+		if sc.chance(50) {
+			sc.do(do.DeleteLink.Spec, nil, link.str("user"), link.id())
 		} else {
-			t.do(do.DeleteLinks.Spec, nil, link.str("user"))
+			sc.do(do.DeleteLinks.Spec, nil, link.str("user"))
 		}
 	}},
-	{1, func(t *turn) {
-		t.do(do.EndSession.Spec, nil, t.pickResource("session").id())
-		t.do(do.EndUserSessions.Spec, nil, t.pickUser().id())
-		t.do(do.EndAllSessions.Spec, nil)
+	{1, func(sc *stepContext) {
+		sc.do(do.EndSession.Spec, nil, sc.pickResource("session").id())
+		sc.do(do.EndUserSessions.Spec, nil, sc.pickUser().id())
+		sc.do(do.EndAllSessions.Spec, nil)
 	}},
-	{1, func(t *turn) {
-		if t.actAsUser() {
-			t.do(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
-			t.do(do.DeleteOwnPhone.Spec, nil)
-			t.do(do.EndOtherSessions.Spec, nil)
-			own := t.send(t.region, t.actor, http.MethodGet, do.ListOwnSessions.Path, nil).json().objects("sessions")
-			t.do(do.EndOwnSession.Spec, nil, pick(t, own...).id())
+	{1, func(sc *stepContext) {
+		if sc.actAsUser() {
+			sc.do(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
+			sc.do(do.DeleteOwnPhone.Spec, nil)
+			sc.do(do.EndOtherSessions.Spec, nil)
+			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path, nil).json().objects("sessions")
+			sc.do(do.EndOwnSession.Spec, nil, pick(sc, own...).id())
 		}
 	}},
 }

@@ -45,101 +45,105 @@ func replaceOp(path string, value any) object {
 }
 
 // scim sends a request as the identity provider. Sometimes it first does a dry run, which must predict the status.
-func (t *turn) scim(method, resource, id string, body any) {
-	intent, path := t.next, "/"+resource
+func (sc *stepContext) scim(method, resource, id string, body any) {
+	intent, path := sc.next, "/"+resource
 	if method != http.MethodPost {
 		if path += "/" + id; id == "" {
 			return
 		}
 	}
-	idp := t.findOrCreateCredential("IdP", (*turn).createToken)
+	idp := sc.findOrCreateCredential("IdP", (*stepContext).createToken)
 	if idp == nil {
 		return
 	}
 	var predicted response
-	if record := t.now.record(); t.chance(15) && record["scim"] == "active" && !record.is("scim_paused") {
+	if record := sc.now.record(); sc.chance(15) && record["scim"] == "active" && !record.getBool("scim_paused") {
 		dryRun := object{"method": method, "path": path}
 		if body != nil {
 			dryRun["body"] = body
 		}
-		predicted = t.subturn().as(operator).preview(do.DryRunScim.Spec, dryRun)
+		predicted = sc.newSubstep().as(operator).preview(do.DryRunScim.Spec, dryRun)
 	}
-	t.next = intent
-	actual := t.as(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
-		return t.send(t.region, idp, method, t.scimPath(path), body)
+	sc.next = intent
+	actual := sc.as(idp).perform("SCIM "+method+" "+resource, method+" "+path, body, func() response {
+		return sc.send(sc.region, idp, method, sc.scimPath(path), body)
 	})
 	if predicted.ok() && predicted.json().number("status") != actual.status {
-		t.fail(previews, "the dry run predicted a different status", "%s", predicted.body)
+		sc.fail(previews, "the dry run predicted a different status", "%s", predicted.body)
 	}
 }
 
-func (t *turn) pickProvisionedUser() object { return t.pickResource("user", has("source", "scim")) }
+func (sc *stepContext) pickProvisionedUser() object {
+	return sc.pickResource("user", has("source", "scim"))
+}
 
 // personOf returns the person who has the user's email address. If there is none, as for a user of another
 // organization, it returns a random person of this organization.
-func (t *turn) personOf(user object) *person {
-	for _, p := range t.people {
+func (sc *stepContext) personOf(user object) *person {
+	for _, p := range sc.people {
 		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {
 			return p
 		}
 	}
-	return t.pickPerson()
+	return sc.pickPerson()
 }
 
 var groupNames = []string{"Engineering", "Sales", "Support"}
 
 // providerSteps simulate the identity provider, sign-ins, event consumers and the passing of time.
 var providerSteps = []stepKind{
-	{8, func(t *turn) {
-		p := t.pickPerson()
-		t.withChosen(p.email()).scim(http.MethodPost, "Users", "", p.scimResource(t.rng.IntN(4)))
+	{8, func(sc *stepContext) {
+		p := sc.pickPerson()
+		sc.withChosen(p.email()).scim(http.MethodPost, "Users", "", p.scimResource(sc.rng.IntN(4)))
 	}},
-	{3, func(t *turn) {
-		user := t.pickProvisionedUser()
-		p := t.personOf(user)
-		t.withChosen(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.scimResource(t.rng.IntN(4)))
+	{3, func(sc *stepContext) {
+		user := sc.pickProvisionedUser()
+		p := sc.personOf(user)
+		sc.withChosen(user.id(), p.email()).scim(http.MethodPut, "Users", user.id(), p.scimResource(sc.rng.IntN(4)))
 	}},
-	{5, func(t *turn) {
-		user := pick(t, t.now.where("user", has("source", "scim"))...)
-		t.next.removed = user.id()
-		t.scim(http.MethodPatch, "Users", user.id(),
-			newPatch(replaceOp("active", false), replaceOp("title", "title."+t.personOf(user).marker()+"left")))
+	{5, func(sc *stepContext) {
+		user := pick(sc, sc.now.where("user", has("source", "scim"))...)
+		sc.next.removed = user.id()
+		sc.scim(http.MethodPatch, "Users", user.id(),
+			newPatch(replaceOp("active", false), replaceOp("title", "title."+sc.personOf(user).marker()+"left")))
 	}},
-	{2, func(t *turn) {
-		id := t.pickResource("user", has("active", false)).id()
-		t.withChosen(id).scim(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
+	{2, func(sc *stepContext) {
+		id := sc.pickResource("user", has("active", false)).id()
+		sc.withChosen(id).scim(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
 	}},
-	{1, func(t *turn) { // The request fails, and the sync log keeps its body.
-		user := pick(t, t.now.where("user", has("source", "scim"))...)
-		t.scim(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+t.personOf(user).marker())))
+	{1, func(sc *stepContext) { // The request fails, and the sync log keeps its body.
+		user := pick(sc, sc.now.where("user", has("source", "scim"))...)
+		sc.scim(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", "maybe "+sc.personOf(user).marker())))
 	}},
-	{5, func(t *turn) {
-		t.next.removed = t.pickProvisionedUser().id()
-		t.scim(http.MethodDelete, "Users", t.next.removed, nil)
+	{5, func(sc *stepContext) {
+		sc.next.removed = sc.pickProvisionedUser().id()
+		sc.scim(http.MethodDelete, "Users", sc.next.removed, nil)
 	}},
-	{2, func(t *turn) { t.scim(http.MethodPost, "Groups", "", newGroup(pick(t, groupNames...), []object{})) }},
-	{4, func(t *turn) {
-		user := pick(t, t.now.where("user", has("source", "scim"))...)
+	{2, func(sc *stepContext) {
+		sc.scim(http.MethodPost, "Groups", "", newGroup(pick(sc, groupNames...), []object{}))
+	}},
+	{4, func(sc *stepContext) {
+		user := pick(sc, sc.now.where("user", has("source", "scim"))...)
 		members := []object{{"value": user.id(), "display": user.str("display_name")}}
-		t.scim(http.MethodPatch, "Groups", t.pickResource("group").id(), newPatch(object{
-			"op": pick(t, "add", "add", "remove"), "path": "members", "value": members,
+		sc.scim(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
+			"op": pick(sc, "add", "add", "remove"), "path": "members", "value": members,
 		}))
 	}},
-	{1, func(t *turn) { t.scim(http.MethodDelete, "Groups", t.pickResource("group").id(), nil) }},
-	{5, func(t *turn) {
-		if id := t.signIn(t.pickPerson().email()); id != "" {
-			t.checkWithheld(t.organization, "an application", t.fetchClaims(t.browsers[id]))
+	{1, func(sc *stepContext) { sc.scim(http.MethodDelete, "Groups", sc.pickResource("group").id(), nil) }},
+	{5, func(sc *stepContext) {
+		if id := sc.signIn(sc.pickPerson().email()); id != "" {
+			sc.checkWithheld(sc.organization, "an application", sc.fetchClaims(sc.browsers[id]))
 		}
 	}},
-	{2, func(t *turn) {
-		days := pick(t, 2, 2, 31)
-		t.next.global = true
-		t.as(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
-			t.advance(time.Duration(days) * 24 * time.Hour)
-			t.sweep()
+	{2, func(sc *stepContext) {
+		days := pick(sc, 2, 2, 31)
+		sc.next.global = true
+		sc.as(operator).perform("time", fmt.Sprint(days, " days pass"), nil, func() response {
+			sc.advance(time.Duration(days) * 24 * time.Hour)
+			sc.sweep()
 			return response{status: http.StatusOK}
 		})
 	}},
-	{5, func(t *turn) { t.compareMirrors() }},
-	{2, (*turn).deliverWebhooks},
+	{5, func(sc *stepContext) { sc.compareMirrors() }},
+	{2, (*stepContext).deliverWebhooks},
 }

@@ -11,19 +11,19 @@ import (
 
 // restoreRequest returns a request to restore from a random backup, and the IDs of the held-back steps that the request
 // includes explicitly.
-func (t *turn) restoreRequest() (request object, also []string) {
-	request = object{"backup": pick(t, t.backups...), "exactly": !t.deleted && t.chance(20)}
-	if t.chance(35) {
+func (sc *stepContext) restoreRequest() (request object, also []string) {
+	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.chance(20)}
+	if sc.chance(35) {
 		var held []string
-		for _, step := range t.subturn().as(operator).preview(do.PreviewRecovery.Spec, request).json().objects("steps") {
+		for _, step := range sc.newSubstep().as(operator).preview(do.PreviewRecovery.Spec, request).json().objects("steps") {
 			if step["outcome"] == "chosen" {
 				held = append(held, step.id())
 			}
 		}
 		// The preview sorts steps by ID, and IDs differ between runs, so sort by name.
-		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(t.withNames(a), t.withNames(b)) })
+		slices.SortStableFunc(held, func(a, b string) int { return strings.Compare(sc.withNames(a), sc.withNames(b)) })
 		if len(held) > 0 {
-			also = []string{pick(t, held...)}
+			also = []string{pick(sc, held...)}
 			request["also"] = also
 		}
 	}
@@ -31,27 +31,27 @@ func (t *turn) restoreRequest() (request object, also []string) {
 }
 
 // restore previews a restore, runs it, and compares the two. It returns nil if the restore was rejected.
-func (t *turn) restore(request object, also []string) object {
-	t.as(operator)
-	predicted := t.preview(do.PreviewRecovery.Spec, request)
-	before, wasDeleted := t.now, t.deleted
-	actual := t.withChosen(also...).do(do.RecoverOrganization.Spec, request)
+func (sc *stepContext) restore(request object, also []string) object {
+	sc.as(operator)
+	predicted := sc.preview(do.PreviewRecovery.Spec, request)
+	before, wasDeleted := sc.now, sc.deleted
+	actual := sc.withChosen(also...).do(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
-		t.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
+		sc.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
 	}
 	if !actual.ok() {
 		return nil
 	}
 	for _, field := range []string{"steps", "done", "gain", "lose"} {
 		if want, got := encode(predicted.json()[field]), encode(actual.json()[field]); want != got {
-			t.fail(previews, "the restore differs from its preview in "+field, "%s, then %s", want, got)
+			sc.fail(previews, "the restore differs from its preview in "+field, "%s, then %s", want, got)
 		}
 	}
-	t.checkWebhookSecrets()
+	sc.checkWebhookSecrets()
 	if !wasDeleted {
-		t.checkCounts(predicted.json(), before)
-		t.checkListed(predicted.json(), before)
-		t.checkNewValues(predicted.json())
+		sc.checkCounts(predicted.json(), before)
+		sc.checkChangesPreviewed(predicted.json(), before)
+		sc.checkNewValues(predicted.json())
 	}
 	return actual.json()
 }
@@ -64,18 +64,18 @@ func isDerivedChange(c change) bool {
 		c.kind == "client" && c.field == "tokens" || c.kind == "rules" && (c.field == "auto" || c.field == "manual")
 }
 
-// checkListed checks that a preview had a step for each resource that changed.
-func (t *turn) checkListed(predicted object, before *observation) {
-	for _, c := range diffFacts(before.facts, t.now.facts) {
+// checkChangesPreviewed checks that a preview had a step for each resource that changed.
+func (sc *stepContext) checkChangesPreviewed(predicted object, before *observation) {
+	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		listed := slices.ContainsFunc(predicted.objects("steps"), func(step object) bool {
 			resource, _, _ := strings.Cut(step.id(), ":") // A step may apply to a single field.
 			ofOrganization := c.kind == "organization" && (step["part"] == "settings" || step["part"] == "domains")
 			return step["outcome"] == "done" && (step.id() == c.id || resource == c.id || ofOrganization)
 		})
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
-			encode(before.record()["withheld_attributes"]) != encode(t.now.record()["withheld_attributes"])
+			encode(before.record()["withheld_attributes"]) != encode(sc.now.record()["withheld_attributes"])
 		if !listed && !hidden && (!isDerivedChange(c) || predicted.number("done") == 0) {
-			t.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
+			sc.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
 				encode(predicted["steps"]))
 		}
 	}
@@ -83,7 +83,7 @@ func (t *turn) checkListed(predicted object, before *observation) {
 
 // checkNewValues compares the new values in a preview with the observed values, for fields that have the same name in
 // both.
-func (t *turn) checkNewValues(predicted object) {
+func (sc *stepContext) checkNewValues(predicted object) {
 	announced := map[fact]string{}
 	for _, step := range predicted.objects("steps") {
 		for _, field := range step.objects("fields") {
@@ -96,8 +96,8 @@ func (t *turn) checkNewValues(predicted object) {
 	}
 	for f, want := range announced {
 		for _, kind := range []string{"user", "connection"} {
-			if resource := t.now.find(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
-				t.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id,
+			if resource := sc.now.find(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
+				sc.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id,
 					resource[f.field], want)
 			}
 		}
@@ -106,24 +106,24 @@ func (t *turn) checkNewValues(predicted object) {
 
 // restoreAndUndo restores an existing organization. Sometimes it then undoes the restore, which must bring back the
 // previous state.
-func (t *turn) restoreAndUndo() {
-	before := t.now
-	restored := t.restore(t.restoreRequest())
-	if restored.str("undo") == "" || t.chance(50) {
+func (sc *stepContext) restoreAndUndo() {
+	before := sc.now
+	restored := sc.restore(sc.restoreRequest())
+	if restored.str("undo") == "" || sc.chance(50) {
 		return
 	}
-	temporary := t.temporaryAccess(before)
+	temporary := sc.temporaryAccess(before)
 	undo := object{"backup": restored["undo"], "exactly": true}
 	if also := restored.strs("undo_also"); len(also) > 0 {
 		undo["also"] = also
 	}
-	undone := t.restore(undo, restored.strs("undo_also"))
+	undone := sc.restore(undo, restored.strs("undo_also"))
 	if undone == nil {
-		t.fail(previews, "an undo was rejected", "%s", restored["undo"])
+		sc.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
-	for _, c := range diffFacts(before.facts, t.now.facts) {
-		if !undoMayLeave(c, before, t.now, temporary) {
-			t.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
+	for _, c := range diffFacts(before.facts, sc.now.facts) {
+		if !mayRemainAfterUndo(c, before, sc.now, temporary) {
+			sc.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
 				encode(restored["steps"]), encode(undone["steps"]))
 		}
 	}
@@ -132,13 +132,13 @@ func (t *turn) restoreAndUndo() {
 // temporaryAccess returns the IDs of the users and teams whose access substitutes for a group membership. This is
 // either access that was restored from a loss, or a converted user's membership in a team that has been deleted since
 // the observation.
-func (t *turn) temporaryAccess(before *observation) map[string]bool {
+func (sc *stepContext) temporaryAccess(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
 		restored := bytes.Contains(before.access[user.id()], []byte(`"loss_id"`))
 		ids[user.id()] = restored
 		for team := range user.object("teams") {
-			if restored || t.converted[user.id()] && t.now.find("team", team) == nil {
+			if restored || sc.converted[user.id()] && sc.now.find("team", team) == nil {
 				ids[user.id()], ids[team] = true, true
 			}
 		}
@@ -146,8 +146,8 @@ func (t *turn) temporaryAccess(before *observation) map[string]bool {
 	return ids
 }
 
-// undoMayLeave reports whether a change may remain after an undo. These cases are listed in docs/backup.md.
-func undoMayLeave(c change, before, after *observation, temporary map[string]bool) bool {
+// mayRemainAfterUndo reports whether a change may remain after an undo. These cases are listed in docs/backup.md.
+func mayRemainAfterUndo(c change, before, after *observation, temporary map[string]bool) bool {
 	affectsAccess := slices.Contains([]string{"role", "roles", "teams", "members"}, c.field) ||
 		c.kind == "team" && c.after == ""
 	if affectsAccess && temporary[c.id] && after.countWithMoreAccess(before) == 0 {
@@ -178,51 +178,51 @@ func undoMayLeave(c change, before, after *observation, temporary map[string]boo
 
 // deleteOrganization deletes an organization, sometimes while the backup location is full. The next step that uses the
 // organization restores it.
-func (t *turn) deleteOrganization() {
-	if len(t.backups) == 0 || t.chance(20) {
-		t.takeBackup()
+func (sc *stepContext) deleteOrganization() {
+	if len(sc.backups) == 0 || sc.chance(20) {
+		sc.takeBackup()
 	}
-	t.actor = t.chooseActor(do.DeleteOrganization.Spec)
-	full := t.chance(25)
+	sc.actor = sc.chooseActor(do.DeleteOrganization.Spec)
+	full := sc.chance(25)
 	if full {
-		t.trace = append(t.trace, "the backup location is full during the next request")
+		sc.trace = append(sc.trace, "the backup location is full during the next request")
 	}
-	t.region.location.setFull(full)
-	deleted := t.do(do.DeleteOrganization.Spec, nil)
-	t.region.location.setFull(false)
-	if t.actor == operator {
-		t.require(deleted)
+	sc.region.location.setFull(full)
+	deleted := sc.do(do.DeleteOrganization.Spec, nil)
+	sc.region.location.setFull(false)
+	if sc.actor == operator {
+		sc.require(deleted)
 	}
-	t.lossy = deleted.ok() && (full || t.level < command.TenthLevel)
+	sc.deletedWithoutCopy = deleted.ok() && (full || sc.level < command.TenthLevel)
 }
 
 // restoreDeleted restores a deleted organization. If a copy was saved before the deletion, no user may be lost.
-func (t *turn) restoreDeleted() {
-	before, lossy := t.now, t.lossy
-	s := t.subturn()
+func (sc *stepContext) restoreDeleted() {
+	before, lossy := sc.now, sc.deletedWithoutCopy
+	s := sc.newSubstep()
 	request, also := s.restoreRequest()
-	onlyUndo := !lossy && t.chance(40)
+	onlyUndo := !lossy && sc.chance(40)
 	if onlyUndo {
 		request, also = object{}, nil
 	}
-	if s.restore(request, also) == nil || t.deleted {
-		t.fail(availability, "a deleted organization cannot be restored", "%s", t.slug)
+	if s.restore(request, also) == nil || sc.deleted {
+		sc.fail(availability, "a deleted organization cannot be restored", "%s", sc.slug)
 	}
-	for _, c := range diffFacts(before.facts, t.now.facts) {
-		if onlyUndo && c.kind != "session" && !t.followsFromExpiry(c, before) {
-			t.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
+	for _, c := range diffFacts(before.facts, sc.now.facts) {
+		if onlyUndo && c.kind != "session" && !sc.isCausedByExpiry(c, before) {
+			sc.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
 		}
 	}
 	for _, user := range before.resources["user"] {
-		if t.now.find("user", user.id()) == nil && !lossy && !before.expiredBy(t.clock.Now())(user.object("invitation")) {
-			t.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
+		if sc.now.find("user", user.id()) == nil && !lossy && !before.expiredBy(sc.clock.Now())(user.object("invitation")) {
+			sc.fail(previews, "undoing a deletion lost a user", "%s", encode(user))
 		}
 	}
 }
 
-// followsFromExpiry reports whether a change can be explained by something that has expired since the observation.
-func (t *turn) followsFromExpiry(c change, before *observation) bool {
-	expired := before.expiredBy(t.clock.Now())
+// isCausedByExpiry reports whether a change can be explained by something that has expired since the observation.
+func (sc *stepContext) isCausedByExpiry(c change, before *observation) bool {
+	expired := before.expiredBy(sc.clock.Now())
 	switch c.kind {
 	case "team":
 		return slices.ContainsFunc(before.where("user", expired), func(user object) bool {
@@ -234,18 +234,18 @@ func (t *turn) followsFromExpiry(c change, before *observation) bool {
 	return expired(before.find(c.kind, c.id))
 }
 
-func (t *turn) takeBackup() {
-	t.trace = append(t.trace, "the operator takes a backup of "+t.region.ID)
-	t.backUp(t.region)
+func (sc *stepContext) takeBackup() {
+	sc.trace = append(sc.trace, "the operator takes a backup of "+sc.region.ID)
+	sc.backUp(sc.region)
 }
 
 // restoreSteps back up, delete and restore organizations.
 var restoreSteps = []stepKind{
-	{6, (*turn).takeBackup},
-	{9, func(t *turn) {
-		if len(t.backups) > 0 {
-			t.restoreAndUndo()
+	{6, (*stepContext).takeBackup},
+	{9, func(sc *stepContext) {
+		if len(sc.backups) > 0 {
+			sc.restoreAndUndo()
 		}
 	}},
-	{4, (*turn).deleteOrganization},
+	{4, (*stepContext).deleteOrganization},
 }

@@ -27,30 +27,30 @@ func (w *world) registerClient(connection object, secret string) {
 	w.clientDomains[client.ID] = connection.strs("domains")[0]
 }
 
-// freeDomain returns a domain that has no connection, or the first domain if all have one.
-func (t *turn) freeDomain() string {
-	for _, domain := range t.domains() {
-		if len(t.now.where("connection", func(c object) bool {
+// unusedDomain returns a domain that has no connection, or the first domain if all have one.
+func (sc *stepContext) unusedDomain() string {
+	for _, domain := range sc.domains() {
+		if len(sc.now.where("connection", func(c object) bool {
 			return encode(c["domains"]) == encode([]string{domain})
 		})) == 0 {
 			return domain
 		}
 	}
-	return t.domains()[0]
+	return sc.domains()[0]
 }
 
-func (t *turn) updateOrganization(field string, change object) {
-	t.withChosen(field).do(do.UpdateOrganization.Spec, change)
+func (sc *stepContext) updateOrganization(field string, change object) {
+	sc.withChosen(field).do(do.UpdateOrganization.Spec, change)
 }
 
 // requestConnection requests a change to a connection and takes the request through review.
-func (t *turn) requestConnection() {
-	connection := pick(t, t.now.resources["connection"]...)
-	created := t.subturn().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
+func (sc *stepContext) requestConnection() {
+	connection := pick(sc, sc.now.resources["connection"]...)
+	created := sc.newSubstep().do(do.CreateConnectionRequest.Spec, object{"connection": connection.id(), "max_age": 3600})
 	id, version := created.json().id(), created.json()["version"]
 	advance := func(row api.Spec, body object) bool {
 		body["version"] = version
-		s := t.subturn().as(operator)
+		s := sc.newSubstep().as(operator)
 		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
 			s.withChosen(connection.id())
 		}
@@ -62,9 +62,9 @@ func (t *turn) requestConnection() {
 		!advance(do.SubmitConnectionRequest.Spec, object{}) {
 		return
 	}
-	if t.chance(50) {
-		advance(pick(t, do.WithdrawConnectionRequest.Spec, do.ReturnConnectionRequest.Spec), object{"note": "Not yet."})
-		t.subturn().do(do.DeleteConnectionRequest.Spec, nil, id)
+	if sc.chance(50) {
+		advance(pick(sc, do.WithdrawConnectionRequest.Spec, do.ReturnConnectionRequest.Spec), object{"note": "Not yet."})
+		sc.newSubstep().do(do.DeleteConnectionRequest.Spec, nil, id)
 		return
 	}
 	_ = advance(do.ApproveConnectionRequest.Spec, object{}) && advance(do.ActivateConnectionRequest.Spec, object{}) &&
@@ -73,29 +73,31 @@ func (t *turn) requestConnection() {
 
 // restartDirectorySync turns SCIM off, which makes provisioned users and groups editable. It then requests directory
 // sync again and takes the request through review.
-func (t *turn) restartDirectorySync() {
-	t.as(operator).updateOrganization("scim", object{"scim": "off"})
-	t.subturn().do(do.DeleteGroup.Spec, nil, t.pickResource("group").id())
-	t.subturn().do(do.DeleteUser.Spec, nil, t.pickProvisionedUser().id())
-	t.do(do.RequestDirectorySync.Spec, nil)
-	if t.chance(50) {
-		t.do(do.WithdrawDirectorySync.Spec, nil)
+func (sc *stepContext) restartDirectorySync() {
+	sc.as(operator).updateOrganization("scim", object{"scim": "off"})
+	sc.newSubstep().do(do.DeleteGroup.Spec, nil, sc.pickResource("group").id())
+	sc.newSubstep().do(do.DeleteUser.Spec, nil, sc.pickProvisionedUser().id())
+	sc.do(do.RequestDirectorySync.Spec, nil)
+	if sc.chance(50) {
+		sc.do(do.WithdrawDirectorySync.Spec, nil)
 	} else {
-		t.do(do.ReturnDirectorySync.Spec, object{"note": "Not yet."})
+		sc.do(do.ReturnDirectorySync.Spec, object{"note": "Not yet."})
 	}
-	t.do(do.RequestDirectorySync.Spec, nil)
-	t.do(do.ApproveDirectorySync.Spec, object{})
-	if !t.do(do.ActivateDirectorySync.Spec, nil).ok() {
-		t.updateOrganization("scim", object{"scim": "active"})
+	sc.do(do.RequestDirectorySync.Spec, nil)
+	sc.do(do.ApproveDirectorySync.Spec, object{})
+	if !sc.do(do.ActivateDirectorySync.Spec, nil).ok() {
+		sc.updateOrganization("scim", object{"scim": "active"})
 	}
 }
 
 // changeRegion runs the operations on the region's own resources. None of them may change an organization.
-func (t *turn) changeRegion() {
-	t.operation = "changing the region"
-	t.trace = append(t.trace, "the operator changes the applications, roles and settings of "+t.region.ID)
-	admin := func(row api.Spec, body any, ids ...string) object { return t.admin(t.region, row, body, ids...).json() }
-	application := admin(do.CreateApplication.Spec, object{"name": "Wiki", "redirect_uris": []string{t.receiver.URL}}).id()
+func (sc *stepContext) changeRegion() {
+	sc.operation = "changing the region"
+	sc.trace = append(sc.trace, "the operator changes the applications, roles and settings of "+sc.region.ID)
+	admin := func(row api.Spec, body any, ids ...string) object {
+		return sc.admin(sc.region, row, body, ids...).json()
+	}
+	application := admin(do.CreateApplication.Spec, object{"name": "Wiki", "redirect_uris": []string{sc.receiver.URL}}).id()
 	admin(do.UpdateApplication.Spec, object{"attributes": listedAttributes}, application)
 	admin(do.RotateApplicationSecret.Spec, nil, application)
 	admin(do.FinishApplicationRotation.Spec, nil, application)
@@ -103,73 +105,73 @@ func (t *turn) changeRegion() {
 	admin(do.CreateRole.Spec, object{"id": "auditor", "name": "Auditor"})
 	admin(do.UpdateRole.Spec, object{"name": "Reviewer"}, "auditor")
 	admin(do.DeleteRole.Spec, nil, "auditor")
-	admin(do.PutSettings.Spec, object{"event_days": pick(t, 1, 30)})
+	admin(do.PutSettings.Spec, object{"event_days": pick(sc, 1, 30)})
 	admin(do.CreateConsoleLink.Spec, nil)
-	t.check(&action{operation: t.operation, actor: operator})
+	sc.check(&action{operation: sc.operation, actor: operator})
 }
 
 // settingSteps change the settings of an organization and how its users sign in.
 var settingSteps = []stepKind{
-	{4, func(t *turn) {
-		withheld := pick(t, []string{}, []string{"title"}, []string{"custom"}, []string{"title", schemaURN + ":a0"})
-		t.updateOrganization("withheld_attributes", object{"withheld_attributes": withheld})
+	{4, func(sc *stepContext) {
+		withheld := pick(sc, []string{}, []string{"title"}, []string{"custom"}, []string{"title", schemaURN + ":a0"})
+		sc.updateOrganization("withheld_attributes", object{"withheld_attributes": withheld})
 	}},
-	{2, func(t *turn) {
-		t.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": t.chance(70)}})
+	{2, func(sc *stepContext) {
+		sc.updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": sc.chance(70)}})
 	}},
-	{1, func(t *turn) { t.withChosen("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
-	{1, func(t *turn) { t.updateOrganization("suspended", object{"suspended": t.chance(40)}) }},
-	{1, func(t *turn) {
-		t.updateOrganization("name", object{
-			"name": pick(t, "acme", "globex", "initech"), "delete_policy": pick(t, "delete", "deactivate"),
+	{1, func(sc *stepContext) { sc.withChosen("sign_in.require_sso").do(do.StopRequiringSSO.Spec, nil) }},
+	{1, func(sc *stepContext) { sc.updateOrganization("suspended", object{"suspended": sc.chance(40)}) }},
+	{1, func(sc *stepContext) {
+		sc.updateOrganization("name", object{
+			"name": pick(sc, "acme", "globex", "initech"), "delete_policy": pick(sc, "delete", "deactivate"),
 		})
 	}},
-	{2, func(t *turn) { t.do(do.PutSchema.Spec, newSchema(1+t.rng.IntN(3)), schemaURN) }},
-	{1, func(t *turn) {
+	{2, func(sc *stepContext) { sc.do(do.PutSchema.Spec, newSchema(1+sc.rng.IntN(3)), schemaURN) }},
+	{1, func(sc *stepContext) {
 		unused := newSchema(1)
 		unused["id"] = "urn:example:unused"
-		if t.do(do.PutSchema.Spec, unused, unused.id()).ok() && t.chance(70) {
-			t.do(do.DeleteSchema.Spec, nil, unused.id())
+		if sc.do(do.PutSchema.Spec, unused, unused.id()).ok() && sc.chance(70) {
+			sc.do(do.DeleteSchema.Spec, nil, unused.id())
 		}
 	}},
-	{1, func(t *turn) {
-		if t.do(do.UpdateBrand.Spec, object{"name": pick(t, "Harbor", "Summit")}).ok() && t.chance(50) {
-			t.do(do.DeleteBrand.Spec, nil)
+	{1, func(sc *stepContext) {
+		if sc.do(do.UpdateBrand.Spec, object{"name": pick(sc, "Harbor", "Summit")}).ok() && sc.chance(50) {
+			sc.do(do.DeleteBrand.Spec, nil)
 		}
 	}},
-	{1, func(t *turn) {
-		domain := t.slug + "-new.example"
-		t.do(do.ClaimDomain.Spec, object{"name": domain})
-		t.do(do.VerifyDomain.Spec, nil, domain)
-		if t.chance(50) {
-			t.do(do.DeleteDomain.Spec, nil, domain)
+	{1, func(sc *stepContext) {
+		domain := sc.slug + "-new.example"
+		sc.do(do.ClaimDomain.Spec, object{"name": domain})
+		sc.do(do.VerifyDomain.Spec, nil, domain)
+		if sc.chance(50) {
+			sc.do(do.DeleteDomain.Spec, nil, domain)
 		}
 	}},
-	{2, func(t *turn) {
-		request := t.newConnection(t.freeDomain(), t.chance(50))
-		if created := t.do(do.CreateConnection.Spec, request); created.ok() {
-			t.registerClient(created.json(), request.str("client_secret"))
-			t.rotate(created.json().id(), request.str("client_secret"))
+	{2, func(sc *stepContext) {
+		request := sc.newConnection(sc.unusedDomain(), sc.chance(50))
+		if created := sc.do(do.CreateConnection.Spec, request); created.ok() {
+			sc.registerClient(created.json(), request.str("client_secret"))
+			sc.rotate(created.json().id(), request.str("client_secret"))
 		}
 	}},
-	{2, func(t *turn) {
-		connection := t.pickResource("connection")
-		t.do(do.ReplaceConnection.Spec, object{
+	{2, func(sc *stepContext) {
+		connection := sc.pickResource("connection")
+		sc.do(do.ReplaceConnection.Spec, object{
 			"issuer": connection["issuer"], "client_id": connection["client_id"], "auth_method": connection["auth_method"],
-			"domains": connection["domains"], "enabled": connection["enabled"], "just_in_time": t.chance(70),
+			"domains": connection["domains"], "enabled": connection["enabled"], "just_in_time": sc.chance(70),
 		}, connection.id())
 	}},
-	{2, func(t *turn) { t.do(do.DisableConnection.Spec, nil, t.pickResource("connection").id()) }},
-	{2, func(t *turn) {
-		id := t.pickResource("connection", has("enabled", false)).id()
-		t.withChosen(id).do(do.EnableConnection.Spec, nil, id)
+	{2, func(sc *stepContext) { sc.do(do.DisableConnection.Spec, nil, sc.pickResource("connection").id()) }},
+	{2, func(sc *stepContext) {
+		id := sc.pickResource("connection", has("enabled", false)).id()
+		sc.withChosen(id).do(do.EnableConnection.Spec, nil, id)
 	}},
-	{1, func(t *turn) { t.do(do.DeleteConnection.Spec, nil, t.pickResource("connection").id()) }},
-	{2, (*turn).requestConnection},
-	{1, (*turn).restartDirectorySync},
-	{1, (*turn).changeRegion},
-	{1, func(t *turn) {
-		row := t.pickFromList(operationPath(do.ListSyncLog.Spec, t.id)+"?outcome=failed", "sync_log")
-		t.preview(do.ReplaySyncRow.Spec, nil, row.id())
+	{1, func(sc *stepContext) { sc.do(do.DeleteConnection.Spec, nil, sc.pickResource("connection").id()) }},
+	{2, (*stepContext).requestConnection},
+	{1, (*stepContext).restartDirectorySync},
+	{1, (*stepContext).changeRegion},
+	{1, func(sc *stepContext) {
+		row := sc.pickFromList(operationPath(do.ListSyncLog.Spec, sc.id)+"?outcome=failed", "sync_log")
+		sc.preview(do.ReplaySyncRow.Spec, nil, row.id())
 	}},
 }

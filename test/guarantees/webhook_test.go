@@ -38,17 +38,17 @@ func (w *world) takeDeliveries() []delivery {
 }
 
 // checkWebhookSecrets sends a test event to each webhook and checks that it is not signed with a retired secret.
-func (t *turn) checkWebhookSecrets() {
-	for _, hook := range t.now.resources["webhook"] {
-		t.takeDeliveries()
-		t.admin(t.region, do.TestWebhook.Spec, nil, t.id, hook.id())
-		received := t.takeDeliveries()
+func (sc *stepContext) checkWebhookSecrets() {
+	for _, hook := range sc.now.resources["webhook"] {
+		sc.takeDeliveries()
+		sc.admin(sc.region, do.TestWebhook.Spec, nil, sc.id, hook.id())
+		received := sc.takeDeliveries()
 		if len(received) == 0 {
-			t.fail(availability, "a test event did not arrive", "%s", hook.id())
+			sc.fail(availability, "a test event did not arrive", "%s", hook.id())
 		}
-		for secret := range t.retired {
+		for secret := range sc.retired {
 			if received[len(received)-1].isSignedWith(secret) {
-				t.fail(revocations, "a replaced webhook secret is used again", "%s", hook.id())
+				sc.fail(revocations, "a replaced webhook secret is used again", "%s", hook.id())
 			}
 		}
 	}
@@ -56,28 +56,28 @@ func (t *turn) checkWebhookSecrets() {
 
 // deliverWebhooks runs the leader's senders until all webhooks in the region have received their events, and checks the
 // deliveries.
-func (t *turn) deliverWebhooks() {
-	t.operation = "delivering webhooks"
-	t.trace = append(t.trace, "the webhooks of "+t.region.ID+" are delivered")
-	t.takeDeliveries()
-	ctx, cancel := context.WithTimeout(t.t.Context(), time.Minute)
-	senders := t.region.services.Console.Webhooks
+func (sc *stepContext) deliverWebhooks() {
+	sc.operation = "delivering webhooks"
+	sc.trace = append(sc.trace, "the webhooks of "+sc.region.ID+" are delivered")
+	sc.takeDeliveries()
+	ctx, cancel := context.WithTimeout(sc.t.Context(), time.Minute)
+	senders := sc.region.services.Console.Webhooks
 	defer senders.Wait()
 	defer cancel()
 	must(0, senders.Run(ctx, func() bool { return true }))
-	for _, o := range t.organizations {
-		for o.region == t.region && !o.deleted && t.hasUndeliveredEvents(o) {
+	for _, o := range sc.organizations {
+		for o.region == sc.region && !o.deleted && sc.hasUndeliveredEvents(o) {
 			if time.Sleep(time.Millisecond); ctx.Err() != nil {
-				t.fail(feed, "a webhook did not receive its events", "%s", o.slug)
+				sc.fail(feed, "a webhook did not receive its events", "%s", o.slug)
 			}
 		}
 	}
-	for _, d := range t.takeDeliveries() {
-		for _, o := range t.organizations {
-			t.checkWithheld(o, "a webhook", d.body)
-			for _, marker := range o.forgotten {
+	for _, d := range sc.takeDeliveries() {
+		for _, o := range sc.organizations {
+			sc.checkWithheld(o, "a webhook", d.body)
+			for _, marker := range o.erasedMarkers {
 				if bytes.Contains(d.body, []byte(marker)) {
-					t.fail(erasure, "a webhook received data of an erased person", "%s", d.body)
+					sc.fail(erasure, "a webhook received data of an erased person", "%s", d.body)
 				}
 			}
 		}
@@ -88,7 +88,7 @@ func (w *world) hasUndeliveredEvents(o *organization) bool {
 	for _, hook := range w.admin(o.region, do.ListWebhooks.Spec, nil, o.id).json().objects("webhooks") {
 		rest := w.send(o.region, operator, http.MethodGet,
 			operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.str("cursor"), nil)
-		if !hook.is("paused") && (!rest.ok() || len(rest.json().objects("events")) > 0) {
+		if !hook.getBool("paused") && (!rest.ok() || len(rest.json().objects("events")) > 0) {
 			return true
 		}
 	}

@@ -51,10 +51,10 @@ type organization struct {
 	backups  []string // names of the backups taken since it was created in or moved to its current region
 
 	// now is the latest observation. It is retained while the organization is deleted.
-	now       *observation
-	deleted   bool
-	lossy     bool            // deleted while no copy could be saved
-	converted map[string]bool // users converted from or to SCIM, who may have kept their teams
+	now                *observation
+	deleted            bool
+	deletedWithoutCopy bool            // deleted while no copy could be saved
+	converted          map[string]bool // users converted from or to SCIM, who may have kept their teams
 
 	credentials []*credential
 	browsers    map[string]*oidctest.Browser // by user ID

@@ -158,11 +158,11 @@ func (p *Plan) checkHeader(t *table) error {
 
 // columnStats summarizes the cells of one column.
 type columnStats struct {
-	first      string // first non-empty cell
-	varied     bool   // the column has more than one distinct value
-	bare       bool   // at least one value does not start with an apostrophe
-	restricts  func(cell string) bool
-	restricted string // line and value of the first cell that may restrict an account
+	first            string // first non-empty cell
+	varied           bool   // the column has more than one distinct value
+	hasUnescaped     bool   // at least one value does not start with an apostrophe
+	restricts        func(cell string) bool
+	firstRestriction string // line and value of the first cell that may restrict an account
 }
 
 // scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
@@ -195,13 +195,13 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	var errs []error
 	// Auth0 escapes every string. A single name such as 't Hooft does not imply escaping unless an email address or ID
 	// is escaped too.
-	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].bare }
+	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].hasUnescaped }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {
 		t.escaped[i] = escaped(i) && (allEscaped || c.varied)
-		if c.restricted != "" && c.first != "" {
+		if c.firstRestriction != "" && c.first != "" {
 			errs = append(errs,
-				fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field; map it with --column "%s=%[1]s" or to another one of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.restricted, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
+				fmt.Errorf(`column %q looks like an account state (%s) but is not mapped to a field; map it with --column "%s=%[1]s" or to another one of %[4]s, or skip it with --column "%[1]s="`, t.header[i], c.firstRestriction, suggestField(t.header[i]), strings.Join(stateFields, ", ")))
 		}
 	}
 	return errors.Join(errs...)
@@ -210,8 +210,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 // checkRestriction records the first cell that may restrict an account. It is called only for rows that are active
 // according to the mapped columns.
 func (s *columnStats) checkRestriction(line int, cell string) {
-	if s.restricts != nil && s.restricted == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
-		s.restricted = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))
+	if s.restricts != nil && s.firstRestriction == "" && s.restricts(strings.TrimPrefix(unescape(cell), "'")) {
+		s.firstRestriction = fmt.Sprintf("line %d has %q", line, directory.Truncate(cell, 40))
 	}
 }
 
@@ -222,5 +222,5 @@ func (s *columnStats) add(cell string) {
 	if s.first == "" {
 		s.first = cell
 	}
-	s.varied, s.bare = s.varied || cell != s.first, s.bare || cell[0] != '\''
+	s.varied, s.hasUnescaped = s.varied || cell != s.first, s.hasUnescaped || cell[0] != '\''
 }

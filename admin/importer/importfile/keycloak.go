@@ -112,7 +112,7 @@ func (k keycloak) addTo(p *Plan) error {
 	case len(k[selected[0]].Organizations) == 0 && p.options.Organization == "":
 		return fmt.Errorf("realm %s has no organizations; use --organization to specify where to import its users", selected[0])
 	}
-	m := realmImport{
+	r := realmImport{
 		Plan:        p,
 		realm:       k[selected[0]],
 		memberships: make(map[string][]orgMembership),
@@ -121,7 +121,7 @@ func (k keycloak) addTo(p *Plan) error {
 		attributed:  make(map[orgGroup]bool),
 		brokered:    make(map[string]bool),
 	}
-	m.addAll()
+	r.addAll()
 	return nil
 }
 
@@ -149,84 +149,84 @@ type orgMembership struct {
 	teams []api.ImportPlace
 }
 
-func (m *realmImport) addAll() {
-	all := flattenGroups(m.Groups, "")
+func (r *realmImport) addAll() {
+	all := flattenGroups(r.Groups, "")
 	for _, group := range all {
-		m.groups[group.Path] = group
-		m.noteRoles(group)
+		r.groups[group.Path] = group
+		r.noteRoles(group)
 	}
 	owners := make(map[string]providerOwner) // by identity provider alias
-	for i := range m.realm.Organizations {
-		org := &m.realm.Organizations[i]
-		o := m.addOrganization(org)
+	for i := range r.realm.Organizations {
+		org := &r.realm.Organizations[i]
+		o := r.addOrganization(org)
 		for _, link := range org.providerLinks() {
 			if first, shared := owners[link.Alias]; !shared {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
-				m.addNote(Source{m.file, link.Alias},
+				r.addNote(Source{r.file, link.Alias},
 					fmt.Sprintf("an identity provider can serve only one organization and was assigned to %s; create a separate connection for %s", first.target.What, o.What))
 			}
 		}
 	}
-	defaultOrg, err := m.defaultOrganization()
-	for i := range m.IdentityProviders {
-		provider := &m.IdentityProviders[i]
-		m.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
+	defaultOrg, err := r.defaultOrganization()
+	for i := range r.IdentityProviders {
+		provider := &r.IdentityProviders[i]
+		r.addProvider(provider, cmp.Or(owners[provider.Alias], providerOwner{defaultOrg, new(realmOrganization)}))
 	}
-	if len(m.realm.Organizations) == 0 { // In a realm with organizations, the groups may belong to other customers.
+	if len(r.realm.Organizations) == 0 { // In a realm with organizations, the groups may belong to other customers.
 		for _, group := range all {
-			m.addGroup(defaultOrg, group)
+			r.addGroup(defaultOrg, group)
 		}
 	}
 	membershipsOf := func(user *realmUser) []orgMembership {
-		if memberships := m.memberships[strings.ToLower(user.Username)]; len(memberships) > 0 || defaultOrg == nil {
+		if memberships := r.memberships[strings.ToLower(user.Username)]; len(memberships) > 0 || defaultOrg == nil {
 			return memberships
 		}
 		return []orgMembership{{org: defaultOrg}}
 	}
-	for _, user := range m.Users {
+	for _, user := range r.Users {
 		if memberships := membershipsOf(user); len(memberships) == 1 {
 			for _, path := range user.Groups {
-				m.attributed[orgGroup{groupPath(path), memberships[0].org}] = true
+				r.attributed[orgGroup{groupPath(path), memberships[0].org}] = true
 			}
 		}
 	}
-	for _, user := range m.Users {
+	for _, user := range r.Users {
 		switch source, memberships := (Source{user.where, user.Username}), membershipsOf(user); {
 		case user.ServiceAccountClientID != "":
-			m.addNote(source, "service accounts are not imported; create API keys for programs instead")
-		case user.FederationLink != "" && !m.options.LDAPUsers:
-			m.addNote(source,
+			r.addNote(source, "service accounts are not imported; create API keys for programs instead")
+		case user.FederationLink != "" && !r.options.LDAPUsers:
+			r.addNote(source,
 				"users from LDAP or another user storage are not imported, because that storage could no longer revoke their access; provision them through SCIM, or import with --ldap-users")
 		case len(memberships) == 0:
-			m.reject(source, err)
+			r.reject(source, err)
 		default:
-			m.addUser(source, user, memberships)
+			r.addUser(source, user, memberships)
 		}
 	}
-	m.noteMissingMembers()
-	m.noteOmissions()
+	r.noteMissingMembers()
+	r.noteOmissions()
 }
 
 func groupPath(path string) string { return "/" + strings.TrimPrefix(path, "/") }
 
-func (m *realmImport) noteRoles(group realmGroup) {
+func (r *realmImport) noteRoles(group realmGroup) {
 	if slices.ContainsFunc(group.RealmRoles, isCustomRole) || len(group.ClientRoles) > 0 {
-		m.addNote(Source{m.file, group.Name},
+		r.addNote(Source{r.file, group.Name},
 			"the roles of a group are not imported; assign them by importing a table with the columns id, email and role")
 	}
 }
 
 // noteMissingMembers adds a finding for each organization member who is missing from the exported users.
-func (m *realmImport) noteMissingMembers() {
-	users := make(map[string]bool, len(m.Users))
-	for _, user := range m.Users {
+func (r *realmImport) noteMissingMembers() {
+	users := make(map[string]bool, len(r.Users))
+	for _, user := range r.Users {
 		users[strings.ToLower(user.Username)] = true
 	}
-	for _, org := range m.realm.Organizations {
+	for _, org := range r.realm.Organizations {
 		for _, member := range org.Members {
 			if !users[strings.ToLower(member.Username)] {
-				m.addNote(Source{m.file, member.Username},
+				r.addNote(Source{r.file, member.Username},
 					"this organization member is not in any users file; import all files of the export together")
 			}
 		}
@@ -234,18 +234,18 @@ func (m *realmImport) noteMissingMembers() {
 }
 
 // noteOmissions adds findings for missing users and for the parts of the realm that are never imported.
-func (m *realmImport) noteOmissions() {
-	source := Source{m.file, m.Realm}
-	if !slices.ContainsFunc(m.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
-		m.addNote(source,
+func (r *realmImport) noteOmissions() {
+	source := Source{r.file, r.Realm}
+	if !slices.ContainsFunc(r.Users, func(u *realmUser) bool { return u.ServiceAccountClientID == "" }) {
+		r.addNote(source,
 			"the export contains no users; Keycloak's admin console omits them, so export with kc.sh export instead")
 	}
-	if n := len(m.FederatedUsers); n > 0 {
-		m.addNote(source,
+	if n := len(r.FederatedUsers); n > 0 {
+		r.addNote(source,
 			fmt.Sprintf("%d users from LDAP or another user storage are not imported, because the export has neither their names nor their email addresses", n))
 	}
-	if len(m.Clients) > 0 {
-		m.addNote(source, "clients are not imported; register your applications with domicile app create")
+	if len(r.Clients) > 0 {
+		r.addNote(source, "clients are not imported; register your applications with domicile app create")
 	}
 }
 
@@ -260,16 +260,16 @@ func flattenGroups(groups []realmGroup, prefix string) (all []realmGroup) {
 	return all
 }
 
-func (m *realmImport) addGroup(o *Organization, group realmGroup) (api.ImportPlace, bool) {
-	team := newTeam(m.file, group.Name, api.ImportTeam{ReferenceID: group.ID})
+func (r *realmImport) addGroup(o *Organization, group realmGroup) (api.ImportPlace, bool) {
+	team := newTeam(r.file, group.Name, api.ImportTeam{ReferenceID: group.ID})
 	index, err := o.addTeam(team)
-	if err != nil && !slices.Contains(m.Findings, Finding{team.Source, true, err.Error()}) {
-		m.reject(team.Source, err)
+	if err != nil && !slices.Contains(r.Findings, Finding{team.Source, true, err.Error()}) {
+		r.reject(team.Source, err)
 	}
 	return api.ImportPlace{Team: index}, err == nil
 }
 
-func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
+func (r *realmImport) addOrganization(org *realmOrganization) *Organization {
 	alias := cmp.Or(org.Alias, org.Name)
 	newOrg := &api.ImportOrganizationNew{
 		Slug:      cmp.Or(slugify(alias), slugify(org.ID)),
@@ -278,18 +278,18 @@ func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 	}
 	for _, domain := range org.Domains {
 		if name, err := text.ParseDomain(domain.Name); err != nil {
-			m.addNote(Source{m.file, alias}, "skipped a domain: "+err.Error())
+			r.addNote(Source{r.file, alias}, "skipped a domain: "+err.Error())
 		} else {
 			newOrg.Domains = appendUnique(newOrg.Domains, name)
 		}
 	}
-	o := m.findOrAddOrganization(m.file, api.ImportOrganization{
+	o := r.findOrAddOrganization(r.file, api.ImportOrganization{
 		KnownAs: alias, IgnoreNames: true, ReferenceID: org.ID, New: newOrg,
 	})
 	teams := make(map[string]api.ImportPlace)
 	for _, group := range flattenGroups(org.Groups, "") {
-		m.noteRoles(group)
-		if team, ok := m.addGroup(o, group); ok {
+		r.noteRoles(group)
+		if team, ok := r.addGroup(o, group); ok {
 			teams[group.ID] = team
 		}
 	}
@@ -301,20 +301,20 @@ func (m *realmImport) addOrganization(org *realmOrganization) *Organization {
 			}
 		}
 		name := strings.ToLower(member.Username)
-		m.memberships[name] = append(m.memberships[name], next)
+		r.memberships[name] = append(r.memberships[name], next)
 	}
 	return o
 }
 
 // addUser adds a user to each of their organizations. The user keeps their ID in the first organization and becomes a
 // separate user in each of the others.
-func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
-	f := profile{
+func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
+	pro := profile{
 		givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled,
 	}
 	var err error
-	if f.email, err = text.ParseEmail(user.Email); err != nil {
-		m.reject(source, err)
+	if pro.email, err = text.ParseEmail(user.Email); err != nil {
+		r.reject(source, err)
 		return
 	}
 	var unverified *bool
@@ -324,84 +324,84 @@ func (m *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	if slices.Contains(user.RequiredActions, "VERIFY_EMAIL") {
 		unverified = new(true)
 	}
-	if f.email == "" {
-		if f.email, _ = text.ParseEmail(user.Username); f.email != "" { // Keycloak never verifies a user name.
+	if pro.email == "" {
+		if pro.email, _ = text.ParseEmail(user.Username); pro.email != "" { // Keycloak never verifies a user name.
 			unverified = new(true)
 		}
 	}
-	if m.options.TrustEmails {
+	if r.options.TrustEmails {
 		unverified = new(false)
 	}
-	if f.email == "" {
-		f.userName = user.Username
+	if pro.email == "" {
+		pro.userName = user.Username
 	}
 	added := false
 	for _, member := range memberships {
 		ids := api.ImportPerson{
-			ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || f.email == "",
+			ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || pro.email == "",
 		}
 		if ids.EmailUnverified = unverified; !added {
 			ids.ID = user.ID
 		}
-		m.addAccounts(&ids, user, member.org)
-		if f.email == "" && len(ids.Accounts) == 0 {
-			m.reject(source,
+		r.addAccounts(&ids, user, member.org)
+		if pro.email == "" && len(ids.Accounts) == 0 {
+			r.reject(source,
 				errors.New("the user has neither an email address nor an account at an imported identity provider"))
 			continue
 		}
-		ids.In = append(ids.In, m.teamMemberships(source, user, member.org)...)
-		if _, err := member.org.addPerson(f.toPerson(source, ids)); err != nil {
-			m.reject(source, err)
+		ids.In = append(ids.In, r.teamMemberships(source, user, member.org)...)
+		if _, err := member.org.addPerson(pro.toPerson(source, ids)); err != nil {
+			r.reject(source, err)
 			continue
 		}
 		if ids.ProviderPending {
-			m.addNote(source,
+			r.addNote(source,
 				"the user's identity provider is not imported for "+member.org.What+
 					"; the user can sign in once that organization has a connection to it")
 		}
 		if added {
-			m.addNote(source,
+			r.addNote(source,
 				"in each additional organization, the user gets a new sub and keeps the old one as the reference ID")
 		}
 		added = true
 	}
 	if added && user.FederationLink != "" {
-		m.addNote(source, "LDAP or the other user storage no longer controls this user's access")
+		r.addNote(source, "LDAP or the other user storage no longer controls this user's access")
 	}
 	if added && len(user.Credentials) > 0 {
-		m.addNote(source,
+		r.addNote(source,
 			"passwords and other credentials are not imported; users sign in through their identity provider or with a code sent by email")
 	}
 	if added && slices.ContainsFunc(user.RealmRoles, isCustomRole) {
-		m.addNote(source,
+		r.addNote(source,
 			"roles are not imported; assign them through groups, or by importing a table with the columns id, email and role")
 	}
 }
 
 // addAccounts adds the user's accounts at the organization's identity providers. A user who depends on a provider that
 // is not imported must wait for its connection, because signing in with an emailed code would bypass that provider.
-func (m *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
+func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {
-		if account, ok := m.accounts[o][identity.IdentityProvider]; ok {
+		if account, ok := r.accounts[o][identity.IdentityProvider]; ok {
 			account.Subject = identity.UserID
 			person.Accounts = append(person.Accounts, account)
 		}
-		brokered = brokered || m.brokered[identity.IdentityProvider]
+		brokered = brokered || r.brokered[identity.IdentityProvider]
 	}
 	person.ProviderPending = person.ProviderOnly && brokered && len(person.Accounts) == 0
 }
 
-func (m *realmImport) teamMemberships(source Source, user *realmUser, o *Organization) (memberships []api.ImportPlace) {
+func (r *realmImport) teamMemberships(source Source, user *realmUser, o *Organization) (memberships []api.ImportPlace) {
 	for _, path := range user.Groups {
-		switch group, known := m.groups[groupPath(path)]; {
+		switch group, known := r.groups[groupPath(path)]; {
 		case !known:
-			m.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
-		case !m.attributed[orgGroup{groupPath(path), o}]:
-			m.addNote(source,
+			r.addNote(source, fmt.Sprintf("skipped group %s, which is not in the export", path))
+		case !r.attributed[orgGroup{groupPath(path), o}]:
+			r.addNote(source,
 				fmt.Sprintf("skipped group %s in %s: the user is in several organizations, and the group may belong to another one", path, o.What))
 		default:
-			if membership, ok := m.addGroup(o, group); ok {
+			if membership, ok := r.addGroup(o, group); ok {
 				memberships = append(memberships, membership)
 			}
 		}

@@ -134,8 +134,8 @@ var socialProviders = strings.Fields("apple bitbucket facebook github gitlab goo
 
 // allowsJustInTime reports whether Keycloak added every new user of the identity provider to the organization. If not,
 // it adds a finding with the reason.
-func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, domains []string) bool {
-	condition := m.admissionRestriction(p)
+func (r *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, domains []string) bool {
+	condition := r.admissionRestriction(p)
 	switch {
 	case condition != "":
 	case owner.org.hasManualMembership(p):
@@ -145,30 +145,30 @@ func (m *realmImport) allowsJustInTime(p *realmProvider, owner providerOwner, do
 	default:
 		return true
 	}
-	m.addNote(Source{m.file, p.Alias},
+	r.addNote(Source{r.file, p.Alias},
 		"a new connection has just_in_time off, because "+condition+"; to turn it on, see domicile connection set")
 	return false
 }
 
 // addProvider adds an identity provider as a connection.
-func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
-	source, o := Source{m.file, p.Alias}, owner.target
+func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
+	source, o := Source{r.file, p.Alias}, owner.target
 	workspace := p.ProviderID == "google" && strings.Trim(p.setting("hostedDomain"), "*") != ""
-	m.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" ||
+	r.brokered[p.Alias] = workspace || owner.org.ID+owner.org.Alias+owner.org.Name != "" ||
 		!slices.Contains(socialProviders, p.ProviderID)
 	switch {
 	case p.ProviderID == "saml":
-		m.addNote(source, "SAML identity providers are not imported; connect the same provider through OpenID Connect")
+		r.addNote(source, "SAML identity providers are not imported; connect the same provider through OpenID Connect")
 		return
 	case p.ProviderID != "oidc" && p.ProviderID != "keycloak-oidc" && !workspace:
-		m.addNote(source,
+		r.addNote(source,
 			fmt.Sprintf("identity providers of type %s are not imported; only an organization's own OpenID Connect provider is supported", p.ProviderID))
 		return
 	case o == nil:
-		m.reject(source, errNoOrganization)
+		r.reject(source, errNoOrganization)
 		return
 	case p.issuer() == "":
-		m.reject(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
+		r.reject(source, errors.New("the identity provider has no issuer; set it in Keycloak and export again"))
 		return
 	}
 	next := &Connection{
@@ -189,10 +189,10 @@ func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		next.AuthMethod = string(directory.AuthBasic)
 	case method == string(directory.AuthPrivateKey):
 		next.AuthMethod, next.ClientSecret = method, ""
-		m.addNote(source,
+		r.addNote(source,
 			"Keycloak's private key is not imported; register the keys shown by domicile connection get with the identity provider")
 	case method == "client_secret_jwt":
-		m.addNote(source, "client_secret_jwt is not supported; configure the identity provider to accept client_secret_post")
+		r.addNote(source, "client_secret_jwt is not supported; configure the identity provider to accept client_secret_post")
 	}
 	next.Scopes = slices.DeleteFunc(strings.Fields(p.setting("defaultScope")), func(scope string) bool {
 		return scope == "openid" || scope == "profile" || scope == "email"
@@ -201,10 +201,10 @@ func (m *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		next.Prompt = prompt
 	}
 	next.Domains = owner.org.domainsOf(p)
-	next.JustInTime = m.allowsJustInTime(p, owner, next.Domains)
+	next.JustInTime = r.allowsJustInTime(p, owner, next.Domains)
 	o.addConnection(next)
-	if m.accounts[o] == nil {
-		m.accounts[o] = make(map[string]api.ImportAccount)
+	if r.accounts[o] == nil {
+		r.accounts[o] = make(map[string]api.ImportAccount)
 	}
-	m.accounts[o][p.Alias] = api.ImportAccount{Issuer: next.Issuer, ClientID: next.ClientID}
+	r.accounts[o][p.Alias] = api.ImportAccount{Issuer: next.Issuer, ClientID: next.ClientID}
 }

@@ -28,7 +28,7 @@ func checkFinding(t *testing.T, p *Plan, name, reason string) {
 	}
 }
 
-func TestKeycloak_justInTimeOnlyWithoutConditions(t *testing.T) {
+func TestKeycloak_enablesJustInTimeOnlyIfAllUsersWereAdmitted(t *testing.T) {
 	const plain = `"config":{"issuer":"https://idp.example","filteredByClaim":"false"}`
 	flows := func(old, next string) string { return strings.Replace(standardFlows, old, next, 1) }
 	if p := mustRead(t, acme, realmWith(plain, standardFlows)); !p.Organizations[0].Connections[0].JustInTime {
@@ -125,7 +125,7 @@ func TestKeycloak_unverifiedEmailDoesNotMatchOtherRows(t *testing.T) {
 	}
 }
 
-func TestKeycloak_keepsProviderOnlyWhenMergingRows(t *testing.T) {
+func TestKeycloak_mergingRowsPreservesProviderOnlyFlag(t *testing.T) {
 	p := mustRead(t, acme, "id,email,role\n1,ann@acme.example,admin\n", `{"realm":"a","identityProviders":[
 		{"alias":"oidc","providerId":"oidc","config":{"issuer":"https://idp.example"}},{"alias":"saml","providerId":"saml"},{"alias":"hub","providerId":"github"}],
 		"users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":true,"federatedIdentities":[{"identityProvider":"oidc","userId":"s"}]},

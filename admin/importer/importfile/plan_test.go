@@ -199,7 +199,7 @@ func TestSCIMLists_importsConcatenatedPages(t *testing.T) {
 	}
 }
 
-func TestParts_bounded(t *testing.T) {
+func TestParts_stayWithinSizeLimits(t *testing.T) {
 	table := new(strings.Builder)
 	table.WriteString("id,email,team\n")
 	for i := range 3000 {

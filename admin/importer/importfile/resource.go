@@ -31,23 +31,23 @@ type object = map[string]any
 
 // toPerson converts the profile to a Person with a SCIM User resource. If the profile has neither a user name nor an
 // email address, the result has no resource and refers to an existing user.
-func (f *profile) toPerson(source Source, ids api.ImportPerson) *Person {
-	userName := cmp.Or(f.userName, f.email)
-	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: f.inactive}
+func (pro *profile) toPerson(source Source, ids api.ImportPerson) *Person {
+	userName := cmp.Or(pro.userName, pro.email)
+	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: pro.inactive}
 	if userName == "" {
 		return p
 	}
-	user := nonEmptyObject("userName", userName, "externalId", f.externalID, "displayName", f.name, "title", f.title,
-		"locale", f.locale, "timezone", f.timeZone)
-	user["schemas"], user["active"] = []string{userSchema}, !f.inactive
-	if f.email != "" {
-		user["emails"] = []object{{"value": f.email, "type": "work", "primary": true}}
+	user := nonEmptyObject("userName", userName, "externalId", pro.externalID, "displayName", pro.name, "title", pro.title,
+		"locale", pro.locale, "timezone", pro.timeZone)
+	user["schemas"], user["active"] = []string{userSchema}, !pro.inactive
+	if pro.email != "" {
+		user["emails"] = []object{{"value": pro.email, "type": "work", "primary": true}}
 	}
-	if name := nonEmptyObject("givenName", f.givenName, "familyName", f.familyName); len(name) > 0 {
+	if name := nonEmptyObject("givenName", pro.givenName, "familyName", pro.familyName); len(name) > 0 {
 		user["name"] = name
 	}
-	enterprise := nonEmptyObject("department", f.department, "division", f.division, "costCenter", f.costCenter,
-		"employeeNumber", f.employeeNumber)
+	enterprise := nonEmptyObject("department", pro.department, "division", pro.division, "costCenter", pro.costCenter,
+		"employeeNumber", pro.employeeNumber)
 	if len(enterprise) > 0 {
 		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise
 	}

@@ -152,7 +152,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 // parsePerson returns the person that the row describes, or nil if it does not describe one.
 func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
-	f := profile{
+	pro := profile{
 		name:           r.name("name"),
 		givenName:      r.name("given_name"),
 		familyName:     r.name("family_name"),
@@ -166,34 +166,34 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	}
 	address := r.get("email")
 	if ids.SCIMID != "" {
-		f.userName, f.externalID = r.get("user_name"), r.get("external_id")
+		pro.userName, pro.externalID = r.get("user_name"), r.get("external_id")
 	} else if !r.has("email") {
 		address = r.get("user_name")
 	}
 	var err error
 	kind, _ := text.KindOf("email")
 	if address != "" {
-		if f.email, err = kind.Parse(address); err != nil {
+		if pro.email, err = kind.Parse(address); err != nil {
 			return nil, err
 		}
 	}
-	if f.email+f.userName+ids.ReferenceID+ids.SCIMID == "" {
-		if f.name+f.givenName+f.familyName+r.get("user_name") != "" {
+	if pro.email+pro.userName+ids.ReferenceID+ids.SCIMID == "" {
+		if pro.name+pro.givenName+pro.familyName+r.get("user_name") != "" {
 			return nil, errors.New("the user has no email address")
 		}
 		return nil, nil
 	}
-	if f.inactive, err = r.isInactive(); err != nil {
+	if pro.inactive, err = r.isInactive(); err != nil {
 		return nil, err
 	}
-	switch address = cmp.Or(f.email, f.userName); {
+	switch address = cmp.Or(pro.email, pro.userName); {
 	case address == "":
 	case trustEmails:
 		ids.EmailUnverified = new(false)
 	default:
 		ids.EmailUnverified, err = r.parseUnverified(address)
 	}
-	return f.toPerson(r.source(), ids), err
+	return pro.toPerson(r.source(), ids), err
 }
 
 func parseRole(cell string) string {

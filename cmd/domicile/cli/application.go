@@ -8,27 +8,27 @@ import (
 
 func newAppCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.CreatedApplication]{
+	res := resource[api.CreatedApplication]{
 		target: t, columns: "NAME name, REDIRECT URIS redirect_uris, PUBLIC public, ROTATING rotating, CREATED created_at, CLIENT ID id",
 		emptyText: "No applications.", firstRows: "client id, client secret, issuer",
 	}
-	rotate := newShowCommand(n, "rotate-secret", do.RotateApplicationSecret,
+	rotate := newShowCommand(res, "rotate-secret", do.RotateApplicationSecret,
 		"Generate a new secret for an application and show it once")
 	rotate.Long = "Generates a new secret for an application. The previous secret stays valid, so that you can update the application\nwithout downtime. Afterwards, run rotate-secret --finish to revoke the previous secret."
 	finish := rotate.Flags().Bool("finish", false, "revoke the previous secret")
 	run := rotate.RunE
 	rotate.RunE = func(cmd *cobra.Command, args []string) error {
 		if *finish {
-			return n.show(cmd, do.FinishApplicationRotation.Spec, args, nil)
+			return res.show(cmd, do.FinishApplicationRotation.Spec, args, nil)
 		}
 		return run(cmd, args)
 	}
 	return newCommandGroup("app", "Manage the applications that use Domicile for sign-in", t,
-		newShowCommand(n, "create", do.CreateApplication, "Register an application and show its secret once",
+		newShowCommand(res, "create", do.CreateApplication, "Register an application and show its secret once",
 			"domicile app create --name Billing --redirect-uri https://billing.example.com/callback"),
-		newListCommand(n, "list", do.ListApplications, "List the region's applications"),
-		newShowCommand(n, "get", do.GetApplication, "Show an application"),
-		newShowCommand(n, "update", do.UpdateApplication, "Update an application; only the specified fields change",
+		newListCommand(res, "list", do.ListApplications, "List the region's applications"),
+		newShowCommand(res, "get", do.GetApplication, "Show an application"),
+		newShowCommand(res, "update", do.UpdateApplication, "Update an application; only the specified fields change",
 			"domicile app update CLIENT-ID --backchannel-logout-uri https://billing.example.com/logout"),
 		newActionCommand(t, "delete", do.DeleteApplication, "", "Deleted application %s."), rotate)
 }

@@ -9,12 +9,12 @@ import (
 )
 
 func newOrgAttributesCommand(t *target) *cobra.Command {
-	n := resource[api.Attribute]{
+	res := resource[api.Attribute]{
 		target:   t,
 		columns:  "ATTRIBUTE name, WITHHELD withheld, LISTED FOR",
 		computed: map[string]func(*api.Attribute) string{"LISTED FOR": formatRecipients},
 	}
-	cmd := newListCommand(n, "attributes", api.Do.ListAttributes, "")
+	cmd := newListCommand(res, "attributes", api.Do.ListAttributes, "")
 	cmd.Example = "domicile org attributes acme\ndomicile org update acme --withhold manager,employee_number"
 	return cmd
 }
@@ -31,9 +31,9 @@ func formatRecipients(a *api.Attribute) string {
 }
 
 func newUserAttributesCommand(t *target) *cobra.Command {
-	n := resource[api.UserAttribute]{
+	res := resource[api.UserAttribute]{
 		target: t, columns: "ATTRIBUTE name, VALUE", emptyText: "No attributes, or all are withheld.",
 		computed: map[string]func(*api.UserAttribute) string{"VALUE": (*api.UserAttribute).Text},
 	}
-	return newListCommand(n, "attributes", api.Do.ListUserAttributes, "")
+	return newListCommand(res, "attributes", api.Do.ListUserAttributes, "")
 }

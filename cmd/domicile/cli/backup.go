@@ -45,8 +45,8 @@ func warningRows(last *api.LastBackup) (rows [][]string) {
 }
 
 func newBackupListCommand(t *target) *cobra.Command {
-	n := resource[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", emptyText: noBackups}
-	cmd := newListCommand(n, "list", api.Do.ListBackups, "List the region's scheduled backups, newest first")
+	res := resource[api.Backup]{target: t, columns: "TAKEN taken_at, NAME name", emptyText: noBackups}
+	cmd := newListCommand(res, "list", api.Do.ListBackups, "List the region's scheduled backups, newest first")
 	cmd.Long = cmd.Short +
 		". With --config, the command reads the backup location directly,\nwhich works even if the region is down, and also shows what each backup contains."
 	file := cmd.Flags().String("config", "", configUsage)

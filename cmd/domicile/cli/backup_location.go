@@ -54,12 +54,12 @@ func (l backupLocation) find(cmd *cobra.Command, selector string) (backup.Backup
 
 // read calls f with a reader for the named backup, and prints progress while f reads.
 func (l backupLocation) read(cmd *cobra.Command, name string, f func(*backupReader) error) error {
-	d := &backupReader{open: func() (io.ReadCloser, error) { return l.store.Location.Open(cmd.Context(), name) }}
+	r := &backupReader{open: func() (io.ReadCloser, error) { return l.store.Location.Open(cmd.Context(), name) }}
 	defer showProgress(cmd.ErrOrStderr(), func() string {
-		return fmt.Sprintf("reading %s: %s", name, formatBytes(d.offset.Load()))
+		return fmt.Sprintf("reading %s: %s", name, formatBytes(r.offset.Load()))
 	})()
-	defer d.close()
-	return f(d)
+	defer r.close()
+	return f(r)
 }
 
 // backupReader reads a backup from the backup location. It can only seek to the start, which restarts the download.
@@ -71,44 +71,44 @@ type backupReader struct {
 }
 
 // Read implements io.Reader.
-func (d *backupReader) Read(p []byte) (int, error) {
-	if d.body == nil {
-		body, err := d.open()
+func (r *backupReader) Read(p []byte) (int, error) {
+	if r.body == nil {
+		body, err := r.open()
 		if err != nil {
 			return 0, err
 		}
-		d.body = body
+		r.body = body
 	}
-	n, err := d.body.Read(p)
-	d.size = max(d.size, d.offset.Add(int64(n)))
+	n, err := r.body.Read(p)
+	r.size = max(r.size, r.offset.Add(int64(n)))
 	return n, err
 }
 
 // Seek implements io.Seeker.
-func (d *backupReader) Seek(offset int64, whence int) (int64, error) {
+func (r *backupReader) Seek(offset int64, whence int) (int64, error) {
 	if offset != 0 || whence != io.SeekStart {
 		return 0, errors.ErrUnsupported
 	}
-	d.close()
-	d.offset.Store(0)
+	r.close()
+	r.offset.Store(0)
 	return 0, nil
 }
 
-func (d *backupReader) close() {
-	if d.body != nil {
-		_ = d.body.Close()
-		d.body = nil
+func (r *backupReader) close() {
+	if r.body != nil {
+		_ = r.body.Close()
+		r.body = nil
 	}
 }
 
 // verify checks that a backup can be restored, and copies the backup to w while reading it.
 func (l backupLocation) verify(cmd *cobra.Command, name string, w io.Writer) (report backupReport, err error) {
-	err = l.read(cmd, name, func(d *backupReader) error {
-		summary, err := storage.VerifyBackupOf(bufio.NewReader(io.TeeReader(d, w)), l.keyring, l.store.Identity)
+	err = l.read(cmd, name, func(r *backupReader) error {
+		summary, err := storage.VerifyBackupOf(bufio.NewReader(io.TeeReader(r, w)), l.keyring, l.store.Identity)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		report = newBackupReport(name, d.size, summary)
+		report = newBackupReport(name, r.size, summary)
 		return nil
 	})
 	report.Name = name

@@ -14,10 +14,10 @@ import (
 
 func newBrandCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Brand]{target: t, firstRows: "name, logo", extraRows: logoRow}
+	res := resource[api.Brand]{target: t, firstRows: "name, logo", extraRows: logoRow}
 	return newCommandGroup("brand", "Manage the name, logo and color on an organization's pages and emails", t,
-		newShowCommand(n, "get", do.GetBrand, "Show an organization's brand"),
-		newBrandSetCommand(n),
+		newShowCommand(res, "get", do.GetBrand, "Show an organization's brand"),
+		newBrandSetCommand(res),
 		newActionCommand(t, "delete", do.DeleteBrand, "Delete an organization's brand, including its logo",
 			"Organization %s now uses the region's brand."))
 }
@@ -35,7 +35,7 @@ func logoRow(b *api.Brand) [][]string {
 	return [][]string{{"logo", summary}}
 }
 
-func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
+func newBrandSetCommand(res resource[api.Brand]) *cobra.Command {
 	o := api.Do.UpdateBrand.Spec
 	cmd := &cobra.Command{
 		Use:     usageLine("set", o),
@@ -56,7 +56,7 @@ func newBrandSetCommand(n resource[api.Brand]) *cobra.Command {
 		case len(body) == 0:
 			return Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
 		}
-		return n.show(cmd, o, args, body)
+		return res.show(cmd, o, args, body)
 	}
 	return cmd
 }

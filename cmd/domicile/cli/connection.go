@@ -15,7 +15,7 @@ import (
 
 func newConnectionCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Connection]{
+	res := resource[api.Connection]{
 		target:    t,
 		columns:   "ISSUER issuer, CLIENT ID client_id, STATE enabled, CREATED created_at, NAME name, ID id",
 		emptyText: "No connections.",
@@ -24,18 +24,18 @@ func newConnectionCommand() *cobra.Command {
 			return append(discoveryRows(c.Discovery), scopesRow(&c.Registration))
 		},
 	}
-	rotate := newShowCommand(n, "rotate-secret", do.RotateSecret,
+	rotate := newShowCommand(res, "rotate-secret", do.RotateSecret,
 		"Add a new client secret to a connection and keep the previous one")
 	rotate.Use += " --client-secret-file FILE"
 	return newCommandGroup("connection", "Manage an organization's OpenID Connect connections", t,
-		newConnectionSetCommand(n), newListCommand(n, "list", do.ListConnections, ""),
-		newShowCommand(n, "get", do.GetConnection,
+		newConnectionSetCommand(res), newListCommand(res, "list", do.ListConnections, ""),
+		newShowCommand(res, "get", do.GetConnection,
 			"Show a connection and the URLs to register with the identity provider"), rotate,
 		newActionCommand(t, "drop-previous-secret", do.DropPreviousSecret,
 			"Delete a connection's previous client secret to finish a rotation", "Deleted the previous client secret."),
-		newConnectionAlgorithmCommand(n),
-		newShowCommand(n, "enable", do.EnableConnection, ""),
-		newShowCommand(n, "disable", do.DisableConnection,
+		newConnectionAlgorithmCommand(res),
+		newShowCommand(res, "enable", do.EnableConnection, ""),
+		newShowCommand(res, "disable", do.DisableConnection,
 			"Disable a connection and end the sessions that were created through it"),
 		newActionCommand(t, "delete", do.DeleteConnection, "", "Deleted connection %s."))
 }
@@ -60,7 +60,7 @@ func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 	}
 }
 
-func newConnectionSetCommand(n resource[api.Connection]) *cobra.Command {
+func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "set ORGANIZATION",
 		Short:   "Create or replace a connection; unspecified options are set to their defaults",
@@ -81,14 +81,14 @@ func newConnectionSetCommand(n resource[api.Connection]) *cobra.Command {
 		}
 		body["enabled"] = !*disabled
 		if *id == "" {
-			if *id, err = n.target.findConnectionID(cmd, args, body); err != nil {
+			if *id, err = res.target.findConnectionID(cmd, args, body); err != nil {
 				return err
 			}
 		}
 		if *id == "" {
-			return n.show(cmd, api.Do.CreateConnection.Spec, args, body)
+			return res.show(cmd, api.Do.CreateConnection.Spec, args, body)
 		}
-		return n.show(cmd, api.Do.ReplaceConnection.Spec, append(args, *id), body)
+		return res.show(cmd, api.Do.ReplaceConnection.Spec, append(args, *id), body)
 	}
 	return cmd
 }
@@ -106,7 +106,7 @@ func (t *target) findConnectionID(cmd *cobra.Command, organization []string, bod
 	return "", err
 }
 
-func newConnectionAlgorithmCommand(n resource[api.Connection]) *cobra.Command {
+func newConnectionAlgorithmCommand(res resource[api.Connection]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("algorithm", api.Do.PinAlgorithm.Spec) + " (--accept ALGORITHM | --any)",
 		Short: "Accept the signing algorithm that the identity provider offers, or keep the current one",
@@ -118,7 +118,7 @@ func newConnectionAlgorithmCommand(n resource[api.Connection]) *cobra.Command {
 		if *anyAlgorithm == (*accept != "") {
 			return Usagef("specify exactly one of --accept and --any")
 		}
-		return n.show(cmd, api.Do.PinAlgorithm.Spec, args, api.AlgorithmChoice{Algorithm: *accept})
+		return res.show(cmd, api.Do.PinAlgorithm.Spec, args, api.AlgorithmChoice{Algorithm: *accept})
 	}
 	return cmd
 }

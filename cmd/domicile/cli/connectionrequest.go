@@ -16,31 +16,31 @@ import (
 
 func newConnectionRequestCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.ConnectionRequest]{
+	res := resource[api.ConnectionRequest]{
 		target: t, columns: "ORGANIZATION organization.slug, STATE state, ISSUER issuer, CLIENT ID client_id, UPDATED updated_at, ID id",
 		emptyText: "No requests.", extraRows: requestChangeRows,
 		firstRows: "id, name, organization, connection, state, version, note, author, reviewer, issuer, client id, auth method, secret expires, scopes",
 	}
 	check := resource[api.Discovery]{target: t}
 	return newCommandGroup("request", "Manage and review requests to connect an identity provider", t,
-		newConnectionRequestCreateCommand(n), newConnectionRequestEditCommand(n), newConnectionRequestListCommand(n),
+		newConnectionRequestCreateCommand(res), newConnectionRequestEditCommand(res), newConnectionRequestListCommand(res),
 		newReviewCommand(t),
-		newShowCommand(n, "get", do.GetConnectionRequest, "Show a request and what it would change"),
+		newShowCommand(res, "get", do.GetConnectionRequest, "Show a request and what it would change"),
 		newShowCommand(check, "check", do.CheckConnectionRequest, "Fetch the identity provider's discovery document again"),
-		newConnectionRequestStepCommand(n, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
-		newConnectionRequestStepCommand(n, "withdraw", do.WithdrawConnectionRequest,
+		newConnectionRequestStepCommand(res, "submit", do.SubmitConnectionRequest, "Submit a request for review"),
+		newConnectionRequestStepCommand(res, "withdraw", do.WithdrawConnectionRequest,
 			"Withdraw a request, turning it back into a draft"),
-		newConnectionRequestReviewCommand(n, "return", do.ReturnConnectionRequest, "Return a request for changes (operator)"),
-		newConnectionRequestReviewCommand(n, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
-		newConnectionRequestStepCommand(n, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
-		newConnectionRequestStepCommand(n, "disable", do.DisableConnectionRequest,
+		newConnectionRequestReviewCommand(res, "return", do.ReturnConnectionRequest, "Return a request for changes (operator)"),
+		newConnectionRequestReviewCommand(res, "approve", do.ApproveConnectionRequest, "Approve a request (operator)"),
+		newConnectionRequestStepCommand(res, "activate", do.ActivateConnectionRequest, "Activate an approved request"),
+		newConnectionRequestStepCommand(res, "disable", do.DisableConnectionRequest,
 			"Disable the request's connection (operator)"),
-		newConnectionRequestStepCommand(n, "enable", do.EnableConnectionRequest,
+		newConnectionRequestStepCommand(res, "enable", do.EnableConnectionRequest,
 			"Re-enable the request's connection (operator)"),
 		newActionCommand(t, "delete", do.DeleteConnectionRequest, "Delete a request that is not active", "Deleted request %s."))
 }
 
-func newConnectionRequestCreateCommand(n resource[api.ConnectionRequest]) *cobra.Command {
+func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create ORGANIZATION",
 		Short: "Create a draft request and fetch the identity provider's discovery document",
@@ -63,7 +63,7 @@ func newConnectionRequestCreateCommand(n resource[api.ConnectionRequest]) *cobra
 		if *connection != "" {
 			body["connection"] = *connection
 		}
-		return n.show(cmd, api.Do.CreateConnectionRequest.Spec, args, body)
+		return res.show(cmd, api.Do.CreateConnectionRequest.Spec, args, body)
 	}
 	return cmd
 }
@@ -88,7 +88,7 @@ func toJSONMap(body any) (map[string]any, error) {
 	return fields, err
 }
 
-func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.Command {
+func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   usageLine("edit", api.Do.EditConnectionRequest.Spec),
 		Short: "Update the specified fields of a request, turning it back into a draft",
@@ -96,7 +96,7 @@ func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.C
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.RequestFields]())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		old, err := callOperation(n.target, cmd, api.Do.GetConnectionRequest, args, nil)
+		old, err := callOperation(res.target, cmd, api.Do.GetConnectionRequest, args, nil)
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func newConnectionRequestEditCommand(n resource[api.ConnectionRequest]) *cobra.C
 		if err := fields.applyTo(cmd, body); err != nil {
 			return err
 		}
-		err = n.show(cmd, api.Do.EditConnectionRequest.Spec, args, body)
+		err = res.show(cmd, api.Do.EditConnectionRequest.Spec, args, body)
 		if apiErr, ok := errors.AsType[*apiError](err); ok && apiErr.Field == "client_secret" {
 			err = fmt.Errorf("%w (use --client-secret-file or --auth-method private_key_jwt)", err)
 		}
@@ -130,14 +130,14 @@ func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	return edit
 }
 
-func newConnectionRequestListCommand(n resource[api.ConnectionRequest]) *cobra.Command {
-	cmd := newListCommand(n, "list", api.Do.ReviewConnectionRequests,
+func newConnectionRequestListCommand(res resource[api.ConnectionRequest]) *cobra.Command {
+	cmd := newListCommand(res, "list", api.Do.ReviewConnectionRequests,
 		"List the requests of one organization, or of all organizations (operator)")
 	cmd.Use, cmd.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	listAllRequests := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 {
-			return n.list(cmd, api.Do.ListConnectionRequests.Spec, args, nil, 0)
+			return res.list(cmd, api.Do.ListConnectionRequests.Spec, args, nil, 0)
 		}
 		return listAllRequests(cmd, args)
 	}
@@ -145,13 +145,13 @@ func newConnectionRequestListCommand(n resource[api.ConnectionRequest]) *cobra.C
 }
 
 func newConnectionRequestStepCommand(
-	n resource[api.ConnectionRequest], verb string, o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest],
+	res resource[api.ConnectionRequest], verb string, o api.Operation[api.ConnectionRequestStep, api.ConnectionRequest],
 	short string,
 ) *cobra.Command {
 	return &cobra.Command{
 		Use: usageLine(verb, o.Spec), Short: short, Args: ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return n.show(cmd, o.Spec, args, api.None{})
+			return res.show(cmd, o.Spec, args, api.None{})
 		},
 	}
 }
@@ -159,9 +159,9 @@ func newConnectionRequestStepCommand(
 // newConnectionRequestReviewCommand returns the command for a review step. The operator must specify which version of
 // the request was reviewed.
 func newConnectionRequestReviewCommand[In any](
-	n resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string,
+	res resource[api.ConnectionRequest], verb string, o api.Operation[In, api.ConnectionRequest], short string,
 ) *cobra.Command {
-	cmd := newShowCommand(n, verb, o, short)
+	cmd := newShowCommand(res, verb, o, short)
 	cmd.Use += " --version N"
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

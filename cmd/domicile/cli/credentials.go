@@ -12,12 +12,12 @@ import (
 
 func newCredentialsCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Credentials]{
+	res := resource[api.Credentials]{
 		target: t, columns: "EMAIL email, IS standing, PASSKEYS passkeys, LAST USED, CODES LEFT recovery_codes_left, CHANGED updated_at, ID id",
 		emptyText: "No credentials.", computed: map[string]func(*api.Credentials) string{"LAST USED": formatLastUsed},
 	}
 	return newCommandGroup("credentials", "Manage the credentials of root users, break-glass accounts and invited users", t,
-		newListCommand(n, "list", api.Do.ListCredentials,
+		newListCommand(res, "list", api.Do.ListCredentials,
 			"List email addresses that have passkeys, recovery codes or an enrollment link"),
 		newCredentialsDeleteCommand(t), newCredentialsMailCommand(t))
 }

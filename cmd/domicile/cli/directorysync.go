@@ -8,17 +8,17 @@ import (
 
 func newDirectorySyncCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := organizationResource(t)
+	res := organizationResource(t)
 	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
-		newShowCommand(n, "request", do.RequestDirectorySync, ""),
-		newShowCommand(n, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
-		newShowCommand(n, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"),
-		newShowCommand(n, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
-		newShowCommand(n, "activate", do.ActivateDirectorySync, ""))
+		newShowCommand(res, "request", do.RequestDirectorySync, ""),
+		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw the request"),
+		newShowCommand(res, "return", do.ReturnDirectorySync, "Return the request with a note (operator)"),
+		newShowCommand(res, "approve", do.ApproveDirectorySync, "Approve the request (operator)"),
+		newShowCommand(res, "activate", do.ActivateDirectorySync, ""))
 }
 
 func newReviewCommand(t *target) *cobra.Command {
-	n := resource[api.Review]{
+	res := resource[api.Review]{
 		target: t, emptyText: "No requests are waiting for review.",
 		columns: "ORGANIZATION organization.slug, ASKS FOR, ISSUER issuer, SINCE since, VERSION version, REQUEST id",
 		computed: map[string]func(*api.Review) string{"ASKS FOR": func(r *api.Review) string {
@@ -31,6 +31,6 @@ func newReviewCommand(t *target) *cobra.Command {
 			return "connection"
 		}},
 	}
-	return newListCommand(n, "review", api.Do.ReviewRequests,
+	return newListCommand(res, "review", api.Do.ReviewRequests,
 		"List all connection and directory sync requests that are waiting for the operator's review")
 }

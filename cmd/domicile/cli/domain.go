@@ -13,37 +13,37 @@ import (
 
 func newDomainCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Domain]{
+	res := resource[api.Domain]{
 		target: t, columns: "NAME name, STATE state, LEADS HERE belongs, VERIFIED verified_at, CHECKED checked_at",
 		emptyText: "No domains.", firstRows: "name, state, leads people here, verified, checked", extraRows: resolverRows,
 	}
 	return newCommandGroup("domain", "Manage and verify an organization's email domains", t,
-		newListCommand(n, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(n),
-		newShowCommand(n, "get", do.GetDomain, "Show a domain and its DNS verification record"), newDomainVerifyCommand(n),
+		newListCommand(res, "list", do.ListDomains, "List domains and claims"), newDomainClaimCommand(res),
+		newShowCommand(res, "get", do.GetDomain, "Show a domain and its DNS verification record"), newDomainVerifyCommand(res),
 		newActionCommand(t, "delete", do.DeleteDomain, "Delete a domain", "Deleted domain %s."),
 		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain,
 			"Show whether this region knows a domain, and which organization it belongs to"))
 }
 
-func newDomainClaimCommand(n resource[api.Domain]) *cobra.Command {
+func newDomainClaimCommand(res resource[api.Domain]) *cobra.Command {
 	return &cobra.Command{
 		Use:   usageLine("claim", api.Do.GetDomain.Spec),
 		Short: "Claim a domain and show the DNS record that verifies it",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return n.show(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})
+			return res.show(cmd, api.Do.ClaimDomain.Spec, args[:1], api.NewDomain{Name: args[1]})
 		},
 	}
 }
 
-func newDomainVerifyCommand(n resource[api.Domain]) *cobra.Command {
+func newDomainVerifyCommand(res resource[api.Domain]) *cobra.Command {
 	cmd := newOperationCommand("verify", api.Do.VerifyDomain.Spec, "Check a domain's DNS verification record now",
 		func(cmd *cobra.Command, args []string, _ any) error {
-			checked, err := callOperation(n.target, cmd, api.Do.VerifyDomain, args, nil)
+			checked, err := callOperation(res.target, cmd, api.Do.VerifyDomain, args, nil)
 			if err != nil {
 				return err
 			}
-			return cmp.Or(n.print(cmd, &checked), domainVerificationError(&checked))
+			return cmp.Or(res.print(cmd, &checked), domainVerificationError(&checked))
 		})
 	cmd.Long = "Checks a domain's DNS verification record now. The exit status is 0 if the record was found, and 1 otherwise."
 	return cmd

@@ -44,20 +44,20 @@ type expiryValue struct {
 }
 
 // Set implements pflag.Value.
-func (m *expiryValue) Set(s string) (err error) {
-	m.raw = s
+func (v *expiryValue) Set(s string) (err error) {
+	v.raw = s
 	if ttl, parseErr := text.ParseDuration(s); parseErr == nil {
-		m.Time = time.Now().Add(ttl).UTC().Truncate(time.Second)
+		v.Time = time.Now().Add(ttl).UTC().Truncate(time.Second)
 		return nil
 	}
-	if m.Time, err = text.ParseTime(s); err != nil {
+	if v.Time, err = text.ParseTime(s); err != nil {
 		_, err = text.ParseDuration(s)
 	}
 	return err
 }
 
 // String implements pflag.Value.
-func (m *expiryValue) String() string { return m.raw }
+func (v *expiryValue) String() string { return v.raw }
 
 // Type implements pflag.Value.
-func (m *expiryValue) Type() string { return "duration" }
+func (v *expiryValue) Type() string { return "duration" }

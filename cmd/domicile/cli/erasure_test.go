@@ -30,7 +30,7 @@ func (s *shell) moveAcme(to *shell) {
 	s.run(target...)
 }
 
-func TestUserErase_leavesNoValueInAnyOutput(t *testing.T) {
+func TestUserErase_leavesNoPersonalDataInAnyOutput(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	var ann api.User
@@ -151,15 +151,15 @@ func TestOrgCopy_erasureInACopyDoesNotAffectTheOriginal(t *testing.T) {
 	eu.run("user", "get", "acme", "ann@acme.example")
 }
 
-func testMirrorDropsWithheldAttributesAfterKeyRevocation(s *mirrorFixture) {
+func testMirrorDropsWithheldAttributesAfterKeyRevocation(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
-	s.createUsers("ada")
-	s.withKey("--attribute", "title").catchUp()
-	s.wantRows(attributes, `{"title": "Engineer"}`)
+	f.createUsers("ada")
+	f.withKey("--attribute", "title").catchUp()
+	f.wantRows(attributes, `{"title": "Engineer"}`)
 	var keys []api.Key
-	s.runJSON(&keys, "key", "list")
-	s.run("key", "revoke", keys[0].ID, "--yes")
-	s.run("org", "update", "acme", "--withhold", "title")
-	s.withKey("--attribute", "title").catchUpFromEvents()
-	s.wantRows(attributes, "{}")
+	f.runJSON(&keys, "key", "list")
+	f.run("key", "revoke", keys[0].ID, "--yes")
+	f.run("org", "update", "acme", "--withhold", "title")
+	f.withKey("--attribute", "title").catchUpFromEvents()
+	f.wantRows(attributes, "{}")
 }

@@ -159,7 +159,7 @@ func (n nameCache) formatEvent(ctx context.Context, e *api.Event, withOrganizati
 
 func newWebhookCommand() *cobra.Command {
 	t, do := new(target), api.Do.Region
-	n := resource[api.CreatedWebhook]{
+	res := resource[api.CreatedWebhook]{
 		target: t, columns: "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, ID id",
 		emptyText: "No webhooks.", firstRows: "secret, id, name, url",
 		extraRows: func(w *api.CreatedWebhook) (rows [][]string) {
@@ -173,17 +173,17 @@ func newWebhookCommand() *cobra.Command {
 		},
 	}
 	cmd := newCommandGroup("webhook", "Manage webhooks, which deliver events to your URLs", t,
-		newShowCommand(n, "create", do.CreateWebhook, "Create a webhook and show its signing secret once",
+		newShowCommand(res, "create", do.CreateWebhook, "Create a webhook and show its signing secret once",
 			"domicile webhook create --name Product --to https://product.example/events --type user."),
-		newListCommand(n, "list", do.ListWebhooks, "List webhooks"),
-		newShowCommand(n, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
-		newShowCommand(n, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change",
+		newListCommand(res, "list", do.ListWebhooks, "List webhooks"),
+		newShowCommand(res, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
+		newShowCommand(res, "update", do.UpdateWebhook, "Update a webhook; only the specified fields change",
 			"domicile webhook update WEBHOOK-ID --paused"),
-		newShowCommand(n, "rotate-secret", do.RotateWebhookSecret,
+		newShowCommand(res, "rotate-secret", do.RotateWebhookSecret,
 			"Generate a new signing secret; deliveries are signed with both the new and the previous secret"),
-		newShowCommand(n, "finish-rotation", do.FinishWebhookRotation,
+		newShowCommand(res, "finish-rotation", do.FinishWebhookRotation,
 			"Finish a rotation, so that deliveries are signed with the newest secret only"),
-		newShowCommand(n, "replay", do.ReplayWebhook,
+		newShowCommand(res, "replay", do.ReplayWebhook,
 			"Resume delivery after a given event, or skip an event that the receiver rejects"),
 		newWebhookTestCommand(resource[api.Delivery]{target: t}),
 		newActionCommand(t, "delete", do.DeleteWebhook, "Delete a webhook", "Deleted webhook %s."))
@@ -199,14 +199,14 @@ func formatDeliveryResult(delivery *api.Delivery) string {
 	return strings.TrimSpace(fmt.Sprint(delivery.Status, " ", delivery.Problem))
 }
 
-func newWebhookTestCommand(n resource[api.Delivery]) *cobra.Command {
+func newWebhookTestCommand(res resource[api.Delivery]) *cobra.Command {
 	o := api.Do.Region.TestWebhook
 	cmd := newOperationCommand("test", o.Spec, "Send a test event", func(cmd *cobra.Command, args []string, _ any) error {
-		delivery, err := callOperation(n.target, cmd, o, args, nil)
+		delivery, err := callOperation(res.target, cmd, o, args, nil)
 		if err != nil {
 			return err
 		}
-		if err := n.print(cmd, &delivery); err != nil {
+		if err := res.print(cmd, &delivery); err != nil {
 			return err
 		}
 		if delivery.Status < 200 || delivery.Status > 299 {

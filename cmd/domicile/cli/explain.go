@@ -11,7 +11,7 @@ import (
 
 func newExplainCommand() *cobra.Command {
 	t := new(target)
-	n := accessResource(t)
+	res := accessResource(t)
 	cmd := &cobra.Command{
 		Use:     "explain ORGANIZATION ID|NAME|EMAIL [TEAM|ROLE]",
 		Short:   "Explain why a user has their roles and teams, or why they lack a specific one",
@@ -21,7 +21,7 @@ func newExplainCommand() *cobra.Command {
 			if len(args) == 3 {
 				return t.explainTeamOrRole(cmd, args)
 			}
-			return n.show(cmd, api.Do.GetUserAccess.Spec, args, nil)
+			return res.show(cmd, api.Do.GetUserAccess.Spec, args, nil)
 		},
 	}
 	t.addFlags(cmd)

@@ -124,34 +124,34 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 type patch interface{ ZeroValue() any }
 
 // request returns the flag values in the form that the operation expects: a query, a request body, or nil.
-func (c fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
+func (ff fieldFlags) request(cmd *cobra.Command, o api.Spec) (any, error) {
 	switch _, isPatch := reflect.Zero(o.In).Interface().(patch); {
 	case o.In == reflect.TypeFor[api.None]():
 		return nil, nil
 	case o.FromQuery || o.Method == http.MethodGet || o.Method == http.MethodDelete:
-		return c.query(cmd)
+		return ff.query(cmd)
 	case isPatch:
-		body, err := c.body(cmd)
+		body, err := ff.body(cmd)
 		if err == nil && len(body) == 0 {
 			err = Usagef("nothing to update; specify at least one flag (see %s --help)", cmd.CommandPath())
 		}
 		return body, err
 	}
-	if err := c.checkRequired(cmd); err != nil {
+	if err := ff.checkRequired(cmd); err != nil {
 		return nil, err
 	}
-	return c.body(cmd)
+	return ff.body(cmd)
 }
 
 // body returns a request body with the values of the flags that were set.
-func (c fieldFlags) body(cmd *cobra.Command) (map[string]any, error) {
+func (ff fieldFlags) body(cmd *cobra.Command) (map[string]any, error) {
 	body := make(map[string]any)
-	return body, c.applyTo(cmd, body)
+	return body, ff.applyTo(cmd, body)
 }
 
 // applyTo overwrites fields of a request body with the values of the flags that were set.
-func (c fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
-	for _, f := range c {
+func (ff fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
+	for _, f := range ff {
 		if !cmd.Flags().Changed(f.flag) {
 			continue
 		}
@@ -174,9 +174,9 @@ func (c fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
 }
 
 // query returns the values of the flags that were set as query parameters.
-func (c fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
+func (ff fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
 	query := make(url.Values)
-	values, err := c.body(cmd)
+	values, err := ff.body(cmd)
 	for name, value := range values {
 		if text := fmt.Sprint(value); text != "" {
 			query.Set(name, text)
@@ -186,10 +186,10 @@ func (c fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
 }
 
 // checkRequired returns a usage error if the flag for a required field is missing or empty.
-func (c fieldFlags) checkRequired(cmd *cobra.Command) error {
+func (ff fieldFlags) checkRequired(cmd *cobra.Command) error {
 	var names []string
 	missing := false
-	for _, f := range c {
+	for _, f := range ff {
 		if f.HasRule("required") {
 			names = append(names, "--"+f.flag)
 			missing = missing || cmd.Flag(f.flag).Value.String() == "" || !cmd.Flags().Changed(f.flag)

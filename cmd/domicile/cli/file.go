@@ -122,12 +122,12 @@ func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 	if entries, err := os.ReadDir(path); err != nil || len(entries) > 0 {
 		return fmt.Errorf("%s already exists and is not an empty directory; choose another name", path)
 	}
-	f := &outputDir{path: path}
+	d := &outputDir{path: path}
 	defer func() {
 		if err == nil {
 			return
 		}
-		for _, file := range f.files {
+		for _, file := range d.files {
 			file.Abort()
 			_ = os.Remove(file.path) // in case it was already renamed to its final name
 		}
@@ -135,10 +135,10 @@ func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 			_ = os.Remove(path)
 		}
 	}()
-	if err := write(f); err != nil {
+	if err := write(d); err != nil {
 		return err
 	}
-	for _, file := range f.files {
+	for _, file := range d.files {
 		if err := file.Close(); err != nil {
 			return fmt.Errorf("write %s: %w", file.path, err)
 		}
@@ -147,11 +147,11 @@ func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 }
 
 // create starts a new file in the directory and returns a writer for it.
-func (f *outputDir) create(name string) (io.Writer, error) {
-	path := filepath.Join(f.path, name)
+func (d *outputDir) create(name string) (io.Writer, error) {
+	path := filepath.Join(d.path, name)
 	file, err := newfile.Create(path)
 	if err == nil {
-		f.files = append(f.files, outputFile{file, path})
+		d.files = append(d.files, outputFile{file, path})
 	}
 	return file, err
 }

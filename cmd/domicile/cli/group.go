@@ -10,7 +10,7 @@ import (
 
 func newGroupCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Group]{
+	res := resource[api.Group]{
 		target: t, emptyText: "The identity provider has not provisioned any groups.",
 		columns: "NAME display_name, MEMBERS members, LEADS TO, EXTERNAL ID external_id, ID id",
 		computed: map[string]func(*api.Group) string{"LEADS TO": func(g *api.Group) string {
@@ -25,7 +25,7 @@ func newGroupCommand() *cobra.Command {
 		}},
 	}
 	return newCommandGroup("group", "Manage the groups provisioned by an organization's identity provider", t,
-		newListCommand(n, "list", do.ListGroups, "List groups and the teams and roles they are mapped to"),
+		newListCommand(res, "list", do.ListGroups, "List groups and the teams and roles they are mapped to"),
 		newActionCommand(t, "delete", do.DeleteGroup,
 			"Delete a group that an identity provider left behind (SCIM must be disabled)", "Deleted group %s."))
 }

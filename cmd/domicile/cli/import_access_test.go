@@ -151,7 +151,7 @@ func TestImport_unverifiedRowWithoutIDCanBeRepeated(t *testing.T) {
 	s.runImport(0, args...).wantCounts(t, "people", map[string]int{"unchanged": 1})
 }
 
-func TestImport_unverifiedAddressWaitsForTheUpgrade(t *testing.T) {
+func TestImport_rejectsUnverifiedAddressUntilUpgrade(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) {
 		p.Ledger = fsmtest.New(t, state.Identity{
 			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
@@ -191,7 +191,7 @@ func TestImport_aliasNeverMatchesAName(t *testing.T) {
 	}
 }
 
-func TestImport_slugAndIDOfDifferentOrganizations(t *testing.T) {
+func TestImport_rejectsSlugAndIDOfDifferentOrganizations(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta", "--reference-id", "2")
@@ -206,7 +206,7 @@ func TestImport_slugAndIDOfDifferentOrganizations(t *testing.T) {
 	s.runImport(0, sameName, "--create-organizations").wantCounts(t, "organizations", map[string]int{"unchanged": 2})
 }
 
-func TestImport_scimIDKeepsNameAddressAndState(t *testing.T) {
+func TestImport_addingSCIMIDLeavesOtherFieldsUnchanged(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,name,active,department\n1,ann@acme.example,Ann,false,Sales\n"),

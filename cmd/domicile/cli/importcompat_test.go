@@ -37,7 +37,7 @@ func (s *shell) withOldNode() *shell {
 	return &old
 }
 
-func TestImport_previousReleaseGetsOnlyHarmlessRows(t *testing.T) {
+func TestImport_sendsOnlySafeRowsToPreviousRelease(t *testing.T) {
 	s := newShell(t).withOldNode()
 	s.run("org", "create", "acme")
 	s.run("org", "create", "mallory", "--name", "Globex")

@@ -31,8 +31,8 @@ type importRun struct {
 	counted  map[*importfile.Source]bool
 	reported map[importfile.Finding]bool
 
-	people, done int
-	lastProgress time.Time // when progress was last printed
+	totalUsers, doneUsers int
+	lastProgress          time.Time // when progress was last printed
 }
 
 func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, dryRun bool) error {
@@ -48,7 +48,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 		DryRun: dryRun, Counts: make(map[string]map[string]int), Findings: append([]importfile.Finding{}, plan.Findings...),
 	}
 	for _, o := range plan.Organizations {
-		r.people += len(o.People)
+		r.totalUsers += len(o.People)
 	}
 	var runErr error
 	for _, o := range plan.Organizations {
@@ -190,8 +190,8 @@ func (r *importRun) addFinding(f importfile.Finding) {
 }
 
 func (r *importRun) addProgress(people int) {
-	if r.done += people; time.Since(r.lastProgress) >= 2*time.Second {
-		r.cmd.PrintErrf("%d of %d users\n", min(r.done, r.people), r.people)
+	if r.doneUsers += people; time.Since(r.lastProgress) >= 2*time.Second {
+		r.cmd.PrintErrf("%d of %d users\n", min(r.doneUsers, r.totalUsers), r.totalUsers)
 		r.lastProgress = time.Now()
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func newKeyCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.CreatedKey]{
+	res := resource[api.CreatedKey]{
 		target: t, columns: "NAME name, ENDS WITH hint, RIGHTS rights, LIMITED TO organizations, MADE BY created_by, MAKER LEFT creator_left, " +
 			"LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No API keys.", firstRows: "key",
 	}
@@ -19,9 +19,9 @@ func newKeyCommand() *cobra.Command {
 		emptyText: "This API key has not created any API keys or setup links that are still valid.",
 	}
 	cmd := newCommandGroup("key", "Manage API keys and their permissions", t,
-		newShowCommand(n, "create", do.CreateKey, "Create an API key and show it once",
+		newShowCommand(res, "create", do.CreateKey, "Create an API key and show it once",
 			"domicile key create --name Payroll --right people:read --right teams:write --expires-in 90d"),
-		newListCommand(n, "list", do.ListKeys, "List API keys and the browsers that are signed in to the console"),
+		newListCommand(res, "list", do.ListKeys, "List API keys and the browsers that are signed in to the console"),
 		newListCommand(descendants, "descendants", do.ListKeyDescendants,
 			"List the API keys and setup links that an API key created, directly or through other keys"),
 		newKeyRevokeCommand(descendants))
@@ -30,14 +30,14 @@ func newKeyCommand() *cobra.Command {
 	return cmd
 }
 
-func newKeyRevokeCommand(n resource[api.KeyDescendant]) *cobra.Command {
+func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 	o := api.Do.RevokeKey.Spec
 	return newOperationCommand("revoke", o, "Revoke an API key, or sign out a browser",
 		func(cmd *cobra.Command, args []string, in any) error {
 			// Revoke the key even if listing its descendants fails, because nodes of earlier releases do not support that
 			// operation.
-			created, listErr := callOperation(n.target, cmd, api.Do.ListKeyDescendants, args, nil)
-			if err := n.target.send(cmd, o, args, in, nil); err != nil {
+			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
+			if err := res.target.send(cmd, o, args, in, nil); err != nil {
 				return err
 			}
 			if listErr != nil {
@@ -47,27 +47,27 @@ func newKeyRevokeCommand(n resource[api.KeyDescendant]) *cobra.Command {
 			out, message := cmd.OutOrStdout(), "Key "+args[0]+" is revoked."
 			switch cascade := cmd.Flag("cascade").Value.String() == "true"; {
 			case len(created.Descendants) == 0:
-				return n.target.PrintResult(out, "%s", message)
+				return res.target.PrintResult(out, "%s", message)
 			case cascade:
 				message += " The API keys and setup links that it created are also revoked."
 			default:
 				message += " The API keys and setup links that it created still work; to revoke them, repeat the command with --cascade."
 			}
-			if !n.target.IsJSON() {
-				if err := n.target.PrintResult(out, "%s", message); err != nil {
+			if !res.target.IsJSON() {
+				if err := res.target.PrintResult(out, "%s", message); err != nil {
 					return err
 				}
 			}
-			return n.target.print(out, struct {
+			return res.target.print(out, struct {
 				Message string `json:"message"`
 				api.KeyDescendants
-			}{message, created}, listTable(created.Descendants, n.columns, nil, n.emptyText))
+			}{message, created}, listTable(created.Descendants, res.columns, nil, res.emptyText))
 		})
 }
 
 func newSetupLinkCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.CreatedSetupLink]{
+	res := resource[api.CreatedSetupLink]{
 		target:    t,
 		columns:   "FOR name, STEPS steps, MADE BY created_by, OPENED opened_at, EXPIRES expires_at, ID id",
 		emptyText: "No setup links.",
@@ -75,9 +75,9 @@ func newSetupLinkCommand() *cobra.Command {
 	}
 	return newCommandGroup("setup-link",
 		"Manage setup links, which let administrators without an account connect their identity provider", t,
-		newShowCommand(n, "create", do.CreateSetupLink, "Create a setup link and show it once",
+		newShowCommand(res, "create", do.CreateSetupLink, "Create a setup link and show it once",
 			"domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
-		newListCommand(n, "list", do.ListSetupLinks, ""),
+		newListCommand(res, "list", do.ListSetupLinks, ""),
 		newActionCommand(t, "revoke", do.RevokeSetupLink, "Revoke a setup link and sign out anyone who opened it",
 			"Revoked setup link %s."))
 }

@@ -13,7 +13,7 @@ import (
 
 // newLogListCommand returns the list command for a log. Unlike other list commands, it limits the number of rows by
 // default and can write CSV.
-func newLogListCommand[In, Out, T any](n resource[T], o api.Operation[In, Out], short string) *cobra.Command {
+func newLogListCommand[In, Out, T any](res resource[T], o api.Operation[In, Out], short string) *cobra.Command {
 	var limit *int
 	var csv *bool
 	cmd := newOperationCommand("list", o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
@@ -22,11 +22,11 @@ func newLogListCommand[In, Out, T any](n resource[T], o api.Operation[In, Out], 
 		case *limit < 0:
 			return Usagef("--limit must be a positive number, or 0 for all")
 		case !*csv:
-			return n.list(cmd, o.Spec, args, query, *limit)
-		case cmd.Flags().Changed("limit") || n.target.IsJSON():
+			return res.list(cmd, o.Spec, args, query, *limit)
+		case cmd.Flags().Changed("limit") || res.target.IsJSON():
 			return Usagef("--csv cannot be combined with --limit or --output, because it always writes all rows as CSV")
 		}
-		return n.target.writeCSV(cmd, o.Spec, args, query)
+		return res.target.writeCSV(cmd, o.Spec, args, query)
 	})
 	limit = cmd.Flags().Int("limit", 50, "maximum number of rows, or 0 for all")
 	csv = cmd.Flags().Bool("csv", false, "write all rows as CSV")
@@ -52,7 +52,7 @@ func (t *target) writeCSV(cmd *cobra.Command, o api.Spec, args []string, query u
 
 func newAuditCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.AuditRow]{
+	res := resource[api.AuditRow]{
 		target:    t,
 		emptyText: "No entries.",
 		columns:   "AT at, ACTOR actor, EVENT event, SUBJECT subject, DETAIL detail, BY actor_name, ABOUT subject_name, CHANGES",
@@ -64,7 +64,7 @@ func newAuditCommand() *cobra.Command {
 			return orDash(strings.Join(changes, "; "))
 		}},
 	}
-	list := newLogListCommand(n, api.Do.ListAudit, "List the audit log, newest first")
+	list := newLogListCommand(res, api.Do.ListAudit, "List the audit log, newest first")
 	list.Use, list.Args = "list [ORGANIZATION]", ValidateArgs(cobra.MaximumNArgs(1))
 	list.Long = "Lists the audit log of an organization, newest first. Without ORGANIZATION, lists the region's audit log."
 	list.Example = "domicile audit list acme --user ann --since 2030-01-30 --until 2030-01-31\ndomicile audit list acme --csv > audit.csv"

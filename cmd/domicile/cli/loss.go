@@ -13,12 +13,12 @@ import (
 
 func newLossCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Loss]{
+	res := resource[api.Loss]{
 		target: t, emptyText: "No access was lost in the last 30 days.",
 		columns: "ID id, BEGUN begun_at, PEOPLE people, PLACES memberships, MUCH much, RESTORED restored, BY actor, LAST last_at, MOSTLY why",
 	}
 	return newCommandGroup("loss", "Review and restore access that users lost", t,
-		newListCommand(n, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t),
+		newListCommand(res, "list", api.Do.ListLosses, "List losses, newest first"), newLossGetCommand(t),
 		newLossRestoreCommand(t), newLossEndCommand(t))
 }
 
@@ -79,7 +79,7 @@ func describeLostAccess(item *api.LostThing) string {
 }
 
 func newLossRestoreCommand(t *target) *cobra.Command {
-	n := resource[api.LossRestored]{target: t}
+	res := resource[api.LossRestored]{target: t}
 	cmd := &cobra.Command{
 		Use:     "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
 		Short:   "Restore lost access for all affected users, or only for the specified ones",
@@ -105,7 +105,7 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 		if body.Until, err = parseTimeFlag("until", *until, text.ParseUntil); err != nil {
 			return err
 		}
-		return n.show(cmd, api.Do.RestoreLoss.Spec, args[:2], body)
+		return res.show(cmd, api.Do.RestoreLoss.Spec, args[:2], body)
 	}
 	return cmd
 }

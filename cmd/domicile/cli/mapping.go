@@ -15,11 +15,11 @@ import (
 
 func newMappingCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Access]{target: t, table: mappingsTable}
+	res := resource[api.Access]{target: t, table: mappingsTable}
 	return newCommandGroup("mapping", "Manage how the identity provider's groups map to teams and roles", t,
-		newShowCommand(n, "get", api.Do.GetAccess, "Show the active group mappings"),
+		newShowCommand(res, "get", api.Do.GetAccess, "Show the active group mappings"),
 		newMappingExportCommand(t), newMappingPreviewCommand(t), newMappingApplyCommand(t), newMappingHistoryCommand(t),
-		newMappingUndoCommand(t), newMappingTakeOverCommand(n),
+		newMappingUndoCommand(t), newMappingTakeOverCommand(res),
 		newMappingWaitCommand(t, "wait", "Receive groups without applying group mappings until you run activate", true),
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
@@ -67,7 +67,7 @@ func formatMappedGroup(name string, state api.GroupState) string {
 	return name
 }
 
-func newMappingTakeOverCommand(n resource[api.Access]) *cobra.Command {
+func newMappingTakeOverCommand(res resource[api.Access]) *cobra.Command {
 	return &cobra.Command{
 		Use:     "take-over ORGANIZATION [GROUP...]",
 		Short:   "Replace deleted groups in the group mappings with new groups of the same name",
@@ -75,7 +75,7 @@ func newMappingTakeOverCommand(n resource[api.Access]) *cobra.Command {
 		Args:    ValidateArgs(cobra.MinimumNArgs(1)),
 		Example: "domicile mapping take-over acme IT",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return n.show(cmd, api.Do.TakeOverGroups.Spec, args[:1], api.TakeOver{Groups: args[1:]})
+			return res.show(cmd, api.Do.TakeOverGroups.Spec, args[:1], api.TakeOver{Groups: args[1:]})
 		},
 	}
 }

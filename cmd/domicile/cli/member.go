@@ -12,7 +12,7 @@ import (
 
 func newMemberCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Member]{
+	res := resource[api.Member]{
 		target: t, columns: "NODE node, ROLE, STATE state, ADDRESS address, ID id, VERSION version, DISK, ISSUER issuer, DATA",
 		emptyText: "The node that responded has not joined the region yet.",
 		computed: map[string]func(*api.Member) string{
@@ -27,7 +27,7 @@ func newMemberCommand() *cobra.Command {
 		"The region continues with the data of %s. Replace the nodes that domicile member list shows as excluded.")
 	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. That node becomes the leader, and\nwrites resume. Nodes with different data are excluded: they serve no requests, and keep their data directories until\nyou replace them."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
-		newListCommand(n, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove,
+		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove,
 		newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),
 		keep, newMemberScaleCommand(t))
 }

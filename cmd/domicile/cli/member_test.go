@@ -47,7 +47,7 @@ func TestMember(t *testing.T) {
 	s.expectError(1, "no other member has a vote", "member", "transfer")
 }
 
-func TestRoleOf(t *testing.T) {
+func TestFormatMemberRole(t *testing.T) {
 	if role := formatMemberRole(&api.Member{}); role != "learner" {
 		t.Errorf("a member without a vote is a %s", role)
 	}
@@ -69,7 +69,7 @@ func TestMemberList_showsFullDisksAndIssuers(t *testing.T) {
 	}
 }
 
-func TestMemberKeep_needsConfirmationAndMarksTheOthers(t *testing.T) {
+func TestMemberKeep_requiresConfirmationAndExcludesOtherNodes(t *testing.T) {
 	nodes := admintest.NewFakeCluster("us-1", "us-2", "us-3")
 	s := newShell(t, func(p *services.Parts) { p.Operator = nodes })
 	s.expectError(1, "nothing to decide", "member", "keep", "us-2", "--yes")
@@ -92,7 +92,7 @@ type fixedMembersOperator struct {
 	members []directory.Member
 }
 
-func (s fixedMembersOperator) Survey(context.Context) []directory.Member { return s.members }
+func (o fixedMembersOperator) Survey(context.Context) []directory.Member { return o.members }
 
 func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
 	renewed := api.Member{Node: "us-1", State: "up", Issuer: "new"}
@@ -100,7 +100,7 @@ func TestCheckIssuers_failsUnlessAllNodesAreRenewed(t *testing.T) {
 		"<nil>":                              {renewed},
 		"has not joined the region yet":      nil,
 		"us-2 has a certificate from CA old": {renewed, {Node: "us-2", State: "up", Issuer: "old"}},
-		"us-2 does not respond":             {renewed, {Node: "us-2", State: "down"}},
+		"us-2 does not respond":              {renewed, {Node: "us-2", State: "down"}},
 		"the certificate of us-2 is unknown": {renewed, {Node: "us-2", State: "up"}},
 	} {
 		if err := checkIssuers(members, "new"); !strings.Contains(fmt.Sprint(err), want) {

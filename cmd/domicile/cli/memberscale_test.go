@@ -29,14 +29,14 @@ type scaleFixture struct {
 
 // serve starts the fake servers. It returns a shell that appears to run in a pod, the pod's service account directory,
 // and a function that lists the changes made so far.
-func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
+func (f scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 	var mu sync.Mutex
 	var changes []string
 	change := func(w http.ResponseWriter, description string) {
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
-		case description == c.failingChange:
+		case description == f.failingChange:
 			http.Error(w, `{"status": 409, "detail": "not now", "message": "not now"}`, http.StatusConflict)
 		case slices.Contains(changes, description):
 			w.WriteHeader(http.StatusNotFound)
@@ -67,13 +67,13 @@ func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 		change(w, "note "+note.Metadata.Annotations["domicile/nodes"])
 	})
 	mux.HandleFunc("GET "+claims+"data-us-0", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"metadata": {"annotations": {"domicile/nodes": "%d"}}}`, c.annotated)
+		fmt.Fprintf(w, `{"metadata": {"annotations": {"domicile/nodes": "%d"}}}`, f.annotated)
 	})
 	mux.HandleFunc("GET /apis/apps/v1/namespaces/n/statefulsets/us", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"spec": {"replicas": %d}}`, c.replicas)
+		fmt.Fprintf(w, `{"spec": {"replicas": %d}}`, f.replicas)
 	})
 	mux.HandleFunc("GET /api/v1/members", func(w http.ResponseWriter, _ *http.Request) {
-		_ = json.NewEncoder(w).Encode(c.list())
+		_ = json.NewEncoder(w).Encode(f.list())
 	})
 	region := httptest.NewServer(mux)
 	kubernetes := httptest.NewTLSServer(mux)
@@ -87,15 +87,15 @@ func (c scaleFixture) serve(t *testing.T) (*shell, string, func() string) {
 		}
 }
 
-func (c scaleFixture) list() (list api.Members) {
-	for node := range strings.FieldsSeq(c.members) {
-		member := api.Member{Node: node, Voter: true, State: "up", Leader: node == cmp.Or(c.leader, "us-0")}
+func (f scaleFixture) list() (list api.Members) {
+	for node := range strings.FieldsSeq(f.members) {
+		member := api.Member{Node: node, Voter: true, State: "up", Leader: node == cmp.Or(f.leader, "us-0")}
 		if node == "us-1" {
 			member.State = "down"
 		}
 		list.Members = append(list.Members, member)
 	}
-	for node := range strings.FieldsSeq(c.removed) {
+	for node := range strings.FieldsSeq(f.removed) {
 		list.Removed = append(list.Removed, api.RemovedMember{Node: node})
 	}
 	return list

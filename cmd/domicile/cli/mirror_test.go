@@ -43,167 +43,167 @@ const (
 	deactivatedAlan   = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"alan","emails":[{"value":"alan@acme.example"}],"active":false}`
 )
 
-func (s *mirrorFixture) setReferenceID(user, reference string) {
-	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.PutReferences{
+func (f *mirrorFixture) setReferenceID(user, reference string) {
+	f.ledger.MustApply(directory.OrganizationID(f.acme), &command.PutReferences{
 		References: []directory.Reference{{Kind: directory.ReferenceUser, ID: user, Value: reference}},
 	})
 }
 
-func testMirrorChanges(s *mirrorFixture) {
-	s.createUsers("ada", "alan")
-	s.setReferenceID("ada", "42")
-	s.run("role", "create", "--id", "billing", "--name", "Billing")
-	s.run("team", "create", "acme", "--name", "Payments")
-	s.run("team", "add", "acme", "Payments", "ada")
-	if log := s.catchUp(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
-		s.t.Errorf("log after a snapshot:\n%s", log)
+func testMirrorChanges(f *mirrorFixture) {
+	f.createUsers("ada", "alan")
+	f.setReferenceID("ada", "42")
+	f.run("role", "create", "--id", "billing", "--name", "Billing")
+	f.run("team", "create", "acme", "--name", "Payments")
+	f.run("team", "add", "acme", "Payments", "ada")
+	if log := f.catchUp(); !strings.Contains(log, "organizations=1 people=2 teams=1 memberships=1 roles=2") {
+		f.t.Errorf("log after a snapshot:\n%s", log)
 	}
-	s.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations",
+	f.wantRows("SELECT reference_id, slug, domains, suspended, deleted FROM domicile.organizations",
 		"customer-7 acme {acme.example} f f")
-	s.wantRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
+	f.wantRows("SELECT id, reference_id, email, email_verified, active, source, attributes FROM domicile.people ORDER BY 1",
 		"ada 42 ada@acme.example t t scim {}; alan - alan@acme.example t t scim {}")
 
-	provider := s.scimRequester("acme")
-	s.run("user", "invite", "acme", "guest@other.example")
-	s.run("team", "add", "acme", "Payments", "ada", "--role", "administrator")
-	s.run("team", "add", "acme", "Payments", "alan")
-	s.run("team", "update", "acme", "Payments", "--name", "Money")
-	s.run("user", "give-role", "acme", "ada", "billing")
-	s.run("user", "give-role", "acme", "ada", "owner")
-	s.catchUpFromEvents()
-	s.wantRows(selectMemberships, "Money ada administrator; Money alan member")
-	s.wantRows(selectRoles, "ada billing; ada owner; alan member; guest@other.example member")
-	s.wantRows("SELECT user_name FROM domicile.people WHERE NOT email_verified", "guest@other.example")
+	provider := f.scimRequester("acme")
+	f.run("user", "invite", "acme", "guest@other.example")
+	f.run("team", "add", "acme", "Payments", "ada", "--role", "administrator")
+	f.run("team", "add", "acme", "Payments", "alan")
+	f.run("team", "update", "acme", "Payments", "--name", "Money")
+	f.run("user", "give-role", "acme", "ada", "billing")
+	f.run("user", "give-role", "acme", "ada", "owner")
+	f.catchUpFromEvents()
+	f.wantRows(selectMemberships, "Money ada administrator; Money alan member")
+	f.wantRows(selectRoles, "ada billing; ada owner; alan member; guest@other.example member")
+	f.wantRows("SELECT user_name FROM domicile.people WHERE NOT email_verified", "guest@other.example")
 
 	provider(http.MethodPut, "/Users/alan", deactivatedAlan)
-	s.run("user", "delete", "acme", "guest@other.example")
-	s.run("org", "update", "acme", "--domain", "other.example", "--reference-id", "customer-8")
-	s.catchUpFromEvents()
-	s.wantRows("SELECT id, active, email_verified FROM domicile.people ORDER BY 1", "ada t f; alan f f")
-	s.wantRows(selectRoles, "ada billing; ada owner")
-	s.wantMatchesRegion()
+	f.run("user", "delete", "acme", "guest@other.example")
+	f.run("org", "update", "acme", "--domain", "other.example", "--reference-id", "customer-8")
+	f.catchUpFromEvents()
+	f.wantRows("SELECT id, active, email_verified FROM domicile.people ORDER BY 1", "ada t f; alan f f")
+	f.wantRows(selectRoles, "ada billing; ada owner")
+	f.wantMatchesRegion()
 
-	s.run("user", "restore", "acme", "guest@other.example")
-	s.run("user", "invite", "acme", "brief@acme.example", "--team", "Money")
-	s.run("user", "delete", "acme", "brief@acme.example")
-	s.run("user", "erase", "acme", "brief@acme.example", "--yes")
-	s.catchUpFromEvents()
-	s.wantRows(selectUserNames, "ada; alan; guest@other.example")
-	s.wantRows(selectMemberships, "Money ada administrator")
-	s.run("team", "delete", "acme", "Money", "--yes")
-	s.catchUpFromEvents()
-	s.wantMatchesRegion()
+	f.run("user", "restore", "acme", "guest@other.example")
+	f.run("user", "invite", "acme", "brief@acme.example", "--team", "Money")
+	f.run("user", "delete", "acme", "brief@acme.example")
+	f.run("user", "erase", "acme", "brief@acme.example", "--yes")
+	f.catchUpFromEvents()
+	f.wantRows(selectUserNames, "ada; alan; guest@other.example")
+	f.wantRows(selectMemberships, "Money ada administrator")
+	f.run("team", "delete", "acme", "Money", "--yes")
+	f.catchUpFromEvents()
+	f.wantMatchesRegion()
 
-	s.run("org", "delete", "acme", "--yes")
-	s.catchUpFromEvents()
-	s.wantRows(countAcmeRows, "0")
+	f.run("org", "delete", "acme", "--yes")
+	f.catchUpFromEvents()
+	f.wantRows(countAcmeRows, "0")
 }
 
-func testMirrorUnverifiedEmails(s *mirrorFixture) {
+func testMirrorUnverifiedEmails(f *mirrorFixture) {
 	const verified = "SELECT user_name, email_verified FROM domicile.people ORDER BY 1"
-	file := writeFile(s.t, "t.csv", "id,email,email_verified\n1,ann@acme.example,false\n")
-	s.runImport(0, file, "--organization", "acme")
-	s.catchUp()
-	s.wantRows(verified, "ann@acme.example f")
-	s.runImport(0, file, "--organization", "acme", "--trust-emails")
-	s.runImport(0, writeFile(s.t, "t.csv", "id,email,email_verified\n2,bob@acme.example,false\n"), "--organization", "acme")
-	s.catchUpFromEvents()
-	s.wantRows(verified, "ann@acme.example t; bob@acme.example f")
+	file := writeFile(f.t, "t.csv", "id,email,email_verified\n1,ann@acme.example,false\n")
+	f.runImport(0, file, "--organization", "acme")
+	f.catchUp()
+	f.wantRows(verified, "ann@acme.example f")
+	f.runImport(0, file, "--organization", "acme", "--trust-emails")
+	f.runImport(0, writeFile(f.t, "t.csv", "id,email,email_verified\n2,bob@acme.example,false\n"), "--organization", "acme")
+	f.catchUpFromEvents()
+	f.wantRows(verified, "ann@acme.example t; bob@acme.example f")
 }
 
-func testMirrorAttributes(s *mirrorFixture) {
+func testMirrorAttributes(f *mirrorFixture) {
 	const attributes = "SELECT attributes FROM domicile.people"
-	s.createUsers("ada")
-	s.withKey().catchUp()
-	s.wantRows(attributes, "{}")
-	titles := s.withKey("--attribute", "title")
+	f.createUsers("ada")
+	f.withKey().catchUp()
+	f.wantRows(attributes, "{}")
+	titles := f.withKey("--attribute", "title")
 	titles.catchUp()
-	s.wantRows(attributes, `{"title": "Engineer"}`)
-	s.withKey("--attribute", "title").catchUpFromEvents()
+	f.wantRows(attributes, `{"title": "Engineer"}`)
+	f.withKey("--attribute", "title").catchUpFromEvents()
 
-	stop, ended := titles.startMirror(s.url)
-	s.createUsers("alan")
-	s.waitForRows(selectUserNames, "ada; alan")
-	s.withKey().catchUp()
-	s.createUsers("grace")
+	stop, ended := titles.startMirror(f.url)
+	f.createUsers("alan")
+	f.waitForRows(selectUserNames, "ada; alan")
+	f.withKey().catchUp()
+	f.createUsers("grace")
 	select {
 	case <-ended:
 	case <-time.After(30 * time.Second):
 	}
 	if err := stop(); err == nil || !strings.Contains(err.Error(), "has taken over") {
-		s.t.Errorf("two mirrors with different attributes: %v", err)
+		f.t.Errorf("two mirrors with different attributes: %v", err)
 	}
-	s.wantRows(attributes+" WHERE attributes <> '{}'", "")
+	f.wantRows(attributes+" WHERE attributes <> '{}'", "")
 
 	titles.catchUp()
-	s.wantRows(attributes+" GROUP BY 1", `{"title": "Engineer"}`)
-	s.run("org", "update", "acme", "--withhold", "title")
+	f.wantRows(attributes+" GROUP BY 1", `{"title": "Engineer"}`)
+	f.run("org", "update", "acme", "--withhold", "title")
 	titles.catchUp()
-	s.wantRows(attributes+" GROUP BY 1", "{}")
+	f.wantRows(attributes+" GROUP BY 1", "{}")
 }
 
 // The application's own views and foreign keys on the mirrored tables survive a new snapshot, and do not block the
 // mirror.
-func testMirrorForeignKeys(s *mirrorFixture) {
-	s.createUsers("ada", "alan", "grace", "linus", "rosa")
-	s.setReferenceID("alan", "42")
-	s.catchUp()
-	s.mustQuery(`CREATE VIEW staff AS SELECT id FROM domicile.people WHERE active ORDER BY 1;
+func testMirrorForeignKeys(f *mirrorFixture) {
+	f.createUsers("ada", "alan", "grace", "linus", "rosa")
+	f.setReferenceID("alan", "42")
+	f.catchUp()
+	f.mustQuery(`CREATE VIEW staff AS SELECT id FROM domicile.people WHERE active ORDER BY 1;
 		CREATE TABLE notes (person text, organization text REFERENCES domicile.organizations, FOREIGN KEY (person, organization) REFERENCES domicile.people DEFERRABLE INITIALLY DEFERRED);
 		CREATE TABLE drafts (person text, organization text, FOREIGN KEY (person, organization) REFERENCES domicile.people ON DELETE CASCADE);
 		INSERT INTO notes SELECT id, organization_id FROM domicile.people WHERE id IN ('alan', 'grace');
 		INSERT INTO drafts SELECT id, organization_id FROM domicile.people WHERE id IN ('ada', 'linus')`)
 	const adasRow, selectDeleted = "SELECT xmin FROM domicile.people WHERE id = 'ada'", "SELECT id, user_name, email, emails, reference_id, active FROM domicile.people WHERE deleted ORDER BY 1"
-	written := s.mustQuery(adasRow)
-	provider := s.scimRequester("acme")
+	written := f.mustQuery(adasRow)
+	provider := f.scimRequester("acme")
 	provider(http.MethodDelete, "/Users/alan", "")
-	s.catchUpFromEvents()
-	s.wantRows(selectDeleted, "alan - - {} - f")
-	s.run("user", "restore", "acme", "alan")
-	s.catchUpFromEvents()
-	s.wantRows(selectDeleted, "")
+	f.catchUpFromEvents()
+	f.wantRows(selectDeleted, "alan - - {} - f")
+	f.run("user", "restore", "acme", "alan")
+	f.catchUpFromEvents()
+	f.wantRows(selectDeleted, "")
 
 	for _, id := range []string{"grace", "linus", "rosa"} {
 		provider(http.MethodDelete, "/Users/"+id, "")
 	}
-	s.expireEvents()
-	if log := s.catchUp(); !strings.Contains(log, "events were missed") {
-		s.t.Errorf("log after events expired:\n%s", log)
+	f.expireEvents()
+	if log := f.catchUp(); !strings.Contains(log, "events were missed") {
+		f.t.Errorf("log after events expired:\n%s", log)
 	}
-	s.wantRows("TABLE staff", "ada; alan")
-	s.wantRows(selectDeleted, "grace - - {} - f")
-	s.wantRows("SELECT person FROM drafts", "ada")
-	s.wantRows(adasRow, written)
+	f.wantRows("TABLE staff", "ada; alan")
+	f.wantRows(selectDeleted, "grace - - {} - f")
+	f.wantRows("SELECT person FROM drafts", "ada")
+	f.wantRows(adasRow, written)
 
-	s.run("org", "delete", "acme", "--yes")
-	s.catchUpFromEvents()
-	s.wantRows(selectDeleted, "alan - - {} - f; grace - - {} - f")
-	s.wantRows("SELECT name, reference_id, suspended, deleted FROM domicile.organizations", "- - t t")
-	s.mustQuery("DELETE FROM notes; DELETE FROM domicile.mirror")
-	s.catchUp()
-	s.wantRows(countAcmeRows, "0")
+	f.run("org", "delete", "acme", "--yes")
+	f.catchUpFromEvents()
+	f.wantRows(selectDeleted, "alan - - {} - f; grace - - {} - f")
+	f.wantRows("SELECT name, reference_id, suspended, deleted FROM domicile.organizations", "- - t t")
+	f.mustQuery("DELETE FROM notes; DELETE FROM domicile.mirror")
+	f.catchUp()
+	f.wantRows(countAcmeRows, "0")
 }
 
 // Readers never see a partial snapshot, or a partial change whose events span several pages.
-func testMirrorAtomicUpdates(s *mirrorFixture) {
+func testMirrorAtomicUpdates(f *mirrorFixture) {
 	var names []string
 	for i := range 1100 {
 		names = append(names, fmt.Sprint("p", i))
 	}
-	ids := s.createUsers(names...)
+	ids := f.createUsers(names...)
 	var truncated atomic.Bool
 	var seen []string // result of the watched query at each request
 	watched := "SELECT count(*) FROM pg_tables WHERE schemaname = 'domicile'"
-	region := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
-		rows, err := s.query(watched)
+	region := f.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
+		rows, err := f.query(watched)
 		if err != nil {
-			s.t.Error(err)
+			f.t.Error(err)
 		}
 		seen = append(seen, rows)
 		if isEventsRequest(r) || strings.HasSuffix(r.URL.Path, "/source") || truncated.Swap(true) {
 			return false
 		}
-		request, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, s.url+r.URL.Path, nil)
+		request, _ := http.NewRequestWithContext(r.Context(), http.MethodGet, f.url+r.URL.Path, nil)
 		request.Header = r.Header
 		if resp, err := http.DefaultClient.Do(request); err == nil {
 			body, _ := io.ReadAll(resp.Body)
@@ -213,28 +213,28 @@ func testMirrorAtomicUpdates(s *mirrorFixture) {
 		return true
 	})
 	wantSeen := func(want string) {
-		s.t.Helper()
+		f.t.Helper()
 		seen = nil
-		if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile); err != nil ||
+		if err := f.runAt(f.t.Context(), region, "mirror", "--once", "--to-file", f.urlFile); err != nil ||
 			strings.Join(seen, " ") != want {
-			s.t.Errorf("%s returned %q, want %q (%v)", watched, seen, want, err)
+			f.t.Errorf("%s returned %q, want %q (%v)", watched, seen, want, err)
 		}
 	}
 	wantSeen("0 0 0 0 7")
-	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateGroup{
+	f.ledger.MustApply(directory.OrganizationID(f.acme), &command.CreateGroup{
 		ID: "all", Source: directory.SourceSCIM, Members: ids,
 		GroupFields: command.GroupFields{DisplayName: "All", DisplayNameKey: "all"},
 	})
 	watched = "SELECT count(*) FROM domicile.memberships"
 	wantSeen("0 0 0 0")
-	s.wantRows(watched, "1100")
+	f.wantRows(watched, "1100")
 }
 
 // Two mirrors share a schema during outages of the region and of the database.
-func testMirrorOutages(s *mirrorFixture) {
+func testMirrorOutages(f *mirrorFixture) {
 	var down atomic.Bool
 	var rejected atomic.Int32
-	region := s.startProxy(func(w http.ResponseWriter, _ *http.Request) bool {
+	region := f.startProxy(func(w http.ResponseWriter, _ *http.Request) bool {
 		if !down.Load() {
 			return false
 		}
@@ -243,135 +243,135 @@ func testMirrorOutages(s *mirrorFixture) {
 		return true
 	})
 	down.Store(true)
-	first, _ := s.startMirror(region)
-	second, _ := s.startMirror(region)
-	s.createUsers("ada")
+	first, _ := f.startMirror(region)
+	second, _ := f.startMirror(region)
+	f.createUsers("ada")
 	for rejected.Load() < 2 {
 		time.Sleep(10 * time.Millisecond)
 	}
 	down.Store(false)
-	s.waitForRows(selectUserNames, "ada")
-	s.mustQuery(`CREATE TABLE told (id text);
+	f.waitForRows(selectUserNames, "ada")
+	f.mustQuery(`CREATE TABLE told (id text);
 		CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO told VALUES (NEW.id); RETURN NEW; END';
 		CREATE TRIGGER tell BEFORE INSERT ON domicile.people FOR EACH ROW EXECUTE FUNCTION tell()`)
-	s.createUsers("alan")
-	if err := s.server.Kill(); err != nil {
-		s.t.Fatal(err)
+	f.createUsers("alan")
+	if err := f.server.Kill(); err != nil {
+		f.t.Fatal(err)
 	}
-	s.createUsers("grace")
-	if err := s.server.Start(s.t.Context()); err != nil {
-		s.t.Fatal(err)
+	f.createUsers("grace")
+	if err := f.server.Start(f.t.Context()); err != nil {
+		f.t.Fatal(err)
 	}
-	s.waitForRows(selectUserNames, "ada; alan; grace")
-	s.createUsers("linus")
-	s.waitForRows(selectUserNames, "ada; alan; grace; linus")
+	f.waitForRows(selectUserNames, "ada; alan; grace")
+	f.createUsers("linus")
+	f.waitForRows(selectUserNames, "ada; alan; grace; linus")
 	if one, other := first(), second(); one != nil || other != nil {
-		s.t.Errorf("the mirrors ended with %v and %v", one, other)
+		f.t.Errorf("the mirrors ended with %v and %v", one, other)
 	}
-	s.wantRows("SELECT id FROM told ORDER BY 1", "alan; grace; linus") // each event was applied exactly once
-	s.wantMatchesRegion()
+	f.wantRows("SELECT id FROM told ORDER BY 1", "alan; grace; linus") // each event was applied exactly once
+	f.wantMatchesRegion()
 
 	down.Store(true)
-	if err := s.runAt(s.t.Context(), region, "mirror", "--once", "--to-file", s.urlFile, "--give-up-after",
+	if err := f.runAt(f.t.Context(), region, "mirror", "--once", "--to-file", f.urlFile, "--give-up-after",
 		"1s"); err == nil || !strings.Contains(err.Error(), "502") {
-		s.t.Errorf("--once while the region is down: %v", err)
+		f.t.Errorf("--once while the region is down: %v", err)
 	}
 }
 
-func testMirrorOneOrganization(s *mirrorFixture) {
-	s.createUsers("ada")
-	s.run("org", "create", "globex")
-	s.run("user", "invite", "globex", "hank@globex.example")
-	limited := s.withKey("--organization", "acme")
-	own := s.withKey("--of", "acme")
-	foreign := s.withKey("--organization", "globex")
+func testMirrorOneOrganization(f *mirrorFixture) {
+	f.createUsers("ada")
+	f.run("org", "create", "globex")
+	f.run("user", "invite", "globex", "hank@globex.example")
+	limited := f.withKey("--organization", "acme")
+	own := f.withKey("--of", "acme")
+	foreign := f.withKey("--organization", "globex")
 	limited.wantMirrorError("--of")
 	limited.wantMirrorError("use the organization ID", "--of", "acme")
-	s.wantMirrorError(`organization "initech" not found`, "--of", "initech")
-	limited.catchUp("--of", s.acme)
-	s.createUsers("alan")
-	own.catchUpFromEvents("--of", s.acme)
-	s.catchUpFromEvents("--of", "acme")
-	foreign.wantMirrorError(`organization "`+s.acme+`" not found`, "--of", s.acme)
-	s.wantMirrorError("is a copy of organization " + s.acme)
-	s.wantMirrorError("is a copy of organization "+s.acme, "--of", "globex")
-	s.wantRows(selectUserNames, "ada; alan")
+	f.wantMirrorError(`organization "initech" not found`, "--of", "initech")
+	limited.catchUp("--of", f.acme)
+	f.createUsers("alan")
+	own.catchUpFromEvents("--of", f.acme)
+	f.catchUpFromEvents("--of", "acme")
+	foreign.wantMirrorError(`organization "`+f.acme+`" not found`, "--of", f.acme)
+	f.wantMirrorError("is a copy of organization " + f.acme)
+	f.wantMirrorError("is a copy of organization "+f.acme, "--of", "globex")
+	f.wantRows(selectUserNames, "ada; alan")
 
-	s.run("org", "delete", "acme", "--yes")
-	limited.wantMirrorError("was deleted", "--of", s.acme)
-	s.wantRows(countAcmeRows, "0")
-	s.wantMirrorError("was deleted", "--of", "acme")
+	f.run("org", "delete", "acme", "--yes")
+	limited.wantMirrorError("was deleted", "--of", f.acme)
+	f.wantRows(countAcmeRows, "0")
+	f.wantMirrorError("was deleted", "--of", "acme")
 }
 
-func testMirrorMoves(s *mirrorFixture) {
-	s.run("user", "invite", "acme", "ada@acme.example")
-	eu := newOtherCluster(s.t, 1)
-	s.catchUp()
-	s.catchUp("--of", "acme", "--schema", "acme")
-	s.withCluster(eu).catchUp("--schema", "eu")
-	s.expectError(1, "ask an owner to consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
-	s.consentToMove("eu")
-	s.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
-	s.catchUpFromEvents()
-	s.wantRows(countAcmeRows, "0")
-	s.withCluster(eu).catchUp("--schema", "eu")
-	s.wantRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o", "customer-7 ada@acme.example")
+func testMirrorMoves(f *mirrorFixture) {
+	f.run("user", "invite", "acme", "ada@acme.example")
+	eu := newOtherCluster(f.t, 1)
+	f.catchUp()
+	f.catchUp("--of", "acme", "--schema", "acme")
+	f.withCluster(eu).catchUp("--schema", "eu")
+	f.expectError(1, "ask an owner to consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
+	f.consentToMove("eu")
+	f.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
+	f.catchUpFromEvents()
+	f.wantRows(countAcmeRows, "0")
+	f.withCluster(eu).catchUp("--schema", "eu")
+	f.wantRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o", "customer-7 ada@acme.example")
 
-	s.wantMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
-	s.wantRows("SELECT count(*) FROM acme.people", "0")
-	s.withCluster(eu).wantMirrorError("is a copy of organization", "--of", "acme", "--schema", "acme")
-	s.mustQuery("DELETE FROM acme.mirror")
-	s.withCluster(eu).catchUp("--of", "acme", "--schema", "acme")
-	s.wantRows("SELECT email FROM acme.people", "ada@acme.example")
+	f.wantMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
+	f.wantRows("SELECT count(*) FROM acme.people", "0")
+	f.withCluster(eu).wantMirrorError("is a copy of organization", "--of", "acme", "--schema", "acme")
+	f.mustQuery("DELETE FROM acme.mirror")
+	f.withCluster(eu).catchUp("--of", "acme", "--schema", "acme")
+	f.wantRows("SELECT email FROM acme.people", "ada@acme.example")
 }
 
-func testMirrorErrors(s *mirrorFixture) {
-	s.createUsers("ada")
-	s.mustQuery(`CREATE ROLE copier LOGIN PASSWORD 'se/cret'; CREATE TABLE people (name text)`)
-	s.mustQuery(`CREATE DATABASE latin ENCODING LATIN1 TEMPLATE template0`)
-	to := func(url string) []string { return []string{"--to-file", writeFile(s.t, "url", url)} }
-	copier := to("\ufeff" + s.server.URL("copier:se%2Fcret", s.database))
-	s.wantMirrorError("permission denied", copier...)
-	s.mustQuery("CREATE SCHEMA domicile AUTHORIZATION copier")
-	s.catchUp(copier...)
+func testMirrorErrors(f *mirrorFixture) {
+	f.createUsers("ada")
+	f.mustQuery(`CREATE ROLE copier LOGIN PASSWORD 'se/cret'; CREATE TABLE people (name text)`)
+	f.mustQuery(`CREATE DATABASE latin ENCODING LATIN1 TEMPLATE template0`)
+	to := func(url string) []string { return []string{"--to-file", writeFile(f.t, "url", url)} }
+	copier := to("\ufeff" + f.server.URL("copier:se%2Fcret", f.database))
+	f.wantMirrorError("permission denied", copier...)
+	f.mustQuery("CREATE SCHEMA domicile AUTHORIZATION copier")
+	f.catchUp(copier...)
 
-	s.withCluster(newOtherCluster(s.t, 1)).wantMirrorError("is a copy of region us")
-	s.withCluster(newOtherCluster(s.t, 0)).wantMirrorError("this is region us (cluster cluster-2)")
-	s.wantMirrorError("is a copy of region us", "--of", "acme")
-	s.wantMirrorError(`"people" already exists`, "--schema", "public")
-	s.wantMirrorError("password authentication failed", to(s.server.URL("copier:wrong", s.database))...)
-	s.wantMirrorError(`"none" does not exist`, to(s.server.URL("postgres", "none"))...)
-	s.wantMirrorError("encoding LATIN1", to(s.server.URL("postgres", "latin"))...)
+	f.withCluster(newOtherCluster(f.t, 1)).wantMirrorError("is a copy of region us")
+	f.withCluster(newOtherCluster(f.t, 0)).wantMirrorError("this is region us (cluster cluster-2)")
+	f.wantMirrorError("is a copy of region us", "--of", "acme")
+	f.wantMirrorError(`"people" already exists`, "--schema", "public")
+	f.wantMirrorError("password authentication failed", to(f.server.URL("copier:wrong", f.database))...)
+	f.wantMirrorError(`"none" does not exist`, to(f.server.URL("postgres", "none"))...)
+	f.wantMirrorError("encoding LATIN1", to(f.server.URL("postgres", "latin"))...)
 	for _, url := range []string{
-		"DATABASE_URL=" + s.server.URL("copier:secret", "x"), s.server.URL("copier:secret%zz", "x"),
-		s.server.URL("copier:secret", "x") + "&connect_timeout=soon",
+		"DATABASE_URL=" + f.server.URL("copier:secret", "x"), f.server.URL("copier:secret%zz", "x"),
+		f.server.URL("copier:secret", "x") + "&connect_timeout=soon",
 	} {
-		_, stderr, code := s.runRaw("", append(to(url), "mirror", "--url", s.url, "--token-file", s.tokenFile)...)
+		_, stderr, code := f.runRaw("", append(to(url), "mirror", "--url", f.url, "--token-file", f.tokenFile)...)
 		if code != 1 || !strings.Contains(stderr, "postgres://USER") || strings.Contains(stderr, "secret") {
-			s.t.Errorf("%s: exit %d: %s", url, code, stderr)
+			f.t.Errorf("%s: exit %d: %s", url, code, stderr)
 		}
 	}
-	s.expectError(2, "to-file", "mirror")
-	s.expectError(2, "a file that contains the URL", "mirror", "--to-file", s.server.URL("postgres", s.database))
-	s.expectError(2, "--schema must", "mirror", "--to-file", s.urlFile, "--schema", `a"b`)
-	stranger := s.withKey()
-	stranger.tokenFile = writeFile(s.t, "key", "dom_us_none")
+	f.expectError(2, "to-file", "mirror")
+	f.expectError(2, "a file that contains the URL", "mirror", "--to-file", f.server.URL("postgres", f.database))
+	f.expectError(2, "--schema must", "mirror", "--to-file", f.urlFile, "--schema", `a"b`)
+	stranger := f.withKey()
+	stranger.tokenFile = writeFile(f.t, "key", "dom_us_none")
 	stranger.wantMirrorError("not a valid operator token or API key")
-	s.mustQuery("UPDATE domicile.mirror_version SET version = version + 1")
-	s.wantMirrorError("use a newer domicile")
-	s.wantRows(selectUserNames, "ada")
+	f.mustQuery("UPDATE domicile.mirror_version SET version = version + 1")
+	f.wantMirrorError("use a newer domicile")
+	f.wantRows(selectUserNames, "ada")
 }
 
 // PostgreSQL rejects NUL bytes in text values, and long values in most indexes.
-func testMirrorUnusualStrings(s *mirrorFixture) {
-	titles := s.withKey("--attribute", "title")
+func testMirrorUnusualStrings(f *mirrorFixture) {
+	titles := f.withKey("--attribute", "title")
 	titles.catchUp()
 	var long strings.Builder
 	for i := range 400 {
 		fmt.Fprint(&long, i*i*7919)
 	}
 	const odd = "a\x00'\\\t\n😀 domicile.$$"
-	s.ledger.MustApply(directory.OrganizationID(s.acme), &command.CreateUser{
+	f.ledger.MustApply(directory.OrganizationID(f.acme), &command.CreateUser{
 		ID: "odd", Source: directory.SourceSCIM,
 		UserFields: command.UserFields{
 			Active: true, UserName: odd, UserNameKey: odd, DisplayName: odd, ExternalID: odd,
@@ -379,51 +379,51 @@ func testMirrorUnusualStrings(s *mirrorFixture) {
 			Attributes: `{"title":"a\u0000b \\u0000"}`,
 		},
 	})
-	s.createGroup("acme", odd)
+	f.createGroup("acme", odd)
 	const texts = "SELECT display_name, name, attributes->>'title' FROM domicile.people, domicile.teams"
 	stored := strings.ReplaceAll(odd, "\x00", "\uFFFD")
 	titles.catchUpFromEvents()
-	s.wantRows(texts, stored+" "+stored+" a\uFFFDb \\u0000")
+	f.wantRows(texts, stored+" "+stored+" a\uFFFDb \\u0000")
 	titles.wantMatchesRegion()
 }
 
-func testMirrorStatus(s *mirrorFixture) {
-	status := []string{"mirror", "status", "--to-file", s.urlFile, "--max-behind", "10m"}
-	s.expectError(1, "does not contain a snapshot", status...)
-	s.catchUp()
-	s.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
-	s.expectError(1, "may be up to 1h0m", status...)
-	s.catchUpFromEvents() // without events
+func testMirrorStatus(f *mirrorFixture) {
+	status := []string{"mirror", "status", "--to-file", f.urlFile, "--max-behind", "10m"}
+	f.expectError(1, "does not contain a snapshot", status...)
+	f.catchUp()
+	f.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
+	f.expectError(1, "may be up to 1h0m", status...)
+	f.catchUpFromEvents() // without events
 	var state mirror.State
-	if s.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {
-		s.t.Errorf("the status is %+v", state)
+	if f.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {
+		f.t.Errorf("the status is %+v", state)
 	}
-	if out := s.run(status...); !strings.Contains(out, "region us") || !strings.Contains(out, state.Position) {
-		s.t.Errorf("status as a table:\n%s", out)
+	if out := f.run(status...); !strings.Contains(out, "region us") || !strings.Contains(out, state.Position) {
+		f.t.Errorf("status as a table:\n%s", out)
 	}
 }
 
 // The example query in docs/mirror.md must work, and that page must list every column.
-func testMirrorDocs(s *mirrorFixture) {
+func testMirrorDocs(f *mirrorFixture) {
 	page, err := os.ReadFile("../../../docs/mirror.md")
 	if err != nil {
-		s.t.Fatal(err)
+		f.t.Fatal(err)
 	}
-	s.createUsers("ada", "alan")
-	s.setReferenceID("ada", "42")
-	s.run("team", "create", "acme", "--name", "Payments")
-	s.run("team", "add", "acme", "Payments", "ada")
-	s.catchUp()
-	s.mustQuery("CREATE TABLE users (id bigint, customer_id text); INSERT INTO users VALUES (42, 'customer-7'), (43, 'customer-7')")
+	f.createUsers("ada", "alan")
+	f.setReferenceID("ada", "42")
+	f.run("team", "create", "acme", "--name", "Payments")
+	f.run("team", "add", "acme", "Payments", "ada")
+	f.catchUp()
+	f.mustQuery("CREATE TABLE users (id bigint, customer_id text); INSERT INTO users VALUES (42, 'customer-7'), (43, 'customer-7')")
 	_, query, _ := strings.Cut(string(page), "```sql\n")
 	query, _, _ = strings.Cut(query, "```")
-	s.wantRows(query, "42 t {member} {Payments}")
-	for column := range strings.SplitSeq(s.mustQuery(`SELECT table_name, column_name FROM information_schema.columns
+	f.wantRows(query, "42 t {member} {Payments}")
+	for column := range strings.SplitSeq(f.mustQuery(`SELECT table_name, column_name FROM information_schema.columns
 		WHERE table_schema = 'domicile' AND table_name NOT LIKE 'mirror%'`), "; ") {
 		table, name, _ := strings.Cut(column, " ")
 		_, row, _ := strings.Cut(string(page), "\n| `"+table+"` |")
 		if row, _, _ = strings.Cut(row, "\n"); !strings.Contains(row, "`"+name+"`") {
-			s.t.Errorf("the manual lacks %s.%s", table, name)
+			f.t.Errorf("the manual lacks %s.%s", table, name)
 		}
 	}
 }

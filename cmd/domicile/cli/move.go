@@ -18,25 +18,25 @@ import (
 // machine can reach both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.MoveStatus]{target: t, table: moveTable}
+	res := resource[api.MoveStatus]{target: t, table: moveTable}
 	return newCommandGroup("move", "Move an organization to another cluster step by step; org move runs all steps for you", t,
-		newShowCommand(n, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
+		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
-		newMoveStepCommand(n, "request", do.RequestMove, "to", "`file` written by move destination on the destination cluster"),
-		newShowCommand(n, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
+		newMoveStepCommand(res, "request", do.RequestMove, "to", "`file` written by move destination on the destination cluster"),
+		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
-		newShowCommand(n, "freeze", do.FreezeMove, ""),
-		newShowCommand(n, "unfreeze", do.UnfreezeMove,
+		newShowCommand(res, "freeze", do.FreezeMove, ""),
+		newShowCommand(res, "unfreeze", do.UnfreezeMove,
 			"Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
-		newMoveStepCommand(n, "finish", do.FinishMove, "receipt", "`file` written by move import on the destination cluster"),
+		newMoveStepCommand(res, "finish", do.FinishMove, "receipt", "`file` written by move import on the destination cluster"),
 		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "Discarded the uploaded archive parts of %s."),
 	)
 }
 
 // newMoveStepCommand returns the command for a step that reads its request from a file written on the other cluster.
 func newMoveStepCommand[In any](
-	n resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string,
+	res resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string,
 ) *cobra.Command {
 	cmd := &cobra.Command{Use: usageLine(verb, o.Spec), Short: o.Summary, Args: ValidateArgs(cobra.ExactArgs(1))}
 	file := cmd.Flags().String(flag, "", usage)
@@ -48,7 +48,7 @@ func newMoveStepCommand[In any](
 		if err != nil {
 			return err
 		}
-		return n.show(cmd, o.Spec, args, in)
+		return res.show(cmd, o.Spec, args, in)
 	}
 	return cmd
 }

@@ -11,13 +11,13 @@ import (
 
 func newOrgCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := organizationResource(t)
-	get := newShowCommand(n, "get", do.GetOrganization, "Show an organization")
+	res := organizationResource(t)
+	get := newShowCommand(res, "get", do.GetOrganization, "Show an organization")
 	remove := newActionCommand(t, "delete", do.DeleteOrganization, "", "Deleted organization %s.")
 	get.Use, remove.Use = "get SLUG|ID", "delete SLUG|ID"
 	return newCommandGroup("org", "Manage the organizations in a region", t,
-		newOrgCreateCommand(n), newListCommand(n, "list", do.ListOrganizations, "List all organizations"), get,
-		newOrgUpdateCommand(n), remove,
+		newOrgCreateCommand(res), newListCommand(res, "list", do.ListOrganizations, "List all organizations"), get,
+		newOrgUpdateCommand(res), remove,
 		newOrgRestoreCommand(t), newOrgExportCommand(t), newOrgMoveCommand(t), newOrgCopyCommand(t), newOrgAttributesCommand(t))
 }
 
@@ -38,7 +38,7 @@ func formatSCIMState(o *api.Organization) string {
 	return o.SCIM
 }
 
-func newOrgCreateCommand(n resource[api.Organization]) *cobra.Command {
+func newOrgCreateCommand(res resource[api.Organization]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create SLUG", Short: "Create an organization", Args: ValidateArgs(cobra.ExactArgs(1)),
 		Example: "domicile org create acme --name 'Acme Inc.' --domain acme.example --root-email root@acme.example",
@@ -53,12 +53,12 @@ func newOrgCreateCommand(n resource[api.Organization]) *cobra.Command {
 		if name, _ := body["name"].(string); name == "" {
 			body["name"] = args[0]
 		}
-		return n.show(cmd, api.Do.CreateOrganization.Spec, nil, body)
+		return res.show(cmd, api.Do.CreateOrganization.Spec, nil, body)
 	}
 	return cmd
 }
 
-func newOrgUpdateCommand(n resource[api.Organization]) *cobra.Command {
+func newOrgUpdateCommand(res resource[api.Organization]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "update SLUG|ID",
 		Short: "Update an organization; only the specified fields change",
@@ -74,18 +74,18 @@ func newOrgUpdateCommand(n resource[api.Organization]) *cobra.Command {
 			return Usagef("nothing to update; specify a flag such as --name, --domain or --scim (see domicile org update --help)")
 		}
 		if body["suspended"] == true && isInteractive(cmd) {
-			if err := confirmSuspension(cmd, n, args[0]); err != nil {
+			if err := confirmSuspension(cmd, res, args[0]); err != nil {
 				return err
 			}
 		}
-		return n.show(cmd, api.Do.UpdateOrganization.Spec, args, body)
+		return res.show(cmd, api.Do.UpdateOrganization.Spec, args, body)
 	}
 	return cmd
 }
 
 // confirmSuspension shows how many users a suspension would affect, and asks for confirmation.
-func confirmSuspension(cmd *cobra.Command, n resource[api.Organization], name string) error {
-	preview, err := callOperation(n.target, cmd, api.Do.PreviewSignIn, []string{name}, map[string]any{"suspended": true})
+func confirmSuspension(cmd *cobra.Command, res resource[api.Organization], name string) error {
+	preview, err := callOperation(res.target, cmd, api.Do.PreviewSignIn, []string{name}, map[string]any{"suspended": true})
 	if err != nil {
 		return err
 	}

@@ -47,20 +47,20 @@ type progressWriter struct {
 }
 
 // Write implements io.Writer.
-func (n *progressWriter) Write(p []byte) (int, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.last = time.Now()
-	return n.stderr().Write(p)
+func (w *progressWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.last = time.Now()
+	return w.stderr().Write(p)
 }
 
 // printWaiting prints the reason why a request is being retried. It prints nothing if a message was written recently,
 // because many requests may be waiting for the same reason.
-func (n *progressWriter) printWaiting(reason string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if time.Since(n.last) >= progressInterval {
-		n.last = time.Now()
-		fmt.Fprintln(n.stderr(), "waiting:", reason)
+func (w *progressWriter) printWaiting(reason string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if time.Since(w.last) >= progressInterval {
+		w.last = time.Now()
+		fmt.Fprintln(w.stderr(), "waiting:", reason)
 	}
 }

@@ -11,28 +11,28 @@ import (
 
 func newProviderCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Provider]{
+	res := resource[api.Provider]{
 		target: t, columns: "ISSUER issuer, CONNECTIONS connection_count, DISCOVERY fetched_at, KEYS keys_fetched_at, LAST MOVE", emptyText: "No identity providers.",
 		computed: map[string]func(*api.Provider) string{"LAST MOVE": formatLastEndpointMove}, extraRows: providerRows,
 	}
 	return newCommandGroup("provider", "Inspect the region's identity providers and changes to their endpoints", t,
-		newListCommand(n, "list", api.Do.ListProviders, "List identity providers"), newProviderShowCommand(n))
+		newListCommand(res, "list", api.Do.ListProviders, "List identity providers"), newProviderShowCommand(res))
 }
 
-func newProviderShowCommand(n resource[api.Provider]) *cobra.Command {
+func newProviderShowCommand(res resource[api.Provider]) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show ISSUER",
 		Short: "Show an identity provider, its connections, and changes to its endpoints",
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := callOperation(n.target, cmd, api.Do.ListProviders, nil, url.Values{"issuer": args})
+			found, err := callOperation(res.target, cmd, api.Do.ListProviders, nil, url.Values{"issuer": args})
 			if err != nil {
 				return err
 			}
 			if len(found.Providers) == 0 {
 				return fmt.Errorf("identity provider %s not found; see domicile provider list for the exact issuer URLs", args[0])
 			}
-			return n.print(cmd, &found.Providers[0])
+			return res.print(cmd, &found.Providers[0])
 		},
 	}
 }

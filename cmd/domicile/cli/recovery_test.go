@@ -44,7 +44,7 @@ func TestOrgRestore_listsAllStepsAndFailsIfAnyIsRejected(t *testing.T) {
 	s.expectError(1, "steps rejected: 1", "org", "restore", "acme", "--from", backupName, "--yes")
 }
 
-func TestOrgRestore_undoesADeletionAndPrintsAnExactUndo(t *testing.T) {
+func TestOrgRestore_revertsDeletionAndPrintsUndoCommand(t *testing.T) {
 	s, _, backUp := newRestorableShell(t)
 	s.run("org", "update", "acme", "--require-sso")
 	backUp()

@@ -61,20 +61,20 @@ func usageLine(verb string, o api.Spec) string {
 
 // newShowCommand returns a command that runs an operation and prints the resulting resource.
 func newShowCommand[In, Out, T any](
-	n resource[T], verb string, o api.Operation[In, Out], short string, examples ...string,
+	res resource[T], verb string, o api.Operation[In, Out], short string, examples ...string,
 ) *cobra.Command {
 	cmd := newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
-		return n.show(cmd, o.Spec, args, in)
+		return res.show(cmd, o.Spec, args, in)
 	})
 	cmd.Example = strings.Join(examples, "\n")
 	return cmd
 }
 
 // newListCommand returns a command that lists all resources, or those that match its flags.
-func newListCommand[In, Out, T any](n resource[T], verb string, o api.Operation[In, Out], short string) *cobra.Command {
+func newListCommand[In, Out, T any](res resource[T], verb string, o api.Operation[In, Out], short string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
 		query, _ := in.(url.Values)
-		return n.list(cmd, o.Spec, args, query, 0)
+		return res.list(cmd, o.Spec, args, query, 0)
 	})
 }
 
@@ -88,30 +88,30 @@ func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, O
 }
 
 // show runs an operation that returns one resource, and prints it.
-func (n *resource[T]) show(cmd *cobra.Command, o api.Spec, args []string, in any) error {
+func (res *resource[T]) show(cmd *cobra.Command, o api.Spec, args []string, in any) error {
 	item := new(T)
-	if err := n.target.send(cmd, o, args, in, item); err != nil {
+	if err := res.target.send(cmd, o, args, in, item); err != nil {
 		return err
 	}
-	return n.print(cmd, item)
+	return res.print(cmd, item)
 }
 
 // print prints one resource.
-func (n *resource[T]) print(cmd *cobra.Command, item *T) error {
-	if n.table != nil {
-		return n.target.print(cmd.OutOrStdout(), item, n.table(item))
+func (res *resource[T]) print(cmd *cobra.Command, item *T) error {
+	if res.table != nil {
+		return res.target.print(cmd.OutOrStdout(), item, res.table(item))
 	}
 	t := detailTable(item)
-	if n.extraRows != nil {
-		t.rows = append(t.rows, n.extraRows(item)...)
+	if res.extraRows != nil {
+		t.rows = append(t.rows, res.extraRows(item)...)
 	}
-	t.moveToTop(strings.Split(n.firstRows, ", "))
-	return n.target.print(cmd.OutOrStdout(), item, t)
+	t.moveToTop(strings.Split(res.firstRows, ", "))
+	return res.target.print(cmd.OutOrStdout(), item, t)
 }
 
 // list prints the resources that match a query. If limit is positive, it prints at most limit resources.
-func (n *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query url.Values, limit int) error {
-	c, path, err := n.target.resolvePath(cmd, o, args)
+func (res *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query url.Values, limit int) error {
+	c, path, err := res.target.resolvePath(cmd, o, args)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (n *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query 
 	if err != nil {
 		return err
 	}
-	return n.target.print(cmd.OutOrStdout(), all, listTable(all, n.columns, n.computed, n.emptyText))
+	return res.target.print(cmd.OutOrStdout(), all, listTable(all, res.columns, res.computed, res.emptyText))
 }
 
 // listFieldName returns the JSON name of the field that holds the items of a list response, which is the first slice

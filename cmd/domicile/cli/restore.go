@@ -108,9 +108,9 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string)
 	if doubt != nil && doubt.Serious {
 		return report, fmt.Errorf("nothing was restored, because %s may be a backup of a region that was accidentally started empty; choose explicitly with --from %s or --from %[1]s", found.Name, doubt.Older.Name)
 	}
-	err = l.read(cmd, found.Name, func(d *backupReader) error {
-		summary, err := node.Restore(cmd.Context(), cfg, found.Name, d, newWarningLogger(cmd.ErrOrStderr()))
-		report = newBackupReport(found.Name, d.size, summary)
+	err = l.read(cmd, found.Name, func(r *backupReader) error {
+		summary, err := node.Restore(cmd.Context(), cfg, found.Name, r, newWarningLogger(cmd.ErrOrStderr()))
+		report = newBackupReport(found.Name, r.size, summary)
 		return err
 	})
 	report.Name = found.Name

@@ -8,16 +8,16 @@ import (
 
 func newRoleCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Role]{
+	res := resource[api.Role]{
 		target: t, columns: "ID id, NAME name, DESCRIPTION description", firstRows: "id, name",
 		emptyText: "No custom roles. Every organization has the built-in roles owner, administrator and member.",
 	}
 	return newCommandGroup("role",
 		"Manage custom roles for your applications, in addition to owner, administrator and member", t,
-		newShowCommand(n, "create", do.CreateRole, "Create a role", "domicile role create --id billing --name Billing"),
-		newListCommand(n, "list", do.ListRoles, ""),
-		newShowCommand(n, "get", do.GetRole, "Show a role"),
-		newShowCommand(n, "update", do.UpdateRole, "Update a role; only the specified fields change",
+		newShowCommand(res, "create", do.CreateRole, "Create a role", "domicile role create --id billing --name Billing"),
+		newListCommand(res, "list", do.ListRoles, ""),
+		newShowCommand(res, "get", do.GetRole, "Show a role"),
+		newShowCommand(res, "update", do.UpdateRole, "Update a role; only the specified fields change",
 			"domicile role update billing --name Accounting"),
 		newActionCommand(t, "delete", do.DeleteRole, "", "Deleted role %s."))
 }

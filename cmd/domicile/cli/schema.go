@@ -14,11 +14,11 @@ import (
 
 func newSchemaCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.ExtensionSchema]{
+	res := resource[api.ExtensionSchema]{
 		target: t, columns: "ID id, NAME name, RESOURCE resource, ATTRIBUTES attributes", emptyText: "No extension schemas.",
 	}
 	return newCommandGroup("schema", "Manage an organization's SCIM extension schemas", t,
-		newSchemaPutCommand(t), newListCommand(n, "list", do.ListSchemas, ""), newSchemaGetCommand(t),
+		newSchemaPutCommand(t), newListCommand(res, "list", do.ListSchemas, ""), newSchemaGetCommand(t),
 		newActionCommand(t, "delete", do.DeleteSchema, "", "Deleted schema %s."))
 }
 

@@ -60,14 +60,14 @@ func settingsRows(s *api.Settings) [][]string {
 
 func newSettingsCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Settings]{
+	res := resource[api.Settings]{
 		target: t, firstRows: "plans, default plan, new scim, scim without sign-in, request rate", extraRows: settingsRows,
 	}
 	return newCommandGroup("settings", "Manage the settings of a region", t,
-		newShowCommand(n, "get", api.Do.GetSettings, "Show the region's settings"), newSettingsSetCommand(n))
+		newShowCommand(res, "get", api.Do.GetSettings, "Show the region's settings"), newSettingsSetCommand(res))
 }
 
-func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
+func newSettingsSetCommand(res resource[api.Settings]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set", Short: "Update the region's settings; only the specified fields change", Args: ValidateArgs(cobra.NoArgs),
 		Example: "domicile settings set --plan basic=sign-in --plan business=sign-in+scim --default-plan basic",
@@ -92,7 +92,7 @@ func newSettingsSetCommand(n resource[api.Settings]) *cobra.Command {
 			}
 			body["plans"] = all
 		}
-		return n.show(cmd, api.Do.PutSettings.Spec, args, body)
+		return res.show(cmd, api.Do.PutSettings.Spec, args, body)
 	}
 	return cmd
 }

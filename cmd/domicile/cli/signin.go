@@ -17,7 +17,7 @@ import (
 
 func newSessionCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.PersonSession]{
+	res := resource[api.PersonSession]{
 		target:    t,
 		emptyText: "No active sessions.",
 		columns:   "USER, KIND kind, BROWSER agent, FROM address, SINCE created_at, LAST SEEN last_seen_at, ENDS expires_at, ID id",
@@ -25,23 +25,23 @@ func newSessionCommand() *cobra.Command {
 			"USER": func(s *api.PersonSession) string { return cmp.Or(s.Email, s.UserName) },
 		},
 	}
-	return newCommandGroup("session", "Manage the sessions of an organization's users", t, newSessionListCommand(n),
+	return newCommandGroup("session", "Manage the sessions of an organization's users", t, newSessionListCommand(res),
 		newSessionEndCommand(t))
 }
 
-func newSessionListCommand(n resource[api.PersonSession]) *cobra.Command {
-	cmd := newListCommand(n, "list", api.Do.ListSessions, "List sessions")
+func newSessionListCommand(res resource[api.PersonSession]) *cobra.Command {
+	cmd := newListCommand(res, "list", api.Do.ListSessions, "List sessions")
 	user := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := make(url.Values)
 		if *user != "" {
-			ids, err := n.target.resolveUsers(cmd, args[0], *user)
+			ids, err := res.target.resolveUsers(cmd, args[0], *user)
 			if err != nil {
 				return err
 			}
 			query.Set("user", ids[0])
 		}
-		return n.list(cmd, api.Do.ListSessions.Spec, args, query, 0)
+		return res.list(cmd, api.Do.ListSessions.Spec, args, query, 0)
 	}
 	return cmd
 }
@@ -123,24 +123,24 @@ func (c *client) listUserSessions(ctx context.Context, path, name string) ([]api
 
 func newLinkCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.Link]{
+	res := resource[api.Link]{
 		target:    t,
 		columns:   "USER user_name, SUBJECT subject, ISSUER issuer, SINCE created_at, USER ID user, ID id",
 		emptyText: "No links.",
 	}
 	return newCommandGroup("link", "Manage the links between users and their accounts at identity providers", t,
-		newLinkListCommand(n), newLinkDeleteCommand(t))
+		newLinkListCommand(res), newLinkDeleteCommand(t))
 }
 
-func newLinkListCommand(n resource[api.Link]) *cobra.Command {
-	cmd := newListCommand(n, "list", api.Do.ListLinks, "List links")
+func newLinkListCommand(res resource[api.Link]) *cobra.Command {
+	cmd := newListCommand(res, "list", api.Do.ListLinks, "List links")
 	user := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address")
 	listAllLinks := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *user == "" {
 			return listAllLinks(cmd, args)
 		}
-		return n.list(cmd, api.Do.ListUserLinks.Spec, append(args, *user), nil, 0)
+		return res.list(cmd, api.Do.ListUserLinks.Spec, append(args, *user), nil, 0)
 	}
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 
 func newSignInCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.SignInRow]{
+	res := resource[api.SignInRow]{
 		target: t, emptyText: "No entries.",
 		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures",
 		computed: map[string]func(*api.SignInRow) string{
@@ -19,7 +19,7 @@ func newSignInCommand() *cobra.Command {
 			"OUTCOME": formatSignInOutcome,
 		},
 	}
-	list := newLogListCommand(n, api.Do.ListSignIns, "List successful and refused sign-ins, newest first")
+	list := newLogListCommand(res, api.Do.ListSignIns, "List successful and refused sign-ins, newest first")
 	list.Long = "Lists successful and refused sign-ins, newest first. Refused sign-ins appear after a delay of a few seconds."
 	list.Example = "domicile sign-in list acme --reference 4F2A9C01\ndomicile sign-in list acme --refused --limit 0"
 	refused := list.Flags().Bool("refused", false, "list only refused sign-ins")

@@ -38,49 +38,49 @@ func newStringsValue(f *api.Field, isList bool) *stringsValue {
 }
 
 // Set implements pflag.Value. An empty string adds nothing to a list, so passing only an empty string clears the field.
-func (t *stringsValue) Set(s string) error {
-	if !t.isList {
-		*t.values = []string{s}
+func (v *stringsValue) Set(s string) error {
+	if !v.isList {
+		*v.values = []string{s}
 	}
 	if s == "" {
 		return nil
 	}
-	normalized, err := t.normalize(s)
+	normalized, err := v.normalize(s)
 	if err != nil {
 		normalized = []string{s}
 	}
-	if !t.isList {
-		*t.values = nil
+	if !v.isList {
+		*v.values = nil
 	}
-	*t.values = append(*t.values, normalized...)
+	*v.values = append(*v.values, normalized...)
 	return nil
 }
 
-func (t *stringsValue) normalize(s string) ([]string, error) {
+func (v *stringsValue) normalize(s string) ([]string, error) {
 	switch {
-	case t.isList && t.allowed != nil:
-		return text.ParseChoices(s, t.allowed)
-	case t.allowed != nil:
-		value, err := text.ParseChoice(s, t.allowed)
+	case v.isList && v.allowed != nil:
+		return text.ParseChoices(s, v.allowed)
+	case v.allowed != nil:
+		value, err := text.ParseChoice(s, v.allowed)
 		return []string{value}, err
-	case t.isList:
-		return t.kind.ParseList(s)
+	case v.isList:
+		return v.kind.ParseList(s)
 	}
-	value, err := t.kind.Parse(s)
+	value, err := v.kind.Parse(s)
 	return []string{value}, err
 }
 
 // String implements pflag.Value.
-func (t *stringsValue) String() string {
-	if t.values == nil { // pflag calls this on a zero value
+func (v *stringsValue) String() string {
+	if v.values == nil { // pflag calls this on a zero value
 		return ""
 	}
-	return strings.Join(*t.values, ",")
+	return strings.Join(*v.values, ",")
 }
 
 // Type implements pflag.Value.
-func (t *stringsValue) Type() string {
-	if t.isList {
+func (v *stringsValue) Type() string {
+	if v.isList {
 		return "strings"
 	}
 	return "string"

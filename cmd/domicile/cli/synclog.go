@@ -13,7 +13,7 @@ import (
 
 func newSyncLogCommand() *cobra.Command {
 	t := new(target)
-	n := resource[api.SyncRow]{
+	res := resource[api.SyncRow]{
 		target: t, emptyText: "No entries.",
 		columns:   "AT at, METHOD method, RESOURCE resource, NAME name, OUTCOME outcome, WHAT, ID id",
 		firstRows: "id, at, principal, actor, client, method, resource, resource id, name, outcome, changes, courtesies",
@@ -23,13 +23,13 @@ func newSyncLogCommand() *cobra.Command {
 	}
 	replay := resource[api.ScimRehearsal]{target: t, extraRows: dryRunRows}
 	return newCommandGroup("sync-log", "Inspect the SCIM requests from an organization's identity provider", t,
-		newLogListCommand(n, api.Do.ListSyncLog, "List the sync log, newest first"),
-		newShowCommand(n, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
+		newLogListCommand(res, api.Do.ListSyncLog, "List the sync log, newest first"),
+		newShowCommand(res, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
 		newShowCommand(replay, "replay", api.Do.ReplaySyncRow,
 			"Show what a logged request would do now, without changing anything"), newSyncLogTryCommand(replay))
 }
 
-func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
+func newSyncLogTryCommand(res resource[api.ScimRehearsal]) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "try ORGANIZATION METHOD PATH", Short: "Show what a SCIM request would do now, without changing anything",
@@ -46,7 +46,7 @@ func newSyncLogTryCommand(n resource[api.ScimRehearsal]) *cobra.Command {
 					return err
 				}
 			}
-			return n.show(cmd, api.Do.DryRunScim.Spec, args[:1], req)
+			return res.show(cmd, api.Do.DryRunScim.Spec, args[:1], req)
 		},
 	}
 	cmd.Flags().StringVar(&file, "body", "", "file that contains the request body, or - for standard input")

@@ -16,7 +16,7 @@ import (
 
 func newTeamCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.Team]{
+	res := resource[api.Team]{
 		target:    t,
 		columns:   "NAME name, MEMBERS members, SOURCE source, SAME NAME same_name, ID id",
 		emptyText: "No teams.",
@@ -32,10 +32,10 @@ func newTeamCommand() *cobra.Command {
 		"Manually add a user to a team, or change their role in it")
 	add.Example = "domicile team add acme Payments ada@acme.example --role administrator --expires 30d"
 	return newCommandGroup("team", "Manage an organization's teams and their members", t,
-		newListCommand(n, "list", do.ListTeams, "List an organization's teams"),
-		newShowCommand(n, "create", do.CreateTeam, "", "domicile team create acme --name Payments"),
-		newShowCommand(n, "get", do.GetTeam, "Show a team"),
-		newShowCommand(n, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
+		newListCommand(res, "list", do.ListTeams, "List an organization's teams"),
+		newShowCommand(res, "create", do.CreateTeam, "", "domicile team create acme --name Payments"),
+		newShowCommand(res, "get", do.GetTeam, "Show a team"),
+		newShowCommand(res, "update", do.UpdateTeam, "", "domicile team update acme Payments --name Billing"),
 		newActionCommand(t, "delete", do.DeleteTeam, "", "Deleted team %s."),
 		newListCommand(members, "members", do.ListTeamMembers, ""), add, newTeamRemoveCommand(t),
 		newSetReferenceCommand(t, "team", "Payments"))

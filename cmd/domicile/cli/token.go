@@ -8,12 +8,12 @@ import (
 
 func newTokenCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.CreatedScimToken]{
+	res := resource[api.CreatedScimToken]{
 		target: t, columns: "NAME name, ENDS WITH hint, CREATED created_at, EXPIRES expires_at, LAST USED last_used_at, FROM last_ip, ID id", emptyText: "No SCIM tokens.", firstRows: "token, scim base",
 	}
 	return newCommandGroup("token", "Manage an organization's SCIM bearer tokens", t,
-		withDefaultName(newShowCommand(n, "create", do.CreateScimToken, "Create a SCIM token and show it once")),
-		newListCommand(n, "list", do.ListScimTokens, "List an organization's SCIM tokens"),
+		withDefaultName(newShowCommand(res, "create", do.CreateScimToken, "Create a SCIM token and show it once")),
+		newListCommand(res, "list", do.ListScimTokens, "List an organization's SCIM tokens"),
 		newActionCommand(t, "revoke", do.RevokeScimToken, "Revoke a SCIM token", "Token %s is revoked."))
 }
 

@@ -41,12 +41,12 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 // newTransferCommand completes cmd with the flags that select a destination cluster, and with a RunE function that
 // connects to both clusters and calls run.
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
-	c, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
+	o, dst := &orgTransfer{target: t, cmd: cmd}, new(target)
 	cmd.Flags().StringVar(&dst.url, "to-url", "", "URL of the destination cluster")
 	cmd.Flags().StringVar(&dst.tokenFile, "to-token-file", "",
 		"file that contains the operator token of the destination cluster")
 	cmd.Flags().StringVar(&dst.region, "to-region", "", "with --dev, the destination region")
-	cmd.Flags().StringVar(&c.slug, "slug", "", slugUsage)
+	cmd.Flags().StringVar(&o.slug, "slug", "", slugUsage)
 	cmd.Args = ValidateArgs(cobra.ExactArgs(1))
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if dst.region != "" {
@@ -55,88 +55,88 @@ func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error
 		if dst.dev == "" && (dst.url == "" || dst.tokenFile == "") {
 			return Usagef("specify the destination with --to-url and --to-token-file, or with --to-region if you use --dev")
 		}
-		if c.to, err = dst.client(); err != nil {
+		if o.to, err = dst.client(); err != nil {
 			return fmt.Errorf("destination cluster: %w", err)
 		}
-		if c.from, c.id, err = t.organization(cmd, args[0]); err != nil {
+		if o.from, o.id, err = t.organization(cmd, args[0]); err != nil {
 			return err
 		}
-		c.id = path.Base(c.id)
-		c.from.enableBulkMode()
-		c.to.enableBulkMode()
-		if c.destination, err = callForOrganization(cmd.Context(), c.to, api.Do.GetDestination, "", nil); err != nil {
+		o.id = path.Base(o.id)
+		o.from.enableBulkMode()
+		o.to.enableBulkMode()
+		if o.destination, err = callForOrganization(cmd.Context(), o.to, api.Do.GetDestination, "", nil); err != nil {
 			return fmt.Errorf("destination cluster: %w", err)
 		}
-		return run(c, cmd.Context())
+		return run(o, cmd.Context())
 	}
 	return cmd
 }
 
-func (c *orgTransfer) copy(ctx context.Context) error {
-	arrival, err := c.copyAndImport(ctx, api.ArchiveOrder{CopyFor: &c.destination})
+func (o *orgTransfer) copy(ctx context.Context) error {
+	arrival, err := o.copyAndImport(ctx, api.ArchiveOrder{CopyFor: &o.destination})
 	if err != nil {
 		return err
 	}
-	return c.printArrival(c.cmd, &arrival)
+	return o.printArrival(o.cmd, &arrival)
 }
 
 // move starts a move, or resumes it from its current state.
-func (c *orgTransfer) move(ctx context.Context) error {
-	move, err := callForOrganization(ctx, c.from, api.Do.GetMove, c.id, nil)
-	if err == nil && (move.Other == nil || move.State == "arrived" || move.Other.Cluster != c.destination.Cluster) {
-		move, err = callForOrganization(ctx, c.from, api.Do.RequestMove, c.id, c.destination)
+func (o *orgTransfer) move(ctx context.Context) error {
+	move, err := callForOrganization(ctx, o.from, api.Do.GetMove, o.id, nil)
+	if err == nil && (move.Other == nil || move.State == "arrived" || move.Other.Cluster != o.destination.Cluster) {
+		move, err = callForOrganization(ctx, o.from, api.Do.RequestMove, o.id, o.destination)
 	}
 	if err != nil {
 		return err
 	}
 	switch move.State {
 	case "left":
-		return c.print(c.cmd.OutOrStdout(), &move, moveTable(&move))
+		return o.print(o.cmd.OutOrStdout(), &move, moveTable(&move))
 	case "requested":
-		return errors.Join(c.print(c.cmd.OutOrStdout(), &move, moveTable(&move)),
+		return errors.Join(o.print(o.cmd.OutOrStdout(), &move, moveTable(&move)),
 			errors.New("the move is waiting for consent; ask an owner to consent under Hosting region in the console, then run this command again"))
 	case "consented":
-		c.cmd.PrintErrln("Copying the organization while it stays in use")
-		if _, err := c.copyAndImport(ctx, api.ArchiveOrder{}); err != nil {
+		o.cmd.PrintErrln("Copying the organization while it stays in use")
+		if _, err := o.copyAndImport(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
-		c.cmd.PrintErrln("Copying recent changes")
-		if _, err := c.copyParts(ctx, api.ArchiveOrder{}); err != nil {
+		o.cmd.PrintErrln("Copying recent changes")
+		if _, err := o.copyParts(ctx, api.ArchiveOrder{}); err != nil {
 			return err
 		}
 	}
-	c.cmd.PrintErrln("Blocking writes and copying the remaining changes")
+	o.cmd.PrintErrln("Blocking writes and copying the remaining changes")
 	start := time.Now()
-	arrival, err := c.switchOver(ctx)
+	arrival, err := o.switchOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again. Alternatively, if the organization is not in the destination cluster, run: domicile move unfreeze %s", err, c.id)
+		return fmt.Errorf("%w\nThe organization may be frozen. Run this command again. Alternatively, if the organization is not in the destination cluster, run: domicile move unfreeze %s", err, o.id)
 	}
-	c.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
-	return c.printArrival(c.cmd, &arrival)
+	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
+	return o.printArrival(o.cmd, &arrival)
 }
 
-func (c *orgTransfer) switchOver(ctx context.Context) (api.Arrival, error) {
-	if _, err := callForOrganization(ctx, c.from, api.Do.FreezeMove, c.id, nil); err != nil {
+func (o *orgTransfer) switchOver(ctx context.Context) (api.Arrival, error) {
+	if _, err := callForOrganization(ctx, o.from, api.Do.FreezeMove, o.id, nil); err != nil {
 		return api.Arrival{}, err
 	}
-	arrival, err := c.copyAndImport(ctx, api.ArchiveOrder{})
+	arrival, err := o.copyAndImport(ctx, api.ArchiveOrder{})
 	switch {
 	case err != nil:
 	case arrival.Receipt == nil:
 		err = errors.New("the organization was unfrozen during the move")
 	default:
-		_, err = callForOrganization(ctx, c.from, api.Do.FinishMove, c.id, arrival.Receipt)
+		_, err = callForOrganization(ctx, o.from, api.Do.FinishMove, o.id, arrival.Receipt)
 	}
 	return arrival, err
 }
 
 // copyAndImport copies an archive to the destination cluster and imports it.
-func (c *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder) (api.Arrival, error) {
-	index, err := c.copyParts(ctx, order)
+func (o *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder) (api.Arrival, error) {
+	index, err := o.copyParts(ctx, order)
 	if err != nil {
 		return api.Arrival{}, err
 	}
-	arrival, err := callForOrganization(ctx, c.to, api.Do.ImportArchive, "", api.Import{Index: index, Slug: c.slug})
+	arrival, err := callForOrganization(ctx, o.to, api.Do.ImportArchive, "", api.Import{Index: index, Slug: o.slug})
 	if err != nil {
 		return arrival, fmt.Errorf("destination cluster: %w", err)
 	}
@@ -144,16 +144,16 @@ func (c *orgTransfer) copyAndImport(ctx context.Context, order api.ArchiveOrder)
 }
 
 // copyParts uploads the archive parts that the destination cluster does not have yet, and returns the archive's index.
-func (c *orgTransfer) copyParts(ctx context.Context, order api.ArchiveOrder) (api.Envelope, error) {
-	existing, err := callForOrganization(ctx, c.to, api.Do.ListArchiveParts, c.id, nil)
+func (o *orgTransfer) copyParts(ctx context.Context, order api.ArchiveOrder) (api.Envelope, error) {
+	existing, err := callForOrganization(ctx, o.to, api.Do.ListArchiveParts, o.id, nil)
 	if err != nil {
 		return api.Envelope{}, err
 	}
 	order.Have = existing.Parts
-	archive, err := c.from.openArchive(ctx, c.id, order)
+	archive, err := o.from.openArchive(ctx, o.id, order)
 	if err != nil {
 		return api.Envelope{}, err
 	}
 	defer archive.Close()
-	return c.to.uploadArchive(c.cmd, archive)
+	return o.to.uploadArchive(o.cmd, archive)
 }

@@ -12,7 +12,7 @@ import (
 
 func newUserCommand() *cobra.Command {
 	t, do := new(target), api.Do
-	n := resource[api.UserWithGroups]{
+	res := resource[api.UserWithGroups]{
 		target:    t,
 		columns:   "USER NAME user_name, DISPLAY NAME display_name, SOURCE source, ACTIVE active, INVITED invitation.sent_at, UNTIL invitation.expires_at, CREATED created_at, ID id",
 		emptyText: "No users.",
@@ -23,16 +23,16 @@ func newUserCommand() *cobra.Command {
 		target: t, columns: "USER NAME user_name, SOURCE source, DELETED deleted.at, BY deleted.actor, ERASED deleted.expires_at, ID id", emptyText: "No deleted users.",
 	}
 	return newCommandGroup("user", "Manage the users of an organization", t,
-		newListCommand(n, "list", do.ListUsers, ""),
-		newShowCommand(n, "get", do.GetUser, "Show a user, even a deleted one"),
-		newUserInviteCommand(n),
-		newShowCommand(n, "update", do.UpdateUser, "",
+		newListCommand(res, "list", do.ListUsers, ""),
+		newShowCommand(res, "get", do.GetUser, "Show a user, even a deleted one"),
+		newUserInviteCommand(res),
+		newShowCommand(res, "update", do.UpdateUser, "",
 			"domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
-		newShowCommand(n, "reinvite", do.SendInvitation, ""),
+		newShowCommand(res, "reinvite", do.SendInvitation, ""),
 		newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s."),
 		newUserConvertCommand(t), newUserRenameCommand(t),
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
-		newShowCommand(n, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
+		newShowCommand(res, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
 		newGiveRoleCommand(t), newTakeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
 		newSetReferenceCommand(t, "user", "ada@acme.example"))
 }
@@ -49,7 +49,7 @@ func userGroupsRow(u *api.UserWithGroups) [][]string {
 // userPlaceholder is the placeholder for a user argument in usage lines.
 const userPlaceholder = "ID|NAME|EMAIL"
 
-func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
+func newUserInviteCommand(res resource[api.UserWithGroups]) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "invite ORGANIZATION EMAIL",
 		Short:   "Invite a user who is not managed by the identity provider",
@@ -75,7 +75,7 @@ func newUserInviteCommand(n resource[api.UserWithGroups]) *cobra.Command {
 		if len(invited) > 0 {
 			body["teams"] = invited
 		}
-		return n.show(cmd, api.Do.InviteUser.Spec, args[:1], body)
+		return res.show(cmd, api.Do.InviteUser.Spec, args[:1], body)
 	}
 	return cmd
 }
@@ -94,8 +94,8 @@ func newUserConvertCommand(t *target) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			n := resource[api.UserConversionResult]{target: t}
-			return n.show(cmd, api.Do.ConvertUsers.Spec, args[:1], api.UserConversion{IDs: ids, To: to})
+			res := resource[api.UserConversionResult]{target: t}
+			return res.show(cmd, api.Do.ConvertUsers.Spec, args[:1], api.UserConversion{IDs: ids, To: to})
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "user type to convert to: scim or invited (required)")
@@ -108,8 +108,8 @@ func newUserRenameCommand(t *target) *cobra.Command {
 		Use: "rename ORGANIZATION", Short: "Change every user name to the user's primary email address in one atomic step",
 		Args: ValidateArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n := resource[api.UserRenamingResult]{target: t, table: renameTable}
-			return n.show(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
+			res := resource[api.UserRenamingResult]{target: t, table: renameTable}
+			return res.show(cmd, api.Do.RenameUsers.Spec, args, api.UserRenaming{DryRun: dryRun})
 		},
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show the planned renames and any conflicts, without changing anything")

@@ -143,8 +143,8 @@ func (in *installation) start(ctx context.Context) error {
 	if err := errors.Join(in.startMail(), in.startDNS()); err != nil {
 		return err
 	}
-	for _, p := range in.layouts {
-		if err := in.startRegion(ctx, p); err != nil {
+	for _, rl := range in.layouts {
+		if err := in.startRegion(ctx, rl); err != nil {
 			return err
 		}
 	}
@@ -153,13 +153,13 @@ func (in *installation) start(ctx context.Context) error {
 			return err
 		}
 	}
-	for i, p := range in.layouts {
+	for i, rl := range in.layouts {
 		admin := in.admin(i)
-		org, err := seed(ctx, p, admin, provider.Issuer(), secret.Reveal(), old)
+		org, err := seed(ctx, rl, admin, provider.Issuer(), secret.Reveal(), old)
 		if err != nil {
-			return fmt.Errorf("seed region %s: %w", p.id, err)
+			return fmt.Errorf("seed region %s: %w", rl.id, err)
 		}
-		org.Console = ownerConsoleURL(p, org.Connection)
+		org.Console = ownerConsoleURL(rl, org.Connection)
 		if in.manifest.Regions[i].Console, err = createConsoleLink(ctx, admin); err != nil {
 			return err
 		}
@@ -178,12 +178,12 @@ func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-
 // that belong to no organization yet.
 func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
 	cfg := oidctest.Config{Addr: region.Loopback(in.BasePort + 200), Demo: true}
-	for _, p := range in.layouts {
-		d := demos[p.id]
-		cfg.Clients = append(cfg.Clients, oidctest.Client{ID: d.clientID(p.id), Secret: secret.Reveal()})
+	for _, rl := range in.layouts {
+		d := demos[rl.id]
+		cfg.Clients = append(cfg.Clients, oidctest.Client{ID: d.clientID(rl.id), Secret: secret.Reveal()})
 		for i, person := range d.people {
 			cfg.Users = append(cfg.Users, oidctest.User{
-				Subject:       p.id + "-" + person.login,
+				Subject:       rl.id + "-" + person.login,
 				Email:         d.email(person),
 				EmailVerified: true,
 				Name:          person.name,
@@ -215,13 +215,13 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 	return provider, nil
 }
 
-func (in *installation) startRegion(ctx context.Context, p regionLayout) error {
-	r, err := in.prepare(ctx, p, in.layouts)
+func (in *installation) startRegion(ctx context.Context, rl regionLayout) error {
+	r, err := in.prepare(ctx, rl, in.layouts)
 	if err != nil {
-		return fmt.Errorf("prepare region %s: %w", p.id, err)
+		return fmt.Errorf("prepare region %s: %w", rl.id, err)
 	}
 	in.regions = append(in.regions, r)
-	manifest := RegionManifest{ID: p.id, Name: p.name, URL: p.url(), LoginURL: p.loginURL(), OperatorToken: r.Operator}
+	manifest := RegionManifest{ID: rl.id, Name: rl.name, URL: rl.url(), LoginURL: rl.loginURL(), OperatorToken: r.Operator}
 	for _, node := range r.Nodes {
 		node.OnUnexpectedExit = in.onNodeExit
 		if err := node.Start(); err != nil {
@@ -230,9 +230,9 @@ func (in *installation) startRegion(ctx context.Context, p regionLayout) error {
 		manifest.Nodes = append(manifest.Nodes, NodeManifest{ID: node.Name, URL: node.URL, Ops: node.Ops, Data: node.Data()})
 	}
 	in.manifest.Regions = append(in.manifest.Regions, manifest)
-	listener, err := net.Listen("tcp", p.balancerAddr())
+	listener, err := net.Listen("tcp", rl.balancerAddr())
 	if err != nil {
-		return fmt.Errorf("start the balancer of %s: %w", p.id, err)
+		return fmt.Errorf("start the balancer of %s: %w", rl.id, err)
 	}
 	b := newBalancer(r.Nodes)
 	watchCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -17,10 +17,10 @@ type regionLayout struct {
 	base     int // first of the region's 100 ports, used by the load balancer; the nodes use the following ones
 }
 
-func (p regionLayout) balancerAddr() string { return region.Loopback(p.base) }
-func (p regionLayout) url() string          { return "http://" + p.balancerAddr() }
-func (p regionLayout) loginURL() string {
-	return fmt.Sprintf("http://%s.localhost:%d/login", p.id, p.base)
+func (rl regionLayout) balancerAddr() string { return region.Loopback(rl.base) }
+func (rl regionLayout) url() string          { return "http://" + rl.balancerAddr() }
+func (rl regionLayout) loginURL() string {
+	return fmt.Sprintf("http://%s.localhost:%d/login", rl.id, rl.base)
 }
 
 // regionLayouts returns the two regions of an installation whose first port is base.
@@ -29,8 +29,8 @@ func regionLayouts(base int) []regionLayout {
 }
 
 // prepare creates the files of a region, unless they exist from an earlier run.
-func (o *Options) prepare(ctx context.Context, p regionLayout, all []regionLayout) (*region.Region, error) {
-	backups, err := filepath.Abs(filepath.Join(o.Dir, p.id, "backups"))
+func (o *Options) prepare(ctx context.Context, rl regionLayout, all []regionLayout) (*region.Region, error) {
+	backups, err := filepath.Abs(filepath.Join(o.Dir, rl.id, "backups"))
 	if err == nil {
 		err = os.MkdirAll(backups, 0o700)
 	}
@@ -38,13 +38,13 @@ func (o *Options) prepare(ctx context.Context, p regionLayout, all []regionLayou
 		return nil, err
 	}
 	return region.Prepare(ctx, region.Options{
-		Binary: o.Executable, Dir: filepath.Join(o.Dir, p.id), ID: p.id, Port: p.base,
+		Binary: o.Executable, Dir: filepath.Join(o.Dir, rl.id), ID: rl.id, Port: rl.base,
 		Configure: func(_ int, c *config.Config) {
 			c.Regions = nil
-			for _, p := range all {
-				c.Regions = append(c.Regions, config.Region{ID: p.id, Name: p.name, URL: p.url(), LoginURL: p.loginURL()})
+			for _, rl := range all {
+				c.Regions = append(c.Regions, config.Region{ID: rl.id, Name: rl.name, URL: rl.url(), LoginURL: rl.loginURL()})
 			}
-			c.Mail, c.Phone, c.DNS = o.mailConfig(p), o.phoneConfig(), config.DNS{Servers: []string{o.dnsAddr()}}
+			c.Mail, c.Phone, c.DNS = o.mailConfig(rl), o.phoneConfig(), config.DNS{Servers: []string{o.dnsAddr()}}
 			c.Backup = config.Backup{To: backups, Every: 10 * time.Minute, Keep: config.Keep{Hours: 24}}
 		},
 	})

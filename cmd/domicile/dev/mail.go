@@ -23,10 +23,10 @@ func (o *Options) smtpAddr() string  { return region.Loopback(o.BasePort + 225) 
 func (o *Options) inboxAddr() string { return region.Loopback(o.BasePort + 226) }
 
 // mailConfig returns the node configuration for sending email to the mail sink.
-func (o *Options) mailConfig(p regionLayout) config.Mail {
+func (o *Options) mailConfig(rl regionLayout) config.Mail {
 	return config.Mail{
-		SMTP: o.smtpAddr(), TLS: "none", From: fmt.Sprintf("Domicile <no-reply@%s.domicile.example>", p.id),
-		Operators: []string{fmt.Sprintf("operator@%s.domicile.example", p.id)},
+		SMTP: o.smtpAddr(), TLS: "none", From: fmt.Sprintf("Domicile <no-reply@%s.domicile.example>", rl.id),
+		Operators: []string{fmt.Sprintf("operator@%s.domicile.example", rl.id)},
 	}
 }
 

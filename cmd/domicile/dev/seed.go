@@ -60,33 +60,33 @@ func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
 
 // seed configures a region and creates its demo organization, unless it exists from an earlier run.
 func seed(
-	ctx context.Context, p regionLayout, admin region.API, issuer, secret string, old Manifest,
+	ctx context.Context, rl regionLayout, admin region.API, issuer, secret string, old Manifest,
 ) (OrganizationManifest, error) {
-	d := demos[p.id]
+	d := demos[rl.id]
 	if err := admin.ApplyDevSettings(ctx); err != nil {
 		return OrganizationManifest{}, err
 	}
-	if known, ok := old.organization(p.id, d.slug); ok {
+	if known, ok := old.organization(rl.id, d.slug); ok {
 		var current struct {
 			ID string `json:"id"`
 		}
 		if err := admin.Do(ctx, http.MethodGet, "/organizations/"+known.ID, nil, &current); err == nil {
-			known.SCIM.Base = p.url() + "/scim/v2/" + known.ID
+			known.SCIM.Base = rl.url() + "/scim/v2/" + known.ID
 			if known.Connection.Issuer == issuer {
 				return known, nil
 			}
 			connection, err := saveConnection(ctx, admin, http.MethodPut, known.ID, "/"+known.Connection.ID,
-				d.clientID(p.id), issuer, secret)
+				d.clientID(rl.id), issuer, secret)
 			known.Connection = connection
 			return known, err
 		}
 	}
-	return createDemoOrganization(ctx, p, admin, d, issuer, secret)
+	return createDemoOrganization(ctx, rl, admin, d, issuer, secret)
 }
 
 // createDemoOrganization creates the demo organization with a SCIM token, a connection and provisioned users.
 func createDemoOrganization(
-	ctx context.Context, p regionLayout, admin region.API, d demo, issuer, secret string,
+	ctx context.Context, rl regionLayout, admin region.API, d demo, issuer, secret string,
 ) (OrganizationManifest, error) {
 	var none OrganizationManifest
 	var org, token struct {
@@ -101,13 +101,13 @@ func createDemoOrganization(
 	if err := admin.Do(ctx, http.MethodPost, path+"/scim-tokens", map[string]any{"name": "dev"}, &token); err != nil {
 		return none, err
 	}
-	connection, err := saveConnection(ctx, admin, http.MethodPost, org.ID, "", d.clientID(p.id), issuer, secret)
+	connection, err := saveConnection(ctx, admin, http.MethodPost, org.ID, "", d.clientID(rl.id), issuer, secret)
 	if err != nil {
 		return none, err
 	}
 	o := OrganizationManifest{
 		ID: org.ID, Slug: d.slug, Name: d.name, Domains: []string{d.domain},
-		SCIM:       SCIMManifest{Base: p.url() + "/scim/v2/" + org.ID, Token: token.Token},
+		SCIM:       SCIMManifest{Base: rl.url() + "/scim/v2/" + org.ID, Token: token.Token},
 		Connection: connection,
 	}
 	scim := region.API{Client: admin.Client, Base: o.SCIM.Base, Token: token.Token}
@@ -123,10 +123,10 @@ func createDemoOrganization(
 
 // ownerConsoleURL returns a link that starts an IdP-initiated sign-in for the owner, so that one click at the demo
 // identity provider opens the console. The link grants no access by itself; the owner signs in as usual.
-func ownerConsoleURL(p regionLayout, connection ConnectionManifest) string {
-	d := demos[p.id]
+func ownerConsoleURL(rl regionLayout, connection ConnectionManifest) string {
+	d := demos[rl.id]
 	query := url.Values{"login_hint": {d.email(d.people[0])}, "target_link_uri": {"/console"}}
-	return p.loginURL() + "/initiate/" + url.PathEscape(connection.ID) + "?" + query.Encode()
+	return rl.loginURL() + "/initiate/" + url.PathEscape(connection.ID) + "?" + query.Encode()
 }
 
 // provision creates users and groups through SCIM. It returns the ID of the first user, who will become the owner of

@@ -30,10 +30,10 @@ var ErrMissed = errors.New("events were missed, or the region was restored")
 type PermanentError struct{ Err error }
 
 // Error implements error.
-func (r PermanentError) Error() string { return r.Err.Error() }
+func (e PermanentError) Error() string { return e.Err.Error() }
 
 // Unwrap returns the cause.
-func (r PermanentError) Unwrap() error { return r.Err }
+func (e PermanentError) Unwrap() error { return e.Err }
 
 func permanentErrorf(format string, args ...any) error {
 	return PermanentError{fmt.Errorf(format, args...)}

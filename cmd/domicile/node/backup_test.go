@@ -26,9 +26,9 @@ func newNodeWithSharedVolume(t *testing.T) *testNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(volume) })
-	p := newTestNode(t)
-	p.replaceInFile("domicile.yaml", "data_dir: ", fmt.Sprintf("backup: {to: %s}\ndata_dir: %[1]s/data #", volume))
-	return p
+	tn := newTestNode(t)
+	tn.replaceInFile("domicile.yaml", "data_dir: ", fmt.Sprintf("backup: {to: %s}\ndata_dir: %[1]s/data #", volume))
+	return tn
 }
 
 func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
@@ -51,22 +51,22 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 			"mail.oauth.allow_private: 127.0.0.0/8 has no effect", "must be in mail.oauth.allow_private",
 		},
 	} {
-		p := newTestNode(t)
-		p.replaceInFile("domicile.yaml", "log:", strings.ReplaceAll(replacer.Replace(section), "DIR", p.dir)+"\nlog:")
-		result, err := Check(t.Context(), p.configPath())
+		tn := newTestNode(t)
+		tn.replaceInFile("domicile.yaml", "log:", strings.ReplaceAll(replacer.Replace(section), "DIR", tn.dir)+"\nlog:")
+		result, err := Check(t.Context(), tn.configPath())
 		if err != nil || !slices.EqualFunc(result.Warnings, want, strings.Contains) {
 			t.Errorf("%s: got %q, %v; want %q", section, result.Warnings, err, want)
 		}
 	}
 }
 
-func TestBackups_onTheDataVolumeWarnButWork(t *testing.T) {
-	p := newNodeWithSharedVolume(t)
-	if result, err := Check(t.Context(), p.configPath()); err != nil ||
+func TestBackups_succeedWithWarningOnDataVolume(t *testing.T) {
+	tn := newNodeWithSharedVolume(t)
+	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
 		!slices.Equal(result.Warnings, []string{backup.DataVolumeWarning}) {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
-	n, log := p.serve()
+	n, log := tn.serve()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
 		files, _ := filepath.Glob(filepath.Join(n.cfg.Backup.To, "*.backup"))
 		if len(files) > 0 && strings.Contains(log.String(), "same volume") &&

@@ -55,9 +55,9 @@ func writeRegionKeys(t *testing.T, dir string) {
 // their _bucket, _sum and _count names.
 func exportedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
-	p := newTestNode(t)
-	p.replaceInFile("domicile.yaml", "drain_delay", "backup: {to: "+p.dir+"}\ndrain_delay")
-	n, _ := p.serve()
+	tn := newTestNode(t)
+	tn.replaceInFile("domicile.yaml", "drain_delay", "backup: {to: "+tn.dir+"}\ndrain_delay")
+	n, _ := tn.serve()
 	telemetry.NewRaftSink(n.registry)
 	return metricLabels(n.registry)
 }

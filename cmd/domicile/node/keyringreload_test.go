@@ -14,15 +14,15 @@ import (
 )
 
 // serveWithReload is like serve, but also starts the reload goroutine. The returned function simulates SIGHUP.
-func (p *testNode) serveWithReload() (*node, *logBuffer, func()) {
-	n, log := p.serve()
+func (tn *testNode) serveWithReload() (*node, *logBuffer, func()) {
+	n, log := tn.serve()
 	signals, done := make(chan os.Signal), make(chan struct{})
-	ctx, cancel := context.WithCancel(p.t.Context())
+	ctx, cancel := context.WithCancel(tn.t.Context())
 	go func() {
 		defer close(done)
-		n.reloadOnSignal(ctx, signals, p.configPath())
+		n.reloadOnSignal(ctx, signals, tn.configPath())
 	}()
-	p.t.Cleanup(func() {
+	tn.t.Cleanup(func() {
 		cancel()
 		<-done
 	})
@@ -39,15 +39,15 @@ func waitForLog(t *testing.T, log *logBuffer, text string) {
 }
 
 func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
-	p := newTestNode(t)
-	n, log, hangUp := p.serveWithReload()
+	tn := newTestNode(t)
+	n, log, hangUp := tn.serveWithReload()
 	original := n.keys.keyring.Clone()
 	rotated := original.Rotate()
 	for want, content := range map[string][]byte{
 		"parse key ring": rotated.Encode()[:60],
 		"the new key ring lacks key " + original.ActiveID(): seal.GenerateKeyring().Encode(),
 	} {
-		writeFile(t, p.path("keyring.json"), content)
+		writeFile(t, tn.path("keyring.json"), content)
 		hangUp()
 		waitForLog(t, log, want)
 		if !n.keys.keyring.Equal(original) {
@@ -56,29 +56,29 @@ func TestKeyringReload_rejectsKeyringThatWouldLockNodeOut(t *testing.T) {
 	}
 
 	// No signal is needed. A node without peers may add and activate a key at once.
-	writeFile(t, p.path("keyring.json"), original.Encode())
+	writeFile(t, tn.path("keyring.json"), original.Encode())
 	hangUp()
 	waitForLog(t, log, "loaded the key ring")
-	writeFile(t, p.path("keyring.json"), rotated.Encode())
+	writeFile(t, tn.path("keyring.json"), rotated.Encode())
 	waitForLog(t, log, `"active":"`+rotated.ActiveID())
 	if got := lastReloadLogEntry(t, log); len(got.Restart) > 0 || n.keys.reloads.lastError() != "" {
 		t.Errorf("reported %+v and the error %q", got, n.keys.reloads.lastError())
 	}
-	if key := seal.Sealed(readFile(t, p.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
+	if key := seal.Sealed(readFile(t, tn.path("data/destinations"))).KeyID(); key != rotated.ActiveID() {
 		t.Errorf("the call counts are encrypted with %s, want %s", key, rotated.ActiveID())
 	}
 }
 
 func TestKeyringReload_hangingCommandDoesNotBlockOtherReloads(t *testing.T) {
-	p := newTestNode(t)
-	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", p.path("hang"), p.path("keyring.json"))
-	p.replaceInFile("domicile.yaml", "keyring_file: "+p.path("keyring.json"),
+	tn := newTestNode(t)
+	script := fmt.Sprintf("test -e %s && exec sleep 600; cat %s", tn.path("hang"), tn.path("keyring.json"))
+	tn.replaceInFile("domicile.yaml", "keyring_file: "+tn.path("keyring.json"),
 		fmt.Sprintf("keyring_command: [sh, -c, %q]", script))
-	_, log, hangUp := p.serveWithReload()
-	writeFile(t, p.path("hang"), nil)
+	_, log, hangUp := tn.serveWithReload()
+	writeFile(t, tn.path("hang"), nil)
 	hangUp()
 	hangUp()
-	writeFile(t, p.path("operator-token"), []byte("another-operator-token"))
+	writeFile(t, tn.path("operator-token"), []byte("another-operator-token"))
 	hangUp()
 	waitForLog(t, log, `"changed":["operator_token_file"]`)
 }
@@ -118,13 +118,13 @@ func TestCheckDropped_reportsWhyKeyIsNeeded(t *testing.T) {
 	}
 }
 
-func TestAuthorityKey_isLoggedIfNextToCredentials(t *testing.T) {
-	p := newTestNode(t)
-	n, log, hangUp := p.serveWithReload()
+func TestAuthorityKey_isReportedIfStoredWithCredentials(t *testing.T) {
+	tn := newTestNode(t)
+	n, log, hangUp := tn.serveWithReload()
 	if err := checkNoAuthorityKey(n.cfg); err != nil {
 		t.Errorf("without the key: %v", err)
 	}
-	writeFile(t, p.path("ca.key"), nil)
+	writeFile(t, tn.path("ca.key"), nil)
 	hangUp()
-	waitForLog(t, log, "the CA's private key is on this node, at "+p.path("ca.key"))
+	waitForLog(t, log, "the CA's private key is on this node, at "+tn.path("ca.key"))
 }

@@ -48,12 +48,12 @@ type testNode struct {
 func newTestNode(t *testing.T) *testNode {
 	t.Helper()
 	ports := freePorts(t, 3)
-	p := &testNode{t: t, dir: t.TempDir(), public: ports[0], ops: ports[1], peer: ports[2]}
-	writeRegionKeys(t, p.dir)
-	writeFile(t, p.path("operator-token"), []byte(operatorToken+"\n"))
-	p.writeCertificate("public", time.Now().Add(90*24*time.Hour))
-	writeFile(t, p.path("domicile.yaml"),
-		[]byte(strings.NewReplacer("DIR", p.dir, "PUBLIC", ports[0], "OPS", ports[1], "PEER", ports[2]).Replace(`region: us
+	tn := &testNode{t: t, dir: t.TempDir(), public: ports[0], ops: ports[1], peer: ports[2]}
+	writeRegionKeys(t, tn.dir)
+	writeFile(t, tn.path("operator-token"), []byte(operatorToken+"\n"))
+	tn.writeCertificate("public", time.Now().Add(90*24*time.Hour))
+	writeFile(t, tn.path("domicile.yaml"),
+		[]byte(strings.NewReplacer("DIR", tn.dir, "PUBLIC", ports[0], "OPS", ports[1], "PEER", ports[2]).Replace(`region: us
 regions: [{id: us, name: US, url: "https://127.0.0.1"}]
 data_dir: DIR/data
 listen: PUBLIC
@@ -66,7 +66,7 @@ peer: {listen: PEER, advertise: PEER, seeds: [PEER], bootstrap_expect: 1, certif
 log: {level: error}
 drain_delay: 1ms
 `)))
-	return p
+	return tn
 }
 
 func freePorts(t *testing.T, n int) []string {
@@ -78,26 +78,26 @@ func freePorts(t *testing.T, n int) []string {
 	return addresses
 }
 
-func (p *testNode) path(name string) string { return filepath.Join(p.dir, name) }
+func (tn *testNode) path(name string) string { return filepath.Join(tn.dir, name) }
 
-func (p *testNode) configPath() string { return p.path("domicile.yaml") }
+func (tn *testNode) configPath() string { return tn.path("domicile.yaml") }
 
 // replaceInFile replaces the first occurrence of old in the named file.
-func (p *testNode) replaceInFile(name, old, new string) {
-	p.t.Helper()
-	text := readFile(p.t, p.path(name))
+func (tn *testNode) replaceInFile(name, old, new string) {
+	tn.t.Helper()
+	text := readFile(tn.t, tn.path(name))
 	if !bytes.Contains(text, []byte(old)) {
-		p.t.Fatalf("%q not found in %s", old, name)
+		tn.t.Fatalf("%q not found in %s", old, name)
 	}
-	writeFile(p.t, p.path(name), bytes.Replace(text, []byte(old), []byte(new), 1))
+	writeFile(tn.t, tn.path(name), bytes.Replace(text, []byte(old), []byte(new), 1))
 }
 
 // writeCertificate writes a self-signed certificate for 127.0.0.1 and its private key.
-func (p *testNode) writeCertificate(name string, until time.Time) {
-	p.t.Helper()
+func (tn *testNode) writeCertificate(name string, until time.Time) {
+	tn.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(until.Unix()), Subject: pkix.Name{CommonName: name},
@@ -106,14 +106,14 @@ func (p *testNode) writeCertificate(name string, until time.Time) {
 	}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
-	writeFile(p.t, p.path(name+".pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}))
-	writeFile(p.t, p.path(name+".key"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
+	writeFile(tn.t, tn.path(name+".pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}))
+	writeFile(tn.t, tn.path(name+".key"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 }
 
 // logBuffer is a log destination that is safe to read while it is being written.
@@ -135,28 +135,28 @@ func (l *logBuffer) String() string {
 }
 
 // serve runs the node as Serve does until the test ends. It returns the node and its log.
-func (p *testNode) serve() (*node, *logBuffer) {
-	p.t.Helper()
-	cfg, err := config.Load(p.configPath())
+func (tn *testNode) serve() (*node, *logBuffer) {
+	tn.t.Helper()
+	cfg, err := config.Load(tn.configPath())
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
-	n, err := assemble(p.t.Context(), cfg, exportSettings(cfg))
+	n, err := assemble(tn.t.Context(), cfg, exportSettings(cfg))
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
 	log := new(logBuffer)
 	n.logger = telemetry.NewLogger(log, new(slog.LevelVar), "json")
-	if err := n.open(p.t.Context()); err != nil {
-		p.t.Fatal(err)
+	if err := n.open(tn.t.Context()); err != nil {
+		tn.t.Fatal(err)
 	}
-	ctx, stop := context.WithCancel(context.WithoutCancel(p.t.Context()))
+	ctx, stop := context.WithCancel(context.WithoutCancel(tn.t.Context()))
 	done := make(chan error)
 	go func() { done <- n.run(ctx) }()
-	p.t.Cleanup(func() {
+	tn.t.Cleanup(func() {
 		stop()
 		if err := <-done; err != nil {
-			p.t.Error(err)
+			tn.t.Error(err)
 		}
 		_ = n.close()
 	})
@@ -164,21 +164,21 @@ func (p *testNode) serve() (*node, *logBuffer) {
 }
 
 // callAPI sends an API request to the public listener, and returns the status code and the server's certificate.
-func (p *testNode) callAPI(token string) (int, *x509.Certificate) {
-	p.t.Helper()
-	resp, err := p.get("/api/v1/members", token, "")
+func (tn *testNode) callAPI(token string) (int, *x509.Certificate) {
+	tn.t.Helper()
+	resp, err := tn.get("/api/v1/members", token, "")
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
 	defer resp.Body.Close()
 	return resp.StatusCode, resp.TLS.PeerCertificates[0]
 }
 
 // get sends a request to the public listener. The request is not canceled when the test ends.
-func (p *testNode) get(path, token, accept string) (*http.Response, error) {
+func (tn *testNode) get(path, token, accept string) (*http.Response, error) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
-	request, err := http.NewRequestWithContext(context.WithoutCancel(p.t.Context()), http.MethodGet,
-		"https://"+p.public+path, nil)
+	request, err := http.NewRequestWithContext(context.WithoutCancel(tn.t.Context()), http.MethodGet,
+		"https://"+tn.public+path, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -187,16 +187,16 @@ func (p *testNode) get(path, token, accept string) (*http.Response, error) {
 	return transport.RoundTrip(request)
 }
 
-func (p *testNode) probe(path string) (int, string) {
-	p.t.Helper()
-	resp, err := http.Get("http://" + p.ops + path)
+func (tn *testNode) probe(path string) (int, string) {
+	tn.t.Helper()
+	resp, err := http.Get("http://" + tn.ops + path)
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil {
-		p.t.Fatal(err)
+		tn.t.Fatal(err)
 	}
 	return resp.StatusCode, string(text)
 }
@@ -204,63 +204,63 @@ func (p *testNode) probe(path string) (int, string) {
 // Check must accept a valid configuration, and reject the same invalid ones as Serve.
 func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 	for name, corrupt := range map[string]func(*testNode){
-		"unknown log level": func(p *testNode) { p.replaceInFile("domicile.yaml", "level: error", "level: warning") },
-		"seed without port": func(p *testNode) { p.replaceInFile("domicile.yaml", "seeds: [", "seeds: [us-2, ") },
-		"advertise without port": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "advertise: "+p.peer, "advertise: us-1")
+		"unknown log level": func(tn *testNode) { tn.replaceInFile("domicile.yaml", "level: error", "level: warning") },
+		"seed without port": func(tn *testNode) { tn.replaceInFile("domicile.yaml", "seeds: [", "seeds: [us-2, ") },
+		"advertise without port": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "advertise: "+tn.peer, "advertise: us-1")
 		},
-		"token too short": func(p *testNode) { writeFile(p.t, p.path("operator-token"), []byte("abc\n")) },
-		"second document": func(p *testNode) { p.replaceInFile("domicile.yaml", "drain_delay", "---\ndrain_delay") },
-		"region URL without host": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", `url: "https://127.0.0.1"`, `url: "https://:8443"`)
+		"token too short": func(tn *testNode) { writeFile(tn.t, tn.path("operator-token"), []byte("abc\n")) },
+		"second document": func(tn *testNode) { tn.replaceInFile("domicile.yaml", "drain_delay", "---\ndrain_delay") },
+		"region URL without host": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", `url: "https://127.0.0.1"`, `url: "https://:8443"`)
 		},
-		"key of another pair": func(p *testNode) {
-			p.writeCertificate("other", time.Now().Add(time.Hour))
-			p.replaceInFile("domicile.yaml", "public.key", "other.key")
+		"key of another pair": func(tn *testNode) {
+			tn.writeCertificate("other", time.Now().Add(time.Hour))
+			tn.replaceInFile("domicile.yaml", "public.key", "other.key")
 		},
-		"no certificate":         func(p *testNode) { writeFile(p.t, p.path("public.pem"), nil) },
-		"world-readable keyring": func(p *testNode) { _ = os.Chmod(p.path("keyring.json"), 0o644) },
-		"no keyring":             func(p *testNode) { _ = os.Remove(p.path("keyring.json")) },
-		"another region": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "region: us\nregions: [{id: us", "region: eu\nregions: [{id: eu")
+		"no certificate":         func(tn *testNode) { writeFile(tn.t, tn.path("public.pem"), nil) },
+		"world-readable keyring": func(tn *testNode) { _ = os.Chmod(tn.path("keyring.json"), 0o644) },
+		"no keyring":             func(tn *testNode) { _ = os.Remove(tn.path("keyring.json")) },
+		"another region": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "region: us\nregions: [{id: us", "region: eu\nregions: [{id: eu")
 		},
-		"invalid sender address": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "log:", "mail: {smtp: \"m:25\", from: Zoë@ä.example}\nlog:")
+		"invalid sender address": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "log:", "mail: {smtp: \"m:25\", from: Zoë@ä.example}\nlog:")
 		},
-		"address of another host": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "ops_listen: 127.0.0.1", "ops_listen: 192.0.2.1")
+		"address of another host": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "ops_listen: 127.0.0.1", "ops_listen: 192.0.2.1")
 		},
-		"data directory is a file": func(p *testNode) { writeFile(p.t, p.path("data"), []byte("x")) },
-		"data directory not writable": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "data_dir: ", "data_dir: /proc/domicile #")
+		"data directory is a file": func(tn *testNode) { writeFile(tn.t, tn.path("data"), []byte("x")) },
+		"data directory not writable": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "data_dir: ", "data_dir: /proc/domicile #")
 		},
-		"data on an unmounted disk": func(p *testNode) { _ = os.Symlink(p.path("unmounted"), p.path("data")) },
-		"trace file in missing directory": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "log:", "traces: {file: "+p.path("none/spans")+"}\nlog:")
+		"data on an unmounted disk": func(tn *testNode) { _ = os.Symlink(tn.path("unmounted"), tn.path("data")) },
+		"trace file in missing directory": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "log:", "traces: {file: "+tn.path("none/spans")+"}\nlog:")
 		},
-		"too few seeds to bootstrap": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2")
+		"too few seeds to bootstrap": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 2")
 		},
-		"no seeds to join": func(p *testNode) {
-			p.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0")
+		"no seeds to join": func(tn *testNode) {
+			tn.replaceInFile("domicile.yaml", "bootstrap_expect: 1", "bootstrap_expect: 0")
 		},
-		"data of another node": func(p *testNode) {
-			_ = os.Mkdir(p.path("data"), 0o700)
-			writeFile(p.t, p.path("data/node.json"),
+		"data of another node": func(tn *testNode) {
+			_ = os.Mkdir(tn.path("data"), 0o700)
+			writeFile(tn.t, tn.path("data/node.json"),
 				[]byte(`{"format":1,"region":"us","cluster":"x","node":"us-2","incarnation":"a"}`))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := newTestNode(t)
-			if _, err := Check(t.Context(), p.configPath()); err != nil {
+			tn := newTestNode(t)
+			if _, err := Check(t.Context(), tn.configPath()); err != nil {
 				t.Fatalf("the good configuration: %v", err)
 			}
-			corrupt(p)
-			_, checkErr := Check(t.Context(), p.configPath())
+			corrupt(tn)
+			_, checkErr := Check(t.Context(), tn.configPath())
 			ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
 			defer stop()
-			serveErr := Serve(ctx, p.configPath())
+			serveErr := Serve(ctx, tn.configPath())
 			if checkErr == nil || serveErr == nil || ctx.Err() != nil {
 				t.Fatalf("Check returned %v, Serve returned %v", checkErr, serveErr)
 			}
@@ -273,10 +273,10 @@ func TestCheck_rejectsSameConfigurationsAsServe(t *testing.T) {
 
 // A region that has shrunk keeps its bootstrap_expect, and a node with a new disk must still be able to rejoin it.
 func TestCheck_warnsIfFewerSeedsThanBootstrapExpect(t *testing.T) {
-	p := newTestNode(t)
-	p.replaceInFile("domicile.yaml", "seeds: ["+p.peer+"], bootstrap_expect: 1",
+	tn := newTestNode(t)
+	tn.replaceInFile("domicile.yaml", "seeds: ["+tn.peer+"], bootstrap_expect: 1",
 		`seeds: ["us-1:1", "us-2:1"], bootstrap_expect: 4`)
-	result, err := Check(t.Context(), p.configPath())
+	result, err := Check(t.Context(), tn.configPath())
 	if err != nil || len(result.Warnings) != 1 ||
 		!strings.Contains(result.Warnings[0], "bootstrap_expect is 4, but peer.seeds and peer.advertise list only 3 nodes") {
 		t.Errorf("Check() = %+v, %v", result, err)
@@ -284,21 +284,21 @@ func TestCheck_warnsIfFewerSeedsThanBootstrapExpect(t *testing.T) {
 }
 
 func TestCheck_leavesNothingBehind(t *testing.T) {
-	p := newTestNode(t)
-	p.replaceInFile("domicile.yaml", "log:", "traces: {file: "+p.path("spans")+"}\nlog:")
-	before, _ := filepath.Glob(p.path("*"))
-	if _, err := Check(t.Context(), p.configPath()); err != nil {
+	tn := newTestNode(t)
+	tn.replaceInFile("domicile.yaml", "log:", "traces: {file: "+tn.path("spans")+"}\nlog:")
+	before, _ := filepath.Glob(tn.path("*"))
+	if _, err := Check(t.Context(), tn.configPath()); err != nil {
 		t.Fatal(err)
 	}
-	if after, _ := filepath.Glob(p.path("*")); len(before) == 0 || !slices.Equal(before, after) {
+	if after, _ := filepath.Glob(tn.path("*")); len(before) == 0 || !slices.Equal(before, after) {
 		t.Errorf("files before: %v, after: %v", before, after)
 	}
 }
 
 func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
-	p := newTestNode(t)
-	p.serve()
-	result, err := Check(t.Context(), p.configPath())
+	tn := newTestNode(t)
+	tn.serve()
+	result, err := Check(t.Context(), tn.configPath())
 	if err != nil || result.Identity.Node != "us-1" || len(result.Warnings) > 0 {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
@@ -306,9 +306,9 @@ func TestCheck_succeedsWhileNodeIsRunning(t *testing.T) {
 
 // Check reads the log of a stopped node, and fails if the key ring cannot decrypt it.
 func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
-	p := newTestNode(t)
+	tn := newTestNode(t)
 	t.Run("run once", func(t *testing.T) {
-		once := *p
+		once := *tn
 		once.t = t
 		once.serve()
 		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
@@ -320,11 +320,11 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 			}
 		}
 	})
-	if _, err := Check(t.Context(), p.configPath()); err != nil {
+	if _, err := Check(t.Context(), tn.configPath()); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, p.path("keyring.json"), seal.GenerateKeyring().Encode())
-	if _, err := Check(t.Context(), p.configPath()); err == nil || !strings.Contains(err.Error(), "key") {
+	writeFile(t, tn.path("keyring.json"), seal.GenerateKeyring().Encode())
+	if _, err := Check(t.Context(), tn.configPath()); err == nil || !strings.Contains(err.Error(), "key") {
 		t.Errorf("with other keys: %v", err)
 	}
 }
@@ -333,8 +333,8 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 func TestRun_flushesOnShutdown(t *testing.T) {
 	var n *node
 	t.Run("run once", func(t *testing.T) {
-		p := newTestNode(t)
-		n, _ = p.serve()
+		tn := newTestNode(t)
+		n, _ = tn.serve()
 		n.services.Recorder.RecordUse("acme", "token", 1, "192.0.2.1")
 	})
 	metrics, err := n.registry.Gather()
@@ -360,16 +360,16 @@ func TestRun_shutdownEndsLongPollsAndStreams(t *testing.T) {
 	var start time.Time
 	results := make(chan error, 2)
 	t.Run("run", func(t *testing.T) {
-		p := newTestNode(t)
-		p.serve()
+		tn := newTestNode(t)
+		tn.serve()
 		for status := 0; status != http.StatusOK; time.Sleep(10 * time.Millisecond) {
-			status, _ = p.probe("/readyz")
+			status, _ = tn.probe("/readyz")
 		}
 		for path, accept := range map[string]string{
 			"/api/v1/events?after=latest&wait=30": "", "/api/v1/events?after=latest": "text/event-stream",
 		} {
 			go func() {
-				resp, err := p.get(path, operatorToken, accept)
+				resp, err := tn.get(path, operatorToken, accept)
 				if err == nil {
 					_, err = io.Copy(io.Discard, resp.Body)
 					err = errors.Join(err, resp.Body.Close())
@@ -418,61 +418,61 @@ func lastReloadLogEntry(t *testing.T, log *logBuffer) reloadLogEntry {
 // A reload applies the settings that can change at run time, logs those that need a restart, and keeps the previous
 // values for invalid files.
 func TestReload(t *testing.T) {
-	p := newTestNode(t)
-	n, log := p.serve()
-	_, first := p.callAPI(operatorToken)
+	tn := newTestNode(t)
+	n, log := tn.serve()
+	_, first := tn.callAPI(operatorToken)
 
-	p.writeCertificate("public", time.Now().Add(80*24*time.Hour))
-	writeFile(t, p.path("operator-token"), []byte("another-operator-token"))
-	p.replaceInFile("domicile.yaml", "level: error", "level: debug")
-	p.replaceInFile("domicile.yaml", "drain_delay: 1ms", "drain_delay: 2ms")
-	n.reload(p.configPath())
+	tn.writeCertificate("public", time.Now().Add(80*24*time.Hour))
+	writeFile(t, tn.path("operator-token"), []byte("another-operator-token"))
+	tn.replaceInFile("domicile.yaml", "level: error", "level: debug")
+	tn.replaceInFile("domicile.yaml", "drain_delay: 1ms", "drain_delay: 2ms")
+	n.reload(tn.configPath())
 	got := lastReloadLogEntry(t, log)
 	if !slices.Equal(got.Changed, []string{"log.level", "operator_token_file", "tls_certificate_file", "tls_key_file"}) ||
 		!slices.Equal(got.Restart, []string{"drain_delay"}) || got.Error != "" {
 		t.Errorf("reported %+v", got)
 	}
-	status, second := p.callAPI("another-operator-token")
+	status, second := tn.callAPI("another-operator-token")
 	if status != http.StatusOK || second.Equal(first) || n.level.Level() != slog.LevelDebug {
 		t.Errorf("after the reload: %d, the old certificate: %t, log level %s", status, second.Equal(first), n.level.Level())
 	}
-	if status, _ := p.callAPI(operatorToken); status != http.StatusUnauthorized {
+	if status, _ := tn.callAPI(operatorToken); status != http.StatusUnauthorized {
 		t.Errorf("the old token gets %d", status)
 	}
 
 	logo := `<svg xmlns="http://www.w3.org/2000/svg"/>`
-	writeFile(t, p.path("logo.svg"), []byte(logo))
-	p.replaceInFile("domicile.yaml", "log:", "brand: {name: Harbour, logo: "+p.path("logo.svg")+"}\nlog:")
-	n.reload(p.configPath())
+	writeFile(t, tn.path("logo.svg"), []byte(logo))
+	tn.replaceInFile("domicile.yaml", "log:", "brand: {name: Harbour, logo: "+tn.path("logo.svg")+"}\nlog:")
+	n.reload(tn.configPath())
 	brand := n.keys.live.brand.Load()
 	if got := lastReloadLogEntry(t, log); !slices.Equal(got.Changed, []string{"brand.name", "brand.logo"}) ||
 		brand.Name != "Harbour" || brand.Mark == "" {
 		t.Errorf("reported %+v, the brand is %+v", got, brand)
 	}
-	writeFile(t, p.path("logo.svg"), []byte("broken"))
-	n.reload(p.configPath())
+	writeFile(t, tn.path("logo.svg"), []byte("broken"))
+	n.reload(tn.configPath())
 	if got := lastReloadLogEntry(t, log); !strings.Contains(got.Error, "not a PNG, JPEG or SVG") ||
 		n.keys.live.brand.Load() != brand {
 		t.Errorf("with a broken logo: %+v", got)
 	}
-	writeFile(t, p.path("logo.svg"), []byte(logo))
+	writeFile(t, tn.path("logo.svg"), []byte(logo))
 
-	writeFile(t, p.path("public.pem"), []byte("broken"))
-	writeFile(t, p.path("us-1.pem"), []byte("broken"))
-	writeFile(t, p.path("operator-token"), []byte("a-third-operator-token"))
-	n.reload(p.configPath())
+	writeFile(t, tn.path("public.pem"), []byte("broken"))
+	writeFile(t, tn.path("us-1.pem"), []byte("broken"))
+	writeFile(t, tn.path("operator-token"), []byte("a-third-operator-token"))
+	n.reload(tn.configPath())
 	got = lastReloadLogEntry(t, log)
 	if got.Level != "ERROR" || !slices.Equal(got.Changed, []string{"operator_token_file"}) ||
 		!strings.Contains(got.Error, "public.pem") || !strings.Contains(got.Error, "peer credentials") {
 		t.Errorf("reported %+v", got)
 	}
-	if status, third := p.callAPI("a-third-operator-token"); status != http.StatusOK || !third.Equal(second) {
+	if status, third := tn.callAPI("a-third-operator-token"); status != http.StatusOK || !third.Equal(second) {
 		t.Errorf("with a broken certificate: %d, kept the old one: %t", status, third.Equal(second))
 	}
 
-	writeFile(t, p.configPath(), []byte("region: [\n"))
-	p.writeCertificate("public", time.Now().Add(70*24*time.Hour))
-	n.reload(p.configPath())
+	writeFile(t, tn.configPath(), []byte("region: [\n"))
+	tn.writeCertificate("public", time.Now().Add(70*24*time.Hour))
+	n.reload(tn.configPath())
 	if got := lastReloadLogEntry(t, log); got.Level != "ERROR" ||
 		!slices.Contains(got.Changed, "tls_certificate_file") || !slices.Equal(got.Restart, []string{"drain_delay"}) {
 		t.Errorf("with a broken configuration: %+v", got)
@@ -481,22 +481,22 @@ func TestReload(t *testing.T) {
 
 // An expired public certificate is reported by Check, /readyz, the metrics and the log, but the node stays ready.
 func TestCertificate_expiryIsReportedButNodeStaysReady(t *testing.T) {
-	p := newTestNode(t)
-	p.writeCertificate("public", time.Now().Add(-time.Hour))
-	result, err := Check(t.Context(), p.configPath())
+	tn := newTestNode(t)
+	tn.writeCertificate("public", time.Now().Add(-time.Hour))
+	result, err := Check(t.Context(), tn.configPath())
 	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "expired") {
 		t.Errorf("Check() = %+v, %v", result, err)
 	}
-	n, log := p.serve()
+	n, log := tn.serve()
 	deadline := time.Now().Add(10 * time.Second)
-	status, text := p.probe("/readyz")
-	for ; status != http.StatusOK && time.Now().Before(deadline); status, text = p.probe("/readyz") {
+	status, text := tn.probe("/readyz")
+	for ; status != http.StatusOK && time.Now().Before(deadline); status, text = tn.probe("/readyz") {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if status != http.StatusOK || !strings.Contains(text, "[!]certificate the public certificate expired") {
 		t.Errorf("/readyz returned %d %s", status, text)
 	}
-	if _, text := p.probe("/metrics"); !strings.Contains(text, "domicile_public_certificate_expiry_timestamp_seconds") {
+	if _, text := tn.probe("/metrics"); !strings.Contains(text, "domicile_public_certificate_expiry_timestamp_seconds") {
 		t.Error("the expiry metric is missing")
 	}
 	for !strings.Contains(log.String(), "the public certificate expired") {
@@ -529,14 +529,14 @@ func TestFiles_acceptEditorEncodings(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newTestNode(t)
+			tn := newTestNode(t)
 			for _, file := range []string{
 				"domicile.yaml", "operator-token", "keyring.json", "ca.pem", "us-1.pem", "us-1.key", "public.pem", "public.key",
 			} {
-				writeFile(t, p.path(file), save(readFile(t, p.path(file))))
+				writeFile(t, tn.path(file), save(readFile(t, tn.path(file))))
 			}
-			p.serve()
-			if status, _ := p.callAPI(operatorToken); status != http.StatusOK {
+			tn.serve()
+			if status, _ := tn.callAPI(operatorToken); status != http.StatusOK {
 				t.Errorf("the operator gets %d", status)
 			}
 		})
@@ -545,9 +545,9 @@ func TestFiles_acceptEditorEncodings(t *testing.T) {
 
 // Released fields of /status keep their meaning: "commit" is a position in the log, not the Git commit of the build.
 func TestStatus_keepsReleasedFields(t *testing.T) {
-	p := newTestNode(t)
-	p.serve()
-	_, text := p.probe("/status")
+	tn := newTestNode(t)
+	tn.serve()
+	_, text := tn.probe("/status")
 	var status struct {
 		Commit *uint64 `json:"commit"`
 		Build  string  `json:"build"`
@@ -558,8 +558,8 @@ func TestStatus_keepsReleasedFields(t *testing.T) {
 }
 
 func TestVersion_isShown(t *testing.T) {
-	p := newTestNode(t)
-	_, log := p.serve()
+	tn := newTestNode(t)
+	_, log := tn.serve()
 	if first, _, _ := strings.Cut(log.String(), "\n"); !strings.Contains(first,
 		fmt.Sprintf(`"version":%q`, release.Version())) {
 		t.Errorf("the log begins with %s", first)
@@ -567,7 +567,7 @@ func TestVersion_isShown(t *testing.T) {
 	for path, want := range map[string]string{
 		"/status": fmt.Sprintf(`"version": %q`, release.Version()), "/metrics": fmt.Sprintf(`version=%q`, release.Version()),
 	} {
-		if _, text := p.probe(path); !strings.Contains(text, want) {
+		if _, text := tn.probe(path); !strings.Contains(text, want) {
 			t.Errorf("%s does not contain %s:\n%s", path, want, text)
 		}
 	}

@@ -40,11 +40,11 @@ func (c *collector) host() string { return c.Listener.Addr().String() }
 // returns the collectors that the residency report lists as allowed.
 func runAndExport(t *testing.T, configuration string, header http.Header) (allowed string) {
 	t.Run("node", func(t *testing.T) {
-		p := newTestNode(t)
-		p.replaceInFile("domicile.yaml", "drain_delay", configuration+"\ndrain_delay")
-		p.replaceInFile("domicile.yaml", "level: error", "level: info")
-		n, _ := p.serve()
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+p.public+"/nothing", nil)
+		tn := newTestNode(t)
+		tn.replaceInFile("domicile.yaml", "drain_delay", configuration+"\ndrain_delay")
+		tn.replaceInFile("domicile.yaml", "level: error", "level: info")
+		n, _ := tn.serve()
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+tn.public+"/nothing", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,9 +105,9 @@ func TestOTelVariables_supplyDefaultsAndAreReported(t *testing.T) {
 
 func TestOTelVariables_invalidValuesCauseWarnings(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "127.0.0.1")
-	p := newTestNode(t)
-	p.replaceInFile("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
-	if result, err := Check(t.Context(), p.configPath()); err != nil ||
+	tn := newTestNode(t)
+	tn.replaceInFile("domicile.yaml", "drain_delay", "otel_variables: true\ndrain_delay")
+	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
 		!strings.Contains(strings.Join(result.Warnings, "\n"), "OTEL_EXPORTER_OTLP_ENDPOINT is ignored") {
 		t.Errorf("got %+v, %v", result, err)
 	}
@@ -131,7 +131,7 @@ func TestTelemetry_doesNotFollowRedirectToAnotherHost(t *testing.T) {
 	}
 }
 
-func TestTraces_continueFromProxiesThatReplaceTheHeader(t *testing.T) {
+func TestTraces_continueFromTrustedProxy(t *testing.T) {
 	c := newCollector(t)
 	// The trace and span IDs are the bytes of "trace-of-a-proxy" and "its-span", so that they can be found in the
 	// protocol buffer.

@@ -26,9 +26,9 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 		"10.1.0.0/16": false, "10.1.2.3/32": false, "100.64.0.0/10": false, "fd00::/8": false, "0.0.0.0/0": false,
 		"192.168.1.0/24": false,
 	} {
-		p := newTestNode(t)
-		p.replaceInFile("domicile.yaml", "log: ", `applications: {allow_private: ["`+network+`"]}`+"\nlog: ")
-		_, err := Check(t.Context(), p.configPath())
+		tn := newTestNode(t)
+		tn.replaceInFile("domicile.yaml", "log: ", `applications: {allow_private: ["`+network+`"]}`+"\nlog: ")
+		_, err := Check(t.Context(), tn.configPath())
 		if got := err != nil &&
 			strings.Contains(err.Error(), "applications.allow_private: "+network+" has no effect, because"); got != wantErr {
 			t.Errorf("%s: %v", network, err)
@@ -38,17 +38,17 @@ func TestCheck_rejectsBlockedNetworksInAllowPrivate(t *testing.T) {
 
 // A renewed certificate is served and reflected in the expiry metric without a reload.
 func TestCertificate_renewalNeedsNoReload(t *testing.T) {
-	p := newTestNode(t)
-	n, _ := p.serve()
+	tn := newTestNode(t)
+	n, _ := tn.serve()
 	end := time.Now().Add(40 * 24 * time.Hour)
-	p.writeCertificate("public", end)
+	tn.writeCertificate("public", end)
 	if got := gaugeValue(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
 		t.Errorf("the metric is %s, want %s", time.Unix(int64(got), 0), end)
 	}
 	if served := n.keys.live.certificate.Load().Leaf.NotAfter; served.Unix() != end.Unix() {
 		t.Errorf("the served certificate expires at %s, want %s", served, end)
 	}
-	writeFile(t, p.path("public.key"), []byte("half of it"))
+	writeFile(t, tn.path("public.key"), []byte("half of it"))
 	if got := gaugeValue(t, n, "domicile_public_certificate_expiry_timestamp_seconds"); got != float64(end.Unix()) {
 		t.Error("an invalid key file replaced the current certificate")
 	}

@@ -35,11 +35,11 @@ type quietPhone struct {
 }
 
 // Send implements phone.Sender.
-func (s quietPhone) Send(ctx context.Context, m phone.Message) error {
-	if s.node.Quiet() {
+func (p quietPhone) Send(ctx context.Context, m phone.Message) error {
+	if p.node.Quiet() {
 		return errQuiet
 	}
-	return s.next.Send(ctx, m)
+	return p.next.Send(ctx, m)
 }
 
 // blockClientWhileQuiet returns a copy of client that fails all requests while the region is in quiet mode.

@@ -6,18 +6,18 @@ import (
 )
 
 func TestCheck_warnsAboutAuthorityKey(t *testing.T) {
-	p := newTestNode(t)
-	writeFile(t, p.path("ca.key"), nil)
-	if result, err := Check(t.Context(), p.configPath()); err != nil ||
-		!strings.Contains(strings.Join(result.Warnings, "\n"), p.path("ca.key")) {
+	tn := newTestNode(t)
+	writeFile(t, tn.path("ca.key"), nil)
+	if result, err := Check(t.Context(), tn.configPath()); err != nil ||
+		!strings.Contains(strings.Join(result.Warnings, "\n"), tn.path("ca.key")) {
 		t.Errorf("got %+v, %v", result, err)
 	}
 }
 
 func TestResidencyReport_includesKeyringError(t *testing.T) {
-	p := newTestNode(t)
-	n, log, hangUp := p.serveWithReload()
-	writeFile(t, p.path("keyring.json"), []byte("{"))
+	tn := newTestNode(t)
+	n, log, hangUp := tn.serveWithReload()
+	writeFile(t, tn.path("keyring.json"), []byte("{"))
 	hangUp()
 	waitForLog(t, log, "rejected the new key ring")
 	if report, err := n.residencyReport(0); err != nil || !strings.Contains(string(report), `"keyring_error":"load key ring`) {

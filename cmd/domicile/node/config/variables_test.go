@@ -26,7 +26,7 @@ peer: {advertise: "${NODE}:7946", seeds: ["${REGION}-1:7946"], certificate_file:
 	}
 }
 
-func TestVariables_unlistedAreNotReplaced(t *testing.T) {
+func TestVariables_areNotReplacedUnlessListed(t *testing.T) {
 	t.Setenv("NODE", "us-4")
 	t.Setenv("OTHER", "x")
 	const written = "/${OTHER}/$NODE/$$/${"
