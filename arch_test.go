@@ -1,7 +1,11 @@
-// Package domicile_test enforces the rules of the source tree: which packages may import each other, where each library
-// may be used, what deterministic code must not do (invariant 2 in ARCHITECTURE.md), and how large files and functions
-// may be. It also checks that the documentation refers only to things that exist. The tests parse the source and do not
-// build it.
+// Package domicile_test enforces the rules of the source tree:
+//   - which packages may import each other
+//   - where each library may be used
+//   - what deterministic code must not do (invariant 2 in ARCHITECTURE.md)
+//   - how large files and functions may be
+//
+// It also checks that the documentation refers only to things that exist. The tests parse the source without building
+// it.
 package domicile_test
 
 import (
@@ -32,8 +36,8 @@ const everything = "..."
 // shared utilities. Services must not import each other, cluster, or the root package of fsm.
 var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "internal/...", "authserver", "mail", "text"}
 
-// importTable lists, for each package, the packages of this module that its non-test files may import. A package
-// without a row inherits the row of its parent.
+// importTable maps each package to the packages of this module that it may import. It does not apply to test files. A
+// package without a row inherits its parent's row.
 var importTable = map[string][]string{
 	"internal":         {"internal/..."}, // fsm imports internal, never the reverse
 	"internal/api":     {"internal/message"},
@@ -73,7 +77,7 @@ var importTable = map[string][]string{
 	// scim/schema describes the resources that are handed over to the IdP
 	"admin": append([]string{"admin/...", "fsm/feed", "scim/schema"}, serviceImports...),
 
-	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // the command line uses it too
+	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 
 	"httpapi": {
 		"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/...",
@@ -89,8 +93,8 @@ var importTable = map[string][]string{
 }
 
 // isTestPackage reports whether pkg is a test helper package, such as scim/scimtest, or a black-box suite under test/.
-// Only tests, other test packages and the development mode may import such a package. It may import anything unless it
-// has its own row in importTable.
+// Only tests, other test packages and the development mode may import a test package. A test package may import
+// anything unless it has its own row in importTable.
 func isTestPackage(pkg string) bool {
 	return strings.HasSuffix(path.Base(pkg), "test") || isWithin(pkg, "test")
 }
@@ -139,7 +143,8 @@ var libraries = []struct {
 	{"github.com/chromedp/chromedp", nil, "browsers are for black-box tests"},
 }
 
-// deterministic maps each package that invariant 2 covers to the third-party libraries that it may use.
+// deterministic lists the packages that must be deterministic (invariant 2), with the third-party libraries that each
+// one may use.
 var deterministic = map[string][]string{
 	"fsm/directory":    {"golang.org/x/text"},
 	"internal/idp":     {},
@@ -154,8 +159,8 @@ var deterministic = map[string][]string{
 	"internal/message": {},
 }
 
-// impure lists the standard library packages that deterministic packages must not import, including their subpackages.
-// purePackages lists the exceptions, which only parse.
+// impure lists the standard library packages that deterministic packages must not import. Their subpackages are banned
+// too, except for those in purePackages, which only parse data.
 var (
 	impure       = []string{"os", "net", "syscall", "log", "math/rand", "crypto/rand", "runtime", "plugin", "database"}
 	purePackages = []string{"net/url", "net/netip"}
@@ -182,7 +187,7 @@ type source struct {
 	tree  *ast.File
 }
 
-// codebase holds the parsed source tree and the test to which violations are reported.
+// codebase holds the parsed source tree and the test that reports violations.
 type codebase struct {
 	*testing.T
 	fset  *token.FileSet
@@ -224,7 +229,7 @@ func (c codebase) walk(visit func(name string)) {
 	}
 }
 
-// isOtherModule reports whether a directory is the root of a nested module, to which these rules do not apply.
+// isOtherModule reports whether a directory is the root of a nested module. Nested modules are exempt from these rules.
 func isOtherModule(name string) bool {
 	_, err := os.Stat(path.Join(name, "go.mod"))
 	return name != "." && err == nil
@@ -266,13 +271,14 @@ func matches(pkg string, patterns []string) bool {
 	})
 }
 
-// isWithin reports whether the import path equals name or is below it. That includes major version suffixes.
+// isWithin reports whether the import path equals name or starts with name and a slash. A major version suffix
+// therefore matches too.
 func isWithin(imported, name string) bool {
 	return imported == name || strings.HasPrefix(imported, name+"/")
 }
 
 // allowedImports returns the patterns that pkg may import. A package without a row in importTable inherits its parent's
-// row, except that a test package without a row may import everything.
+// row. A test package without a row may import everything.
 func allowedImports(pkg string) ([]string, bool) {
 	if _, ok := importTable[pkg]; !ok && isTestPackage(pkg) {
 		return []string{everything}, true
@@ -406,8 +412,8 @@ func (c codebase) checkPureImport(spec *ast.ImportSpec, pkg, name string, allowe
 	}
 }
 
-// checkMapRanges reports iteration over maps in deterministic packages. It type-checks them without their external
-// dependencies, which is enough to resolve every type that this module declares.
+// checkMapRanges reports map iteration in deterministic packages. It type-checks the packages without their external
+// dependencies. That is enough to resolve every type declared in this module.
 func (c codebase) checkMapRanges() {
 	checker := lenientImporter{
 		codebase: c, done: make(map[string]*types.Package), info: &types.Info{Types: make(map[ast.Expr]types.TypeAndValue)},
@@ -545,8 +551,8 @@ func (c codebase) checkSizes() {
 	}
 }
 
-// checkBannedFunctions reports init functions, because all wiring should be visible in cmd, and calls that skip a test,
-// because a skipped test protects nothing.
+// checkBannedFunctions reports init functions and calls that skip a test. Init functions hide wiring that should be
+// visible in cmd, and skipped tests cannot catch bugs.
 func (c codebase) checkBannedFunctions() {
 	for _, f := range c.files {
 		ast.Inspect(f.tree, func(n ast.Node) bool {

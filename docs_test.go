@@ -65,7 +65,7 @@ func hasHeading(page, id string) bool {
 	return false
 }
 
-// The manual must explain every reason for which a sign-in can be refused.
+// The manual must explain every reason for refusing a sign-in.
 func TestDocumentation_explainsRefusalReasons(t *testing.T) {
 	reason := regexp.MustCompile(`Reason = "(\w+)"`)
 	for source, page := range map[string]string{

@@ -161,7 +161,8 @@ func (s *Service) changeApplication(
 	return s.toAPIApplication(&next), nil
 }
 
-// putApplication stores an application if a.Version is still current, and updates the version and timestamps in a.
+// putApplication stores an application if a.Version is still current. It then updates the application's version and
+// timestamps in place.
 func (s *Service) putApplication(ctx context.Context, call api.Call, a *directory.Application) error {
 	result, err := s.Propose(ctx, call, &command.PutApplication{
 		ID:                a.ID,

@@ -40,8 +40,8 @@ func (s *Service) listAttributes(ctx context.Context, call api.Call, _ api.None)
 	}, nil
 }
 
-// attributeNames returns the names of the standard attributes and of the stored user attributes in an organization's
-// extension schemas.
+// attributeNames returns the names of the standard attributes, plus the stored user attributes that the organization's
+// extension schemas define.
 func attributeNames(o *state.Organization) []string {
 	names := directory.StandardAttributes()
 	for stored := range o.Schemas() {
@@ -58,8 +58,8 @@ func attributeNames(o *state.Organization) []string {
 	return names
 }
 
-// validateWithheld rejects a newly withheld extension attribute that none of the organization's schemas defines.
-// Otherwise, a typo would silently withhold nothing.
+// validateWithheld checks that each newly withheld extension attribute is defined in one of the organization's schemas.
+// Without this check, a misspelled name would be accepted and the real attribute would still be sent.
 func validateWithheld(o *state.Organization, withheld []string) error {
 	for _, name := range withheld {
 		if strings.Contains(name, ":") && !slices.Contains(o.Record().Withheld, name) &&

@@ -37,7 +37,7 @@ func (s *Service) listAudit(ctx context.Context, call api.Call, in api.AuditQuer
 	return api.Audit{NextPage: next, Oldest: log.oldest, Rows: collections.Map(rows, log.toAPIRow)}, nil
 }
 
-// saveAudit returns all audit rows that match a query as a CSV file.
+// saveAudit returns a CSV file of all audit rows that match a query.
 func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuery) (api.Download, error) {
 	log, rows, err := s.auditRows(ctx, call, &in)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *Service) saveAudit(ctx context.Context, call api.Call, in api.AuditQuer
 	return newCSVDownload("audit.csv", collections.MapSeq(rows, log.toAPIRow)), nil
 }
 
-// exportAudit returns an entire audit log as a signed file that can be verified.
+// exportAudit returns an entire audit log as a signed, verifiable file.
 func (s *Service) exportAudit(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	_, newestFirst, err := s.auditRows(ctx, call, new(api.AuditQuery))
 	if err != nil {
@@ -102,9 +102,9 @@ func (s *Service) auditRows(
 	}), nil
 }
 
-// userFilter returns a predicate that matches the rows whose actor or subject is the user that query identifies.
+// userFilter returns a predicate that matches the rows in which the searched user is the actor or the subject.
 func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) func(*directory.AuditRow) bool {
-	if l.o == nil { // the region's log knows actors only by their ledger names
+	if l.o == nil { // the region's log identifies actors only by the names stored in the ledger
 		return func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }
 	}
 	matchesActorOrSubject := func(row *directory.AuditRow, match func(directory.ResourceID, ...string) bool) bool {
@@ -125,7 +125,8 @@ func (l *auditLog) userFilter(query string, rows iter.Seq[*directory.AuditRow]) 
 		func(row *directory.AuditRow) bool { return matchesActorOrSubject(row, partial.matchesPartially) })
 }
 
-// rowContains reports whether any name, address, value or change in a row contains key, which must be case-folded.
+// rowContains reports whether any name, address, value or change in a row contains the search key. The key must be
+// case-folded.
 func (l *auditLog) rowContains(row *directory.AuditRow, key string) bool {
 	values := []string{row.Actor, row.Event, row.Subject, row.Detail, string(row.Organization)}
 	for _, c := range row.Changes {
@@ -163,7 +164,7 @@ func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
 	return out
 }
 
-// resolveMentions returns the resources that the IDs in a row refer to.
+// resolveMentions looks up the resources whose IDs appear in a row.
 func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	if l.o != nil {
 		return resolveOrganizationMentions(l.view, l.o, row, l.deletedTeams)
@@ -184,8 +185,8 @@ func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	return mentions
 }
 
-// deletedTeamNames maps the ID of each deleted team to the name that it last had, if the audit log still records the
-// deletion.
+// deletedTeamNames returns the last known names of deleted teams, by team ID. It finds only teams whose deletion is
+// still in the audit log.
 func deletedTeamNames(o *state.Organization) map[string]string {
 	names := make(map[string]string)
 	for row := range o.Audit() {
@@ -196,7 +197,7 @@ func deletedTeamNames(o *state.Organization) map[string]string {
 	return names
 }
 
-// resolveOrganizationMentions returns the resources that the IDs in a row of an organization's audit log refer to.
+// resolveOrganizationMentions looks up the resources whose IDs appear in an organization's audit row.
 func resolveOrganizationMentions(
 	view *state.View, o *state.Organization, row *directory.AuditRow, deletedTeams map[string]string,
 ) []api.Mention {

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// EnterPath is the URL path prefix of console links and setup links. The link's secret follows it.
+	// EnterPath is the URL path prefix of console links and setup links. The rest of the path is the link's secret.
 	EnterPath = "/enter/"
 
-	// linkSessionLifetime is how long a browser stays signed in after it opened a link.
+	// linkSessionLifetime is how long a browser stays signed in after opening a link.
 	linkSessionLifetime = 12 * time.Hour
 	// maxCredentialLength limits the length of a secret or cookie from an unauthenticated client.
 	maxCredentialLength = 400
@@ -42,8 +42,8 @@ func (s *Service) CallerByKey(ctx context.Context, secret, ip string) (api.Calle
 	return newKeyCaller(key), nil
 }
 
-// CallerByCookie authenticates the cookie of a browser that opened a link and returns its caller. The error is
-// KindUnauthenticated if the cookie is not valid.
+// CallerByCookie authenticates the cookie that a browser received when it opened a link, and returns the caller. The
+// error is KindUnauthenticated if the cookie is not valid.
 func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Caller, error) {
 	if len(cookie) > maxCredentialLength {
 		return api.Caller{}, invalidKeyError()
@@ -53,7 +53,7 @@ func (s *Service) CallerByCookie(ctx context.Context, cookie, ip string) (api.Ca
 		return api.Caller{}, invalidKeyError()
 	}
 	expiry := binary.BigEndian.Uint64(payload[len(directory.Hash{}):])
-	if uint64(s.deps.Now().Unix()) >= expiry { // the time is after 1970
+	if uint64(s.deps.Now().Unix()) >= expiry { // the Unix time is never negative
 		return api.Caller{}, invalidKeyError()
 	}
 	key, err := s.findKeyByHash(ctx, directory.Hash(payload[:len(directory.Hash{})]))
@@ -105,8 +105,9 @@ func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*director
 	return s.findKeyByHash(ctx, seal.HashToken(secret))
 }
 
-// findKeyByHash returns the unexpired key with the given hash. It checks the local view first. Only if that fails does
-// it take a more expensive confirmed view, because the key may just have been created on another node.
+// findKeyByHash returns the unexpired key with the given hash. It checks the local view first. If the key is missing
+// there, it may just have been created on another node, so the lookup is repeated in a confirmed view, which is more
+// expensive.
 func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
@@ -128,7 +129,7 @@ func invalidKeyError() error {
 
 // Link describes a console link or a setup link.
 type Link struct {
-	Once         bool   // true for a console link, which opens the console in one browser with its creator's permissions
+	Once         bool   // true for a console link, which works in only one browser and grants its creator's permissions
 	Organization string // slug of the organization that a guest sets up; "" for the region
 	Caller       api.Caller
 }
@@ -180,6 +181,6 @@ func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, coo
 	if !link.Once && key.Expires.UTC().Before(expiry) {
 		expiry = key.Expires.UTC()
 	}
-	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix())) // the time is after 1970
+	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix())) // the Unix time is never negative
 	return link, s.cookies.SealText(payload, nil), expiry.Sub(now), nil
 }

@@ -16,16 +16,18 @@ import (
 	"domicile/internal/api"
 )
 
-// getBackup returns an encrypted copy of the ledger that includes every write acknowledged before the call. A
-// successful Close of the destination confirms that the whole backup was sent. After an error, the partial output is
-// unusable. A node creates one backup at a time, and concurrent downloads fail with KindUnavailable.
+// getBackup returns an encrypted copy of the ledger. The copy includes every write that was acknowledged before the
+// call.
+//
+// The backup is complete only if the destination is closed successfully. After an error, the partial output is
+// unusable. A node creates one backup at a time, so concurrent downloads fail with KindUnavailable.
 func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api.Download, error) {
 	start := directory.Time(s.deps.Now().UnixMicro())
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.Download{}, err
 	}
-	last := time.UnixMicro(int64(view.At())).UTC() // 1970 in an empty ledger
+	last := time.UnixMicro(int64(view.At())).UTC() // the Unix epoch if the ledger is empty
 	name := fmt.Sprintf("%s-%d-%s.backup", s.deps.Region.ID, view.Seq(), last.Format("20060102T150405Z"))
 	return api.Download{Name: name, Write: func(ctx context.Context, to io.WriteCloser) error {
 		if !s.backupMu.TryLock() {
@@ -52,7 +54,7 @@ func (s *Service) getBackup(ctx context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// Backup writes a backup on behalf of the region itself, for example a scheduled one.
+// Backup writes a backup that the region itself initiates, such as a scheduled backup.
 func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
 	download, err := s.getBackup(ctx, api.Call{Caller: api.Caller{Actor: "jobs", Authority: api.Operator}}, api.None{})
 	if err != nil {
@@ -61,7 +63,7 @@ func (s *Service) Backup(ctx context.Context, to io.WriteCloser) error {
 	return download.Write(ctx, to)
 }
 
-// recordBackupTimeout limits how long recording a finished backup may wait if the region has no leader.
+// recordBackupTimeout limits the time spent recording a finished backup, in case the region has no leader.
 const recordBackupTimeout = 5 * time.Second
 
 // countingWriter counts the bytes written to an io.WriteCloser.
@@ -112,7 +114,8 @@ func (s *Service) backupWarnings(ctx context.Context) []api.BackupWarning {
 			continue
 		}
 		calls.Go(func() {
-			// Pass an offset past the end of the node's list of destinations to keep the report small.
+			// The node's report includes a paginated list of destinations. A very large offset skips that list and
+			// keeps the report small.
 			if data, err := s.deps.Operator.Describe(ctx, member, math.MaxInt32/2); err == nil {
 				_ = json.Unmarshal(data, &reports[i])
 			}

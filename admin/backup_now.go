@@ -15,8 +15,8 @@ import (
 	"domicile/internal/api"
 )
 
-// progressInterval is the interval between progress lines, which keep proxies from closing the connection during a long
-// backup.
+// progressInterval is the time between progress lines. These lines keep proxies from closing the connection during a
+// long backup.
 const progressInterval = 2 * time.Second
 
 // createBackup writes a new backup to the region's backup location.

@@ -73,7 +73,7 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// The region records the latest backup that was sent completely, and reports when the next one is overdue.
+// The region records the latest complete backup and reports when the next one is overdue.
 func TestBackup_recordsLastCompleteBackup(t *testing.T) {
 	h := newHarness(t)
 	take := func(to *downloadBuffer) error { return h.downloadBackup(t, to) }

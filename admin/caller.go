@@ -10,8 +10,9 @@ import (
 	"domicile/internal/api"
 )
 
-// CallerBySession returns the caller for a user who is signed in to the console. It checks that a break-glass or root
-// address is still configured as one, because a session can briefly outlive the removal of its address.
+// CallerBySession returns the caller for a user who is signed in to the console. For a break-glass or root session, it
+// checks that the email address is still configured, because a session can remain active briefly after its address is
+// removed.
 func (s *Service) CallerBySession(ctx context.Context, user *directory.User, session *directory.Session) (api.Caller, error) {
 	o, err := s.sessionOrganization(ctx, session)
 	if err != nil {

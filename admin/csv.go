@@ -84,8 +84,8 @@ func formatCSVCell(v any) string {
 }
 
 // escapeCSVText prefixes text with an apostrophe if a spreadsheet would interpret it as a formula or reformat it as a
-// number. Text that already starts with an apostrophe gets one too, so removing a leading apostrophe always restores
-// the original.
+// number. Text that already starts with an apostrophe is also prefixed, so removing one leading apostrophe always
+// restores the original.
 func escapeCSVText(text string) string {
 	if text != "" &&
 		(strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||

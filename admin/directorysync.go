@@ -34,8 +34,8 @@ var (
 )
 
 // syncStepMethod returns the API method that performs a step of a directory sync request. The method fails with
-// KindForbidden if the plan does not include SCIM, and with KindConflict if the current state does not allow the step
-// or single sign-on is not set up yet.
+// KindForbidden if the plan does not include SCIM. It fails with KindConflict if the step is not allowed in the current
+// state, or if single sign-on is not set up yet.
 func (s *Service) syncStepMethod(step syncStep) api.Method[api.None, api.Organization] {
 	return func(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 		return s.applySyncStep(ctx, call, step, "")

@@ -46,7 +46,7 @@ func TestDirectorySync(t *testing.T) {
 	if got := apitest.Run(t, h, api.Do.ActivateDirectorySync, owner); got.SCIM != "active" || got.SCIMBase == "" {
 		t.Fatalf("activated %+v", got)
 	}
-	// only the operator can turn off active SCIM
+	// once SCIM is active, only the operator can turn it off
 	apitest.WantRejected(t, h, api.Do.WithdrawDirectorySync, owner, directory.KindConflict, "scim")
 
 	apitest.Run(t, h, api.Do.UpdateOrganization, apitest.AsOperator(org),
@@ -67,7 +67,7 @@ func TestDirectorySync_oneConcurrentRequestWins(t *testing.T) {
 	})
 }
 
-// Directory sync that is requested as part of a connection request is reviewed and approved together with it.
+// If a connection request includes directory sync, both are reviewed and approved together.
 func TestConnectionRequest_includesDirectorySync(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	h.PutSettings(t, api.Settings{Plans: []api.Plan{business, basic}, DefaultPlan: "business"})

@@ -9,10 +9,11 @@ import (
 // formSecretLifetime is how long a secret entered in a rejected form remains usable.
 const formSecretLifetime = time.Hour
 
-// SealFormSecret encrypts a secret that was entered in a form, so that the page can carry it until the form is
-// resubmitted. The result can be opened only with the same scope, which identifies the caller, the page and the field.
+// SealFormSecret encrypts a secret that was entered in a form, so that the page can hold the secret until the form is
+// resubmitted. The scope identifies the caller, the page and the field. The same scope is required to decrypt the
+// result.
 func (s *Service) SealFormSecret(secret string, scope ...string) string {
-	expiry := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(formSecretLifetime).Unix())) // the time is after 1970
+	expiry := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(formSecretLifetime).Unix())) // the Unix time is never negative
 	return s.formSecrets.SealText(append(expiry, secret...), encodeScope(scope))
 }
 
@@ -20,7 +21,7 @@ func (s *Service) SealFormSecret(secret string, scope ...string) string {
 // sealed for another scope.
 func (s *Service) OpenFormSecret(sealed string, scope ...string) string {
 	text, err := s.formSecrets.OpenText(sealed, encodeScope(scope))
-	if err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) { // the time is after 1970
+	if err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) { // the Unix time is never negative
 		return ""
 	}
 	return string(text[8:])

@@ -80,7 +80,7 @@ func (s *Service) importIntoDraft(
 	return out, err
 }
 
-// importOrganization finds the organization that in refers to, or creates it.
+// importOrganization finds or creates the organization that the import specifies.
 func (s *Service) importOrganization(
 	ctx context.Context, call api.Call, in *api.ImportOrganization, row *api.ImportOutcome,
 ) error {
@@ -121,8 +121,8 @@ func (s *Service) importOrganization(
 	return err
 }
 
-// dropPublicEmailDomains returns domains without those of public email services, and adds a note to row for each one
-// that it drops. This is necessary because imported domains count as verified.
+// dropPublicEmailDomains filters out the domains of public email services, because imported domains are treated as
+// verified. For each dropped domain, it adds a note to the import outcome.
 func dropPublicEmailDomains(domains []string, row *api.ImportOutcome) []string {
 	return slices.DeleteFunc(slices.Clone(domains), func(domain string) bool {
 		own, _ := publicsuffix.EffectiveTLDPlusOne(input.FoldDomain(domain))
@@ -172,7 +172,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 const never directory.Time = 1 << 62
 
 // importEndpoint imports a SCIM endpoint. The endpoint is already in use, so it is activated even if single sign-on is
-// not set up yet. The token is imported last, because it opens the endpoint to requests.
+// not set up yet. The token is imported last, because the endpoint accepts requests as soon as it has a token.
 func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.ImportSCIM, row *api.ImportOutcome) error {
 	o, err := s.organizationWithSCIM(ctx, call)
 	if err != nil {
@@ -205,7 +205,7 @@ func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.Imp
 	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
 	_, err = s.Propose(ctx, call, &command.CreateToken{
 		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: "Imported"}},
-		// An organization can import a token only once, so that a later import cannot undo its revocation.
+		// An organization can import a token only once, so that a later import cannot bring back a revoked token.
 		Consume: sha256.Sum256(append([]byte("imported token\x00"+call.Organization), hash...)), ConsumeExpiry: never,
 	})
 	switch directory.KindOf(err) {

@@ -50,9 +50,9 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 	return out, nil
 }
 
-// sendInvitation resends the email for an open invitation. The error is KindInvalid if the new expiry is in the past,
-// KindForbidden if the invitation is for an owner, and KindConflict if it was already accepted or was sent very
-// recently.
+// sendInvitation resends the email for a pending invitation. The error is KindInvalid if the new expiry is in the past,
+// and KindForbidden if the invitation is for an owner. It is KindConflict if the invitation was already accepted or was
+// sent very recently.
 func (s *Service) sendInvitation(
 	ctx context.Context, call api.Call, in api.InvitationAgain,
 ) (out api.UserWithGroups, err error) {

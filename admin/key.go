@@ -22,12 +22,12 @@ const (
 	// consoleLinkLifetime is how long a console link can be redeemed.
 	consoleLinkLifetime = 10 * time.Minute
 
-	// maxCreators limits the length of a key's list of creators. It exceeds the number of keys that can exist at once
-	// in one chain of keys that created each other.
+	// maxCreators limits the length of a key's list of creators. The limit is higher than the number of keys that can
+	// exist at once in a chain, where each key created the next.
 	maxCreators = 2*directory.MaxKeys + 2
 )
 
-// regionSubjects lists the permission subjects that an organization's API key cannot have.
+// regionSubjects lists the resource types for which an organization's API key cannot have permissions.
 var regionSubjects = []string{"region", "backups", "nodes", "applications"}
 
 // createOrganizationKey creates an API key that acts as an owner of the organization, limited to the key's permissions.
@@ -62,9 +62,9 @@ func (s *Service) createKey(ctx context.Context, call api.Call, in api.NewRegion
 	return api.CreatedKey{Key: s.toAPIKey(view, key), Secret: api.Secret(secret)}, nil
 }
 
-// mintKey fills in the remaining fields of key and stores it in the ledger. It returns the view against which the key
-// was validated, and the secret. The new key cannot have permissions that the caller lacks. If the caller is itself a
-// key, the new key cannot outlive it.
+// mintKey fills in the remaining fields of a new key and stores the key in the ledger. It returns the view that was
+// used for validation, and the key's secret. The new key cannot have permissions that the caller lacks. If the caller
+// is itself a key, the new key cannot expire later than the caller.
 func (s *Service) mintKey(
 	ctx context.Context, call api.Call, key *directory.Key, expires *time.Time, lifetime time.Duration,
 ) (*state.View, string, error) {
@@ -123,9 +123,9 @@ func (s *Service) mintKey(
 	return view, plaintext, err
 }
 
-// inheritedCreators returns the list of creators that a new key inherits from creator, which may be nil. Keys that
-// repeatedly replace themselves form a long chain, so the oldest revoked key is dropped when the list reaches
-// maxCreators.
+// inheritedCreators returns the list of creators that a new key inherits from the key that creates it. The creator may
+// be nil. Repeated key rotation would make the list grow without limit, so the oldest revoked key is dropped when the
+// list reaches maxCreators.
 func inheritedCreators(view *state.View, creator *directory.Key) []string {
 	if creator == nil {
 		return nil
@@ -206,7 +206,8 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 	return out
 }
 
-// creatorLostAccess reports whether the owner or API key that created k would no longer be able to create it.
+// creatorLostAccess reports whether the creator of k, an owner or an API key, no longer has the access needed to create
+// such a key.
 func (s *Service) creatorLostAccess(view *state.View, k *directory.Key) bool {
 	now := directory.Time(s.deps.Now().UnixMicro())
 	if strings.HasPrefix(k.Actor, directory.ActorKeyPrefix) {

@@ -81,8 +81,7 @@ func TestKeys_flaggedWhenCreatorLosesAccess(t *testing.T) {
 	}
 }
 
-// A key that another key creates expires together with its creator by default. It can be set to expire sooner, but not
-// later.
+// By default, a key expires together with the key that created it. It can be set to expire sooner, but not later.
 func TestKeys_cannotOutliveCreator(t *testing.T) {
 	h := newHarness(t)
 	now := h.Ledger.Now()

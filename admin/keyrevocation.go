@@ -18,11 +18,11 @@ import (
 // running.
 const maxCascadeRounds = 10
 
-// revokeKey revokes a key of any kind. Each node rejects the key, and the browser sessions opened with it, as soon as
-// it has applied the command.
+// revokeKey revokes a key of any kind. As soon as a node has applied the command, it rejects the key and any browser
+// sessions that were opened with the key.
 //
-// If the key does not exist, the error is KindNotFound. With Cascade, that error is returned only if the key has no
-// descendants either, so that a cascade that failed halfway can be retried.
+// If the key does not exist, the error is KindNotFound. With Cascade, a missing key is not an error as long as it has
+// descendants, so a partially failed cascade can be retried.
 func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
 	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
 	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
@@ -34,8 +34,8 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 	return api.None{}, s.revokeDescendants(ctx, call)
 }
 
-// revokeDescendants revokes all descendants of the key that the call names, each before its creator. If a key cannot be
-// revoked, for example because its organization is frozen, the remaining keys are still revoked.
+// revokeDescendants revokes all descendants of the requested key. Each key is revoked before its creator. If one key
+// cannot be revoked, for example because its organization is frozen, the remaining keys are still revoked.
 func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 	ancestors := map[string]bool{directory.ActorKeyPrefix + call.ID: true}
 	for range maxCascadeRounds {
@@ -55,8 +55,8 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 			switch {
 			case err == nil || directory.KindOf(err) == directory.KindNotFound:
 			case len(key.Creators) == 0:
-				// A key created below level 10 is linked to its ancestors only through its direct creator. Stop here,
-				// so that the creator still exists when the request is retried.
+				// Keys that were created before ledger level 10 record only their direct creator. Stop before revoking
+				// that creator, so that a retry can still find this key.
 				return err
 			default:
 				firstErr = cmp.Or(firstErr, err)
@@ -99,8 +99,8 @@ func (s *Service) listKeyDescendants(ctx context.Context, call api.Call, _ api.N
 	})}, nil
 }
 
-// existsAnywhere reports whether a key exists in the region or in any organization. It distinguishes a key that was
-// requested in the wrong scope from a revoked one.
+// existsAnywhere reports whether a key exists in the region or in any organization. Callers use it to tell whether a
+// missing key was revoked or was just looked up in the wrong scope.
 func existsAnywhere(view *state.View, id string) bool {
 	for key := range view.AllKeys() {
 		if string(key.ID) == id {
@@ -110,9 +110,9 @@ func existsAnywhere(view *state.View, id string) bool {
 	return false
 }
 
-// findDescendants returns the unexpired keys that descend from one of the ancestors, each after its creator. A call for
-// an organization finds only that organization's keys. Keys of an organization that has moved to another region are
-// omitted, because all they can do here is point to the new address.
+// findDescendants returns the unexpired keys that descend from any of the given ancestors. Each key is listed after its
+// creator. If the call is for an organization, only that organization's keys are returned. Keys of organizations that
+// have moved to another region are omitted, because this region only responds to them with the new address.
 func (s *Service) findDescendants(view *state.View, call api.Call, ancestors map[string]bool) []*directory.Key {
 	candidates := view.AllKeys()
 	if call.Organization != "" {

@@ -38,10 +38,11 @@ func (s *Service) convertUsers(ctx context.Context, call api.Call, in api.UserCo
 // maxRenamesListed limits the length of the lists in a rename plan. The plan's counts are not capped.
 const maxRenamesListed = 1000
 
-// renameUsers atomically sets the userName of every user except the root user to the user's primary email address. It
-// returns the plan that was computed just before the change. The error is KindConflict if names collide, and
-// KindForbidden if the caller may not rename an affected owner. A dry run writes nothing and lists the collisions
-// instead of failing.
+// renameUsers atomically sets each user's userName to their primary email address. The root user is skipped. It returns
+// the rename plan, as computed just before the change.
+//
+// The error is KindConflict if names collide, and KindForbidden if the caller may not rename an affected owner. A dry
+// run writes nothing and lists the collisions instead of failing.
 func (s *Service) renameUsers(ctx context.Context, call api.Call, in api.UserRenaming) (api.UserRenamingResult, error) {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {

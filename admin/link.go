@@ -77,8 +77,8 @@ func (s *Service) findUserLinks(ctx context.Context, call api.Call) (*state.Orga
 	}), nil
 }
 
-// deleteLink unlinks an identity from a user and ends the sessions that the user opened through its connection. At the
-// next sign-in, the identity is linked again by the same rules as the first time.
+// deleteLink unlinks an identity from a user. It also ends the sessions that the user opened through the identity's
+// connection. The next sign-in with this identity follows the same linking rules as a first sign-in.
 func (s *Service) deleteLink(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, links, err := s.findUserLinks(ctx, call)
 	if err != nil {

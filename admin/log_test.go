@@ -22,8 +22,8 @@ func (h *harness) auditEvents(t *testing.T, org string, q api.AuditQuery) (event
 	return events
 }
 
-// Logs can be searched by date, by event, and by any name of a user, including users who were deleted or never allowed
-// to sign in.
+// Logs can be searched by date, by event, and by any of a user's names. This also works for users who were deleted or
+// were never allowed to sign in.
 func TestLogs_searchByUserDateAndEvent(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
@@ -93,7 +93,7 @@ func TestSaveSyncLog_writesSpreadsheetSafeCSV(t *testing.T) {
 	for _, name := range names {
 		rows = append(rows, directory.SyncRow{Resource: "User", Name: name, Status: 409, Detail: "line\r\nbreak"})
 	}
-	for range 40 { // more than a page of the API
+	for range 40 { // more rows than fit on one API page
 		h.Ledger.MustApply(directory.OrganizationID(org), &command.AppendSyncLog{Rows: rows})
 	}
 	var file downloadBuffer

@@ -7,8 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Operations returns the API operations of this package and of its access, connection, event and webhook services, each
-// bound to its method.
+// Operations returns the handlers for all API operations of this package, including those of the access, connection,
+// event and webhook services.
 func (s *Service) Operations() []api.Handler {
 	return slices.Concat(s.access.Operations(), s.connections.Operations(), s.Events.Operations(),
 		s.Webhooks.Operations(), s.regionOperations(), s.organizationOperations(), s.userOperations())

@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// operationsByAuthority lists the operations by the minimum authority that they require. It deliberately duplicates the
-// operation table, so that a mistake in one place cannot widen access.
+// operationsByAuthority groups the operations by the minimum authority that they require. It deliberately duplicates
+// the operation table, so that a mistake in that table cannot widen access unnoticed.
 var operationsByAuthority = map[api.Authority]string{
 	api.Operator: `lookUpDomain listRegionEvents createRegionWebhook listRegionWebhooks getRegionWebhook updateRegionWebhook deleteRegionWebhook
 		rotateRegionWebhookSecret finishRegionWebhookRotation replayRegionWebhook testRegionWebhook listRoles getRole getSettings putSettings
@@ -45,7 +45,7 @@ var operationsByAuthority = map[api.Authority]string{
 // Every operation rejects callers with insufficient authority and callers from another organization.
 func TestOperations(t *testing.T) {
 	h := newHarness(t)
-	const mine, theirs = "mine", "theirs" // need not exist, because authorization comes before any lookup
+	const mine, theirs = "mine", "theirs" // these organizations need not exist, because authorization comes before any lookup
 	listed := 0
 	for _, o := range protectedOperations() {
 		t.Run(o.ID, func(t *testing.T) {

@@ -12,17 +12,17 @@ import (
 	"domicile/internal/collections"
 )
 
-// Operator provides the cluster management that the operator's commands and pages need. cluster.Node implements it.
-// Errors that the caller can act on have the type *directory.Error.
+// Operator is the interface to cluster management for the operator's commands and pages. It is implemented by
+// cluster.Node. Errors that the caller can act on have the type *directory.Error.
 type Operator interface {
 	residency.Nodes
-	// HandOver transfers leadership to the voter with the given ID or node name, or to any other voter if to is empty.
-	// It can be called on any node.
+	// HandOver transfers leadership to the voter with the given ID or node name. If neither is given, it picks any
+	// other voter. It can be called on any node.
 	HandOver(ctx context.Context, to string) error
 	// Remove removes the node with the given ID or name from the region on behalf of actor.
 	Remove(ctx context.Context, id, actor string) error
-	// Keep chooses the data of the node with the given ID or name when the nodes have diverged and no version has a
-	// majority.
+	// Keep resolves a divergence between nodes when no version of the data has a majority. It keeps the data of the
+	// node with the given ID or name.
 	Keep(ctx context.Context, id, actor string) error
 	// Backup writes an encrypted copy of view to w.
 	Backup(w io.Writer, view *state.View) error
@@ -59,8 +59,8 @@ func (s *Service) keepMember(ctx context.Context, call api.Call, _ api.None) (ap
 	return api.None{}, s.deps.Operator.Keep(ctx, call.ID, call.Caller.Actor)
 }
 
-// transferLeader transfers leadership to the node with the given ID or name, or to any other node if none is given. The
-// error is KindNotFound for an unknown node, and KindConflict if no such node is eligible to lead.
+// transferLeader transfers leadership to the node with the given ID or name. If neither is given, it picks any other
+// node. The error is KindNotFound if the node is unknown, and KindConflict if there is no eligible node to transfer to.
 func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderTransfer) (api.None, error) {
 	if in.To == nil {
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")

@@ -73,8 +73,8 @@ func toAPIOrganizationFields(org *directory.Organization) api.OrganizationFields
 	return fields
 }
 
-// setOrganizationFields copies the requested fields to org. It replaces slices instead of modifying them, because org
-// may share them with a stored record.
+// setOrganizationFields copies the requested fields to org. It replaces slices instead of modifying them, because they
+// may be shared with a stored record.
 func setOrganizationFields(org *directory.Organization, in *api.OrganizationFields) (err error) {
 	copyMatchingFields(&org.OrganizationFields, in)
 	org.Name, org.Domains = strings.TrimSpace(in.Name), collections.Map(in.Domains, input.FoldDomain)
@@ -195,8 +195,8 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 	return api.Organizations{NextPage: next, Organizations: collections.Map(page, s.toAPIOrganization)}, nil
 }
 
-// organizationMatches reports whether query, which must be case-folded, is part of an organization's name, slug or
-// domains, or equals its reference ID.
+// organizationMatches reports whether an organization's name, slug or domains contain the query, or its reference ID
+// equals the query. The query must be case-folded.
 func organizationMatches(o *directory.Organization, query string) bool {
 	return query == "" || strings.Contains(directory.Fold(o.Name), query) || strings.Contains(o.Slug, query) ||
 		directory.Fold(o.ReferenceID) == query ||
@@ -206,9 +206,10 @@ func organizationMatches(o *directory.Organization, query string) bool {
 // organizationIDPattern matches the IDs that seal.NewID generates.
 var organizationIDPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// updateOrganization applies a patch to an organization. Owners can change only some of the fields. In addition to the
-// errors of createOrganization, it returns KindConflict if the SCIM state cannot change as requested, either because
-// directory.ProvisioningState.May forbids the transition or because single sign-on is not set up yet.
+// updateOrganization applies a patch to an organization. Owners can change only some of the fields.
+//
+// It returns the same errors as createOrganization. It also returns KindConflict if directory.ProvisioningState.May
+// forbids the requested SCIM state change, or if the change requires single sign-on and that is not set up yet.
 func (s *Service) updateOrganization(
 	ctx context.Context, call api.Call, in api.Patch[api.OrganizationChange],
 ) (api.Organization, error) {
@@ -236,7 +237,8 @@ func (s *Service) updateOrganization(
 			return err
 		}
 		if slices.Contains(in.FieldNames(), "break_glass") {
-			// only when changed, so existing addresses can outlive their domain
+			// Validate the addresses only if the patch sets them, so that existing ones remain valid after their domain
+			// is removed.
 			if err := directory.ValidateBreakGlass(org.BreakGlass, org.Domains); err != nil {
 				return err
 			}
@@ -261,8 +263,7 @@ func (s *Service) updateOrganization(
 	return s.toAPIOrganization(&org), nil
 }
 
-// checkOperatorOnlyFields returns an error if a caller other than the operator tries to change a field that owners
-// cannot change.
+// checkOperatorOnlyFields returns an error if a caller other than the operator tries to change an operator-only field.
 func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	fields := api.FieldsOf(reflect.TypeFor[api.OrganizationFields](), nil)
 	for _, name := range names {
@@ -276,9 +277,8 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsOfRemovedAddresses ends the root user's sessions whose email address is no longer authorized: local
-// sessions if the root address has changed, and break-glass sessions, which act as the root user, if their address was
-// removed.
+// endSessionsOfRemovedAddresses ends the sessions that were opened with a root or break-glass address that is no longer
+// configured. Both kinds are stored as sessions of the root user.
 func (s *Service) endSessionsOfRemovedAddresses(
 	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
 ) error {
@@ -329,7 +329,8 @@ func validateOrganization(org *directory.Organization) error {
 	return org.Validate()
 }
 
-// stopRequiringSSO allows an organization's invited users to sign in without its identity provider again.
+// stopRequiringSSO turns off an organization's single sign-on requirement, so that invited users can sign in without
+// the identity provider.
 func (s *Service) stopRequiringSSO(ctx context.Context, call api.Call, _ api.None) (api.Organization, error) {
 	call.Authority = api.Owner // a break-glass account acts as an owner for this one change
 	return s.patchOrganization(ctx, call, `{"sign_in":{"require_sso":false}}`)

@@ -119,7 +119,7 @@ func TestUpdateOrganization_preservesConcurrentChanges(t *testing.T) {
 	}
 }
 
-// An owner can change the fields that are open to owners, and no others.
+// An owner cannot change operator-only fields, but can change the others.
 func TestUpdateOrganization_restrictsOwnersToTheirFields(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

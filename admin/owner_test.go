@@ -57,7 +57,7 @@ func newOwnersFixture(t *testing.T, level uint64) *ownersFixture {
 	f.mustApply(&command.ReplaceUser{
 		ID: "inactive-id", UserFields: command.UserFields{UserName: "inactive", UserNameKey: "inactive", Attributes: "{}"},
 	})
-	// This user is an ordinary member until converting the user back to SCIM makes the group mapping apply again.
+	// This user is now an ordinary member. Converting the user back to SCIM would make the group mapping apply again.
 	f.mustApply(&command.ConvertUsers{IDs: []directory.ResourceID{"dormant-id"}, To: directory.SourceInvited})
 	f.mustApply(&command.ChangeGrants{Drop: []command.Grant{{User: "dormant-id", Role: directory.RoleOwner}}})
 	for _, id := range []directory.ResourceID{"gone-id", "deleted-id", "deleted-mapped-id"} {

@@ -27,7 +27,7 @@ func grantablePermissions(t *testing.T) []string {
 // operation.
 func TestPermissions_matchOperations(t *testing.T) {
 	grantable := grantablePermissions(t)
-	used := map[string]bool{"owners:write": true} // It only extends what other permissions allow.
+	used := map[string]bool{"owners:write": true} // This permission only extends other permissions.
 	for _, o := range protectedOperations() {
 		subject, action, _ := strings.Cut(o.Scope, ":")
 		if !slices.Contains([]string{"read", "set-up", "write"}, action) ||
@@ -45,8 +45,8 @@ func TestPermissions_matchOperations(t *testing.T) {
 	}
 }
 
-// guestWriteOperations lists the operations, other than reads, that a guest can run with a setup link that includes
-// every step. It deliberately duplicates the operation table.
+// guestWriteOperations lists the write operations that a guest can run if the setup link includes every step. The list
+// deliberately duplicates the operation table.
 var guestWriteOperations = []string{
 	"createConnectionRequest", "editConnectionRequest", "submitConnectionRequest", "claimDomain", "verifyDomain",
 	"requestDirectorySync", "createScimToken",
@@ -66,7 +66,7 @@ func TestPermissions_limitGuestsToSetup(t *testing.T) {
 	}
 }
 
-// The sessions:write permission allows signing users out and nothing else. The people:write permission includes it.
+// The sessions:write permission allows only signing users out. It is implied by people:write.
 func TestPermissions_sessionsWriteOnlyEndsSessions(t *testing.T) {
 	narrow := api.Caller{Authority: api.Operator, Rights: []string{"sessions:write"}}
 	wide := api.Caller{Authority: api.Operator, Rights: []string{"people:write"}}

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// Only the identity provider can change provisioned users and groups while SCIM is on. Once SCIM is off, they can be
+// While SCIM is on, only the identity provider can change provisioned users and groups. Once SCIM is off, they can be
 // renamed and deleted manually.
 func TestProvisionedResources_editableOnlyWhenSCIMIsOff(t *testing.T) {
 	h := newHarness(t)

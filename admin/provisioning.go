@@ -9,8 +9,9 @@ import (
 	"domicile/internal/api"
 )
 
-// initProvisioning validates a new organization's plan and sets its initial SCIM state. If the request specified a
-// state, the plan must allow it. Otherwise, the region's default applies, provided that the plan includes SCIM.
+// initProvisioning validates a new organization's plan and sets its initial SCIM state. If the request specifies a
+// state, the plan must allow that state. If the request specifies none and the plan includes SCIM, the region's default
+// is used.
 func initProvisioning(settings *directory.Settings, org *directory.Organization, specified bool) error {
 	if err := checkPlanExists(settings, org.Plan); err != nil {
 		return err
@@ -24,9 +25,9 @@ func initProvisioning(settings *directory.Settings, org *directory.Organization,
 	return nil
 }
 
-// validateProvisioningChange validates a change of an organization's plan or SCIM state. Unchanged values are accepted
-// even if the plan or the settings no longer allow them, because the services check the plan and the state on every
-// request.
+// validateProvisioningChange validates a change to an organization's plan or SCIM state. Unchanged values are accepted
+// even if the plan or the settings no longer allow them. This is safe because the services check the plan and the state
+// on every request.
 func validateProvisioningChange(settings *directory.Settings, o *state.Organization, next *directory.Organization) error {
 	old := o.Record()
 	if next.Plan != old.Plan {
@@ -73,8 +74,8 @@ func checkPlanExists(settings *directory.Settings, plan string) error {
 		directory.Truncate(plan, 100))
 }
 
-// checkPlanAllowsSCIM returns an error if SCIM is requested, approved or active although the organization's plan does
-// not include it.
+// checkPlanAllowsSCIM returns an error if the SCIM state is requested, approved or active, but the organization's plan
+// does not include SCIM.
 func checkPlanAllowsSCIM(settings *directory.Settings, org *directory.Organization) error {
 	if allowed := settings.Allows(org.Plan); org.SCIM != directory.SCIMOff && !allowed.SCIM {
 		return input.NotInPlan("scim", "SCIM", allowed.Name)

@@ -9,7 +9,7 @@ import (
 	"domicile/internal/api"
 )
 
-// getQuiet reports whether the region is in quiet mode and what is waiting to be sent, according to this node's local
+// getQuiet returns the region's quiet mode status, including what is waiting to be sent. It reads this node's local
 // view.
 func (s *Service) getQuiet(ctx context.Context, _ api.Call, _ api.None) (api.Quiet, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())

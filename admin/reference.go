@@ -8,9 +8,9 @@ import (
 	"domicile/internal/api"
 )
 
-// putReferenceIDs sets the reference IDs of users and teams, which are their IDs in the operator's own systems. The
-// error is KindForbidden if teams are included and the caller lacks the teams:write permission, and KindConflict if an
-// ID is already in use.
+// putReferenceIDs sets the reference IDs of users and teams. A reference ID identifies the user or team in the
+// operator's own systems. The error is KindForbidden if the request includes teams and the caller lacks the teams:write
+// permission. It is KindConflict if an ID is already in use.
 func (s *Service) putReferenceIDs(ctx context.Context, call api.Call, in api.References) (api.None, error) {
 	if len(in.Teams) > 0 && !call.HasScope("teams:write") {
 		return api.None{}, directory.Errorf(directory.KindForbidden, "teams",

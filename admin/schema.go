@@ -14,8 +14,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// toAPISchema converts an extension schema to its API form: the document of RFC 7643 §7, preceded by the members
-// "resource" and "meta". The result can be passed to putSchema unchanged.
+// toAPISchema converts an extension schema to its API form. This is the schema document from RFC 7643 §7, with the
+// fields "resource" and "meta" added at the start. The result can be passed to putSchema unchanged.
 func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 	head, err := json.Marshal(struct {
 		Resource string         `json:"resource"`
@@ -29,10 +29,11 @@ func toAPISchema(s *directory.Schema) api.ExtensionSchema {
 	}
 }
 
-// putSchema creates or replaces an organization's extension schema, whose ID must match the one in the URL. An existing
-// schema can only be widened, because values may already be stored for it. A KindInvalid error includes the path within
-// the document. The error is KindConflict if stored values could lose their meaning or the schema clashes with another
-// one.
+// putSchema creates or replaces an organization's extension schema. The schema's ID must match the ID in the URL. An
+// existing schema can only be widened, because values may already be stored for it.
+//
+// If the document is invalid, the error is KindInvalid and includes the path of the invalid field. The error is
+// KindConflict if the change could invalidate stored values, or if the schema conflicts with another schema.
 func (s *Service) putSchema(ctx context.Context, call api.Call, in api.ExtensionSchema) (api.PutSchema, error) {
 	parsed, err := schema.ParseExtension(in.Document)
 	if err != nil {
@@ -64,8 +65,8 @@ func (s *Service) putSchema(ctx context.Context, call api.Call, in api.Extension
 	return api.PutSchema{ExtensionSchema: toAPISchema(put), Created: isNew}, err
 }
 
-// checkSchemaCompatible checks that next only widens old. If old is nil, it checks that next does not clash with the
-// organization's other schemas for the same resource type.
+// checkSchemaCompatible checks that the new schema only widens the old one. If there is no old schema, it checks that
+// the new one does not conflict with the organization's other schemas for the same resource type.
 func checkSchemaCompatible(o *state.Organization, old *directory.Schema, next *schema.Schema, resource string) error {
 	if old != nil {
 		previous, err := schema.ParseExtension([]byte(old.Document))

@@ -84,8 +84,8 @@ func TestSchema(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.DeleteSchema, apitest.AsOperator(org, badge), directory.KindNotFound, "")
 }
 
-// A schema that another caller stores between the read and the write can only be widened, even if no schema existed at
-// the time of the read.
+// If another caller stores a schema between the read and the write, the write may only widen that schema. This holds
+// even if the read found no schema.
 func TestPutSchema_preservesConcurrentChanges(t *testing.T) {
 	with := func(names ...string) api.ExtensionSchema {
 		attributes := numberAttribute

@@ -14,8 +14,8 @@ import (
 	"domicile/text"
 )
 
-// userMatcher finds the log rows that are about one user, by ID, user name or email address, or by part of a name or
-// address. A deleted user is found as long as the row or the directory still has the name.
+// userMatcher finds the log rows about one user. The query can be a user ID, or all or part of a user name or email
+// address. Deleted users are found as long as their name is still in the row or in the directory.
 type userMatcher struct {
 	o     *state.Organization
 	query string
@@ -43,8 +43,8 @@ func findUserOrDeleted(o *state.Organization, id directory.ResourceID) *director
 	return nil
 }
 
-// matchesExactly reports whether the query equals the user's ID, name or email address. names are the names recorded in
-// the log row itself.
+// matchesExactly reports whether the query equals the user's ID, name or email address. It also checks the given names,
+// which come from the log row itself.
 func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
 	if id != "" && string(id) == m.query {
 		return true
@@ -69,7 +69,7 @@ func (m *userMatcher) matchesPartially(id directory.ResourceID, names ...string)
 	return m.matchCached(id, func(user *directory.User) bool { return user.MatchesSearch(m.key) })
 }
 
-// matchCached calls matches for the user with the given ID and caches the result.
+// matchCached applies a predicate to the user with the given ID and caches the result.
 func (m *userMatcher) matchCached(id directory.ResourceID, matches func(*directory.User) bool) bool {
 	if id == "" {
 		return false
@@ -116,8 +116,8 @@ func periodFilter(p api.Period) (func(directory.Time) bool, error) {
 	return func(at directory.Time) bool { return at >= since && (until == 0 || at < until) }, nil
 }
 
-// parsePeriodTime parses a timestamp or a date. A date stands for the start of that day in UTC, or for its end if end
-// is true.
+// parsePeriodTime parses a timestamp or a date. A date means the start of that day in UTC. If end is true, it means the
+// end of that day.
 func parsePeriodTime(field, value string, end bool) (directory.Time, error) {
 	normalize := text.ParseSince
 	if end {

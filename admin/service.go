@@ -46,7 +46,7 @@ type Deps struct {
 	Try       ledger.Try
 	Resources importer.Resources // parses imported resources; nil disables imports
 	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
-	// rejects all of them.
+	// rejects all of the connection's secrets.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	Webhooks       *http.Client // delivers webhooks; nil uses Egress
 	Dev            bool         // allows http webhook URLs

@@ -10,7 +10,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// harness adds the helpers of this package to the shared harness.
+// harness extends the shared harness with this package's test helpers.
 type harness struct{ *apitest.Harness }
 
 func newHarness(t *testing.T) *harness {
@@ -18,7 +18,8 @@ func newHarness(t *testing.T) *harness {
 	return &harness{apitest.New(t)}
 }
 
-// beforeNextCommand runs do just before the next command of the given kind is applied, to simulate a concurrent change.
+// beforeNextCommand simulates a concurrent change. It runs the given function just before the next command of the given
+// kind is applied.
 func (h *harness) beforeNextCommand(kind command.Kind, do func() error) {
 	first := true
 	h.Ledger.BeforeApply(func(c command.Command) error {

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/collections"
 )
 
-// causeRevoked is the cause that the audit log records for sessions that are ended through the console or the API.
+// causeRevoked is the cause recorded in the audit log when a session is ended through the console or the API.
 const causeRevoked = "revoked"
 
 // listSessions returns a page of active sessions, sorted by user and then by age, oldest first. Sessions that start or
@@ -84,8 +84,8 @@ func userSessions(o *state.Organization, id directory.ResourceID) (iter.Seq[*dir
 	return o.SessionsOf(user.Number), nil
 }
 
-// sessionPosition is a pagination cursor for sessions. The session ID breaks ties between sessions of one user that
-// started at the same time.
+// sessionPosition is a pagination cursor for sessions. If two of a user's sessions started at the same time, the
+// session ID breaks the tie.
 type sessionPosition struct {
 	user    directory.Number
 	created directory.Time

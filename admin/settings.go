@@ -37,8 +37,8 @@ func (s *Service) getSettings(ctx context.Context, _ api.Call, _ api.None) (api.
 }
 
 // putSettings applies a patch to the region's settings. It preserves concurrent changes to fields that are not in the
-// patch. The error is KindStale if the patch has a version that is not current, and KindConflict if it removes a plan
-// that is in use.
+// patch. The error is KindStale if the patch specifies an outdated version, and KindConflict if the patch removes a
+// plan that is in use.
 func (s *Service) putSettings(ctx context.Context, call api.Call, in api.Patch[api.Settings]) (out api.Settings, err error) {
 	requested, err := ledger.ApplyPatch(in, api.Settings{})
 	if err != nil {
@@ -80,8 +80,8 @@ func (s *Service) putSettingsOnce(
 	return toAPISettings(next), err
 }
 
-// patchSettings returns a copy of old with the patch applied. If no plans remain, it also clears the default plan,
-// unless the patch sets that field.
+// patchSettings applies a patch to a copy of the settings and returns the copy. If no plans remain, the default plan is
+// cleared too, unless the patch sets it explicitly.
 func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*directory.Settings, error) {
 	patched, err := ledger.ApplyPatch(in, toAPISettings(old))
 	if err != nil {
@@ -106,8 +106,8 @@ func patchSettings(old *directory.Settings, in api.Patch[api.Settings]) (*direct
 	}}, nil
 }
 
-// checkRemovedPlansUnused returns an error if next removes a plan that an organization still uses, because that would
-// unintentionally lock the organization out.
+// checkRemovedPlansUnused returns an error if the new settings remove a plan that an organization still uses. Removing
+// the plan would lock that organization out.
 func checkRemovedPlansUnused(view *state.View, next *directory.Settings) error {
 	removed := make(map[string]bool)
 	for _, plan := range view.Settings().Plans {

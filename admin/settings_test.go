@@ -112,7 +112,7 @@ func TestSettings_preservesFieldsNotInPatch(t *testing.T) {
 		got.DefaultPlan != "business" {
 		t.Fatalf("%+v", got)
 	}
-	// would lock out organizations on the default plan
+	// Removing the default plan would lock out the organizations that use it.
 	one := parseSettingsPatch(`{"plans": [{"name": "basic", "sign_in": true, "scim": false}]}`)
 	apitest.WantRejected(t, h, api.Do.PutSettings, apitest.AsOperator(), directory.KindInvalid, "default_plan", one)
 	if got := apitest.Run(t, h, api.Do.PutSettings, apitest.AsOperator(),

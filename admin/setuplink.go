@@ -18,8 +18,8 @@ const (
 	setupPermissionSuffix    = ":set-up" // appended to the name of a step to form its permission
 )
 
-// createSetupLink creates a link with which an outside administrator can configure the organization's identity
-// provider. The URL is returned only once. It returns the same errors as createKey.
+// createSetupLink creates a link that lets an outside administrator configure the organization's identity provider. The
+// URL is returned only once. The errors are the same as for createKey.
 func (s *Service) createSetupLink(ctx context.Context, call api.Call, in api.NewSetupLink) (api.CreatedSetupLink, error) {
 	if len(in.Steps) == 0 {
 		return api.CreatedSetupLink{}, directory.Errorf(directory.KindInvalid, "steps",

@@ -19,9 +19,8 @@ const (
 	outcomeRefused  = "refused"
 )
 
-// listSignIns returns a page of an organization's sign-in log, newest first. Refusals are recorded with a delay of a
-// few seconds, so they can be ordered after sign-ins that happened later. Rows that are evicted between two page
-// requests are skipped.
+// listSignIns returns a page of an organization's sign-in log, newest first. Refusals are recorded a few seconds late,
+// so they may appear slightly out of order. Rows that are evicted between two page requests are skipped.
 func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.SignInLog, error) {
 	size, older, err := paging.ParseNewestFirst(in.Paging)
 	if err != nil {
@@ -41,7 +40,7 @@ func (s *Service) listSignIns(ctx context.Context, call api.Call, in api.SignInQ
 	}, nil
 }
 
-// saveSignIns returns all sign-ins that match a query as a CSV file.
+// saveSignIns returns a CSV file of all sign-ins that match a query.
 func (s *Service) saveSignIns(ctx context.Context, call api.Call, in api.SignInQuery) (api.Download, error) {
 	o, rows, err := s.signInRows(ctx, call, &in)
 	return newCSVDownload("sign-ins.csv", collections.MapSeq(rows, func(row *directory.SignIn) api.SignInRow {

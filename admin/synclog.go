@@ -59,7 +59,7 @@ func (s *Service) listSyncLog(ctx context.Context, call api.Call, in api.SyncQue
 	}, nil
 }
 
-// saveSyncLog returns all sync log rows that match a query as a CSV file.
+// saveSyncLog returns a CSV file of all sync log rows that match a query.
 func (s *Service) saveSyncLog(ctx context.Context, call api.Call, in api.SyncQuery) (api.Download, error) {
 	o, rows, err := s.syncRows(ctx, call, &in)
 	return newCSVDownload("sync-log.csv", collections.MapSeq(rows, func(row *directory.SyncRow) api.SyncRow {
@@ -140,8 +140,8 @@ func syncRowFilter(q *api.SyncQuery, o *state.Organization) func(*directory.Sync
 	}
 }
 
-// groupRowFilter returns a predicate that matches the rows about a group by its ID or name. If no row matches exactly,
-// it matches by part of the name.
+// groupRowFilter returns a predicate that matches the rows about the group with the given ID or name. If no row matches
+// exactly, partial names match too.
 func groupRowFilter(o *state.Organization, query string) func(*directory.SyncRow) bool {
 	key := directory.Fold(strings.TrimSpace(query))
 	return collections.ExactOrSimilar(o.SyncLog(), func(row *directory.SyncRow) bool {

@@ -155,8 +155,9 @@ func (q *userQuery) matches(o *state.Organization, u *directory.User, now direct
 		(q.search == "" || u.MatchesSearch(q.search)) && q.Matches(o, u, now)
 }
 
-// usersAfter returns the candidates for a query that follow the cursor after, in the order that the query requires. It
-// also returns a function that formats a cursor for that order. The caller must still filter the candidates.
+// usersAfter returns the candidate users for a query, starting after the given cursor. The sort order depends on the
+// query, so it also returns a function that formats a cursor for that order. The caller must still filter the
+// candidates.
 func (s *Service) usersAfter(
 	o *state.Organization, q *userQuery, after string,
 ) (iter.Seq[*directory.User], func(*directory.User) string, error) {
@@ -188,8 +189,8 @@ func (s *Service) usersAfter(
 	return usersBySource(o, directory.Source(source), directory.Number(number)), position, nil
 }
 
-// usersNamed returns the users whose case-folded userName or email address equals name and whose userName starts with
-// prefix, sorted by userName.
+// usersNamed returns the users whose case-folded userName or email address equals the given name, sorted by userName.
+// It skips users whose userName does not start with the given prefix.
 func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.User] {
 	users := slices.Collect(o.UsersByEmail(name))
 	if u, ok := o.UserByName(name); ok && !slices.Contains(users, u) {
@@ -210,8 +211,8 @@ func userByReference(o *state.Organization, reference string) iter.Seq[*director
 	}
 }
 
-// usersBySource returns an iterator over the users that follow the given source and number, sorted by source and then
-// oldest first.
+// usersBySource returns an iterator over users, sorted by source and then oldest first. It starts after the given
+// source and number.
 func usersBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for ; source.Valid(); source, number = source+1, 0 {
@@ -240,9 +241,8 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 	return api.UserWithGroups{}, userNotFound(id)
 }
 
-// deleteUser deletes a user that is managed manually. Unless the user is erased immediately, the user can be restored
-// for as long as the organization's policy allows. The error is KindConflict for the root user and for users that the
-// IdP manages.
+// deleteUser deletes a manually managed user. The user remains restorable for as long as the organization's policy
+// allows, unless erased immediately. The error is KindConflict for the root user and for users that the IdP manages.
 func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDeletion) (api.None, error) {
 	method := directory.SyncDelete
 	if in.Erase {

@@ -67,8 +67,8 @@ func TestInviteUser(t *testing.T) {
 	}
 }
 
-// callWithAuthority returns a call by a user of the organization who has the given authority. ids are the organization
-// ID followed by the IDs of the resources in the path.
+// callWithAuthority returns a call made by an organization's user with the given authority. The first ID is the
+// organization's, and the rest identify the resources in the path.
 func callWithAuthority(authority api.Authority, ids ...string) api.Call {
 	call := apitest.AsOwner(ids...)
 	call.Authority = authority
@@ -121,7 +121,8 @@ func TestInviteUser_assignsRolesAndTeams(t *testing.T) {
 		api.NewUser{Email: "bob@acme.example", Role: "owner"})
 }
 
-// Only an owner can invite a user whom the identity provider deactivated, and the owner must confirm it.
+// If the identity provider deactivated a user, only an owner can invite that user, and the owner must confirm the
+// invitation.
 func TestInviteUser_deactivatedUserRequiresOwnerConfirmation(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

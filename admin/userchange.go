@@ -12,8 +12,8 @@ import (
 )
 
 // updateUser changes a user's display name, email address or active state. The error is KindForbidden if the user is an
-// owner whom the caller may not change. It is KindConflict if the identity provider manages the user or the address
-// belongs to another user.
+// owner and the caller may not change owners. It is KindConflict if the identity provider manages the user, or if the
+// address belongs to another user.
 func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[api.UserChange]) (api.UserWithGroups, error) {
 	id := directory.ResourceID(call.ID)
 	err := s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
@@ -49,7 +49,7 @@ func (s *Service) buildUserChange(
 	name := strings.TrimSpace(in.DisplayName)
 	address := strings.TrimSpace(in.Email)
 	emailChanged := directory.Fold(address) != u.Email()
-	if emailChanged && directory.Fold(name) == u.Email() { // the display name was just the old address
+	if emailChanged && directory.Fold(name) == u.Email() { // the display name is just the old address, so update it too
 		name = address
 	}
 	if emailChanged {
@@ -86,7 +86,7 @@ func (s *Service) buildUserChange(
 	}
 	next.Emails, next.Attributes = []string{directory.Fold(address)}, directory.WithEmail(next.Attributes, address)
 	if u.Source == directory.SourceInvited || directory.EmailDomain(u.UserName) != "" {
-		// the userName follows the email address
+		// Keep the userName in sync with the email address.
 		next.UserName, next.UserNameKey = address, next.Emails[0]
 		next.Attributes, _ = directory.ReplaceUserName(next.Attributes, address)
 	}

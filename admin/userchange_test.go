@@ -21,7 +21,8 @@ func parseUserPatch(t *testing.T, text string) (patch api.Patch[api.UserChange])
 	return patch
 }
 
-// An invited user's userName follows the email address. So does the display name, unless one was set explicitly.
+// Changing an invited user's email address also changes the userName. The display name changes too, unless it was set
+// explicitly.
 func TestUpdateUser_changesEmail(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

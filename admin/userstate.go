@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// checkCanSetActive returns an error unless the caller may activate or deactivate u, who must not be managed by an
-// identity provider.
+// checkCanSetActive returns an error unless the caller may activate or deactivate the user. The user must not be
+// managed by an identity provider.
 func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *directory.User, emailChanged bool) error {
 	switch {
 	case !call.Authority.AtLeast(api.Owner):

@@ -8,7 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Code is an error code of RFC 6749 §4.1.2.1 and §5.2, RFC 6750 §3.1, RFC 7009 §2.2.1 and OpenID Connect Core §3.1.2.6.
+// Code is an error code defined in RFC 6749 §4.1.2.1 and §5.2, RFC 6750 §3.1, RFC 7009 §2.2.1 or OpenID Connect Core
+// §3.1.2.6.
 type Code string
 
 // Error codes that the authorization servers return.
@@ -29,12 +30,14 @@ const (
 	CodeNoRequestURI        Code = "request_uri_not_supported"
 )
 
-// Error is an OAuth 2.0 error. Any other error of an authorization server is a *directory.Error, usually KindUnavailable.
+// Error is an OAuth 2.0 error. All other errors that an authorization server returns are of type *directory.Error,
+// usually with KindUnavailable.
 type Error struct {
 	Code   Code
 	Detail string // a sentence for the client's developer; printable ASCII without quotation marks and backslashes
-	// Redirect is the URL to which the browser is sent with the error. It is empty if the redirect URI is not known to
-	// belong to the client, in which case the error must be shown to the user (RFC 6749 §4.1.2.1).
+	// Redirect is the URL that returns the error to the client through the browser. It is empty unless the redirect URI
+	// is known to belong to the client. If it is empty, the error must be shown to the user instead (RFC 6749
+	// §4.1.2.1).
 	Redirect string
 }
 

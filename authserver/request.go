@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Request is a client's form POST request before validation.
+// Request is a form that a client has posted. It has not been validated yet.
 type Request struct {
 	Authorization string     // value of the Authorization header
 	Form          url.Values // body parameters only; credentials must not be in the URL (RFC 6749 §2.3.1)

@@ -14,10 +14,10 @@ import (
 )
 
 // Remove permanently removes a node from the cluster. id is a node name or a Member.ID, and actor is recorded in the
-// ledger as the requester. Afterwards, no node can join under that name until command.AllowNode is applied, and then
-// only with an empty data directory.
+// ledger as the requester. The name is then blocked until command.AllowNode is applied. After that, a node can join
+// under the name, but only with an empty data directory.
 //
-// The error is of kind KindConflict if the remaining voters could not form a working majority, and KindNotFound if the
+// Remove fails with KindConflict if the remaining voters could not form a working majority, and KindNotFound if the
 // member does not exist.
 func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	var w wire.Writer
@@ -38,7 +38,8 @@ func (n *Node) Remove(ctx context.Context, id, actor string) error {
 
 // Backup writes an encrypted copy of view to w. It can be called on any node.
 func (n *Node) Backup(w io.Writer, view *state.View) error {
-	// The label must name the key that seals the backup, even if the key ring is reloaded in between.
+	// Clone the key ring, so that the backup's label names the key that encrypted it even if the key ring is reloaded
+	// during the write.
 	if err := storage.WriteBackup(w, view, n.config.Keyring.Clone(), n.identity); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
@@ -48,9 +49,9 @@ func (n *Node) Backup(w io.Writer, view *state.View) error {
 	return nil
 }
 
-// runOnLeader runs an operation on the leader. It calls local if this node is the leader, and otherwise sends a call of
-// the given kind. It retries across leader changes for up to configChangeTimeout. maybeDone reports whether the
-// response to an attempt was lost.
+// runOnLeader runs an operation on the leader. If this node is the leader, it calls the local function. Otherwise it
+// sends a call of the given kind to the leader. It retries across leader changes for up to configChangeTimeout.
+// maybeDone reports whether the response to any attempt was lost.
 func (n *Node) runOnLeader(
 	ctx context.Context, local func(context.Context) error, kind peer.Kind, body []byte,
 ) (maybeDone bool, err error) {

@@ -41,8 +41,7 @@ func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
 // otherNodes returns the two nodes other than the given one.
 func otherNodes(node int) []int { return []int{(node + 1) % 3, (node + 2) % 3} }
 
-// awaitOffset waits until a node's metric and status both report the expected offset between the ledger's time and its
-// clock.
+// awaitOffset waits until a node reports the expected clock offset in both its metrics and its status.
 func (c *skewedCluster) awaitOffset(t *testing.T, node int, want time.Duration) {
 	t.Helper()
 	clustertest.Eventually(t, "the offset of "+c.Name(node)+" is "+want.String(), func() bool {

@@ -23,9 +23,9 @@ type backlog struct {
 }
 
 const (
-	// snapshotCostRatio sets the thresholds for taking a snapshot. A busy node takes one when the replay time reaches
-	// the snapshot cost multiplied by this ratio, which limits the time spent on snapshots. An idle node takes one when
-	// the replay time reaches the cost divided by this ratio.
+	// snapshotCostRatio sets the thresholds for taking a snapshot. A busy node takes a snapshot when the replay time
+	// reaches cost*snapshotCostRatio, which limits the time spent on snapshots. An idle node takes one much earlier, at
+	// cost/snapshotCostRatio.
 	snapshotCostRatio = 4
 	// A node is idle if it spends less than 1/idleRatio of its time applying entries for idleIntervals consecutive
 	// intervals.
@@ -49,7 +49,8 @@ func (b *backlog) isSnapshotDue(interval, minCost time.Duration) bool {
 	return replayTime >= cost*snapshotCostRatio || b.idleChecks >= idleIntervals && replayTime >= cost/snapshotCostRatio
 }
 
-// timedFSM records in a backlog how long it takes to apply entries and to write and restore snapshots.
+// timedFSM measures how long it takes to apply entries and to write and restore snapshots. It records the times in a
+// backlog.
 type timedFSM struct {
 	restoringFSM
 	backlog *backlog
@@ -110,8 +111,8 @@ type throttledSink struct {
 // Write implements io.Writer.
 func (s throttledSink) Write(p []byte) (int, error) { return s.throttled.Write(p) }
 
-// throttledWriter sleeps after each write for twice as long as the write and its preparation took, so that it barely
-// slows down requests. It stops sleeping when the node stops.
+// throttledWriter sleeps after each write, so that it barely slows down requests. Each sleep lasts twice as long as it
+// took to produce and write the data. Once the node stops, the writer no longer sleeps.
 type throttledWriter struct {
 	writer    io.Writer
 	stopped   <-chan struct{}

@@ -25,8 +25,8 @@ import (
 // only if enough commands are queued to fill it.
 const maxInFlight = 4
 
-// Errors for a command that this node could not commit. After errNotLeader or errUnknown, the node that received the
-// request retries it with the same request ID once there is a leader. errBusy and errLate are not retried.
+// These errors mean that this node could not commit a command. After errNotLeader or errUnknown, the node that received
+// the request waits for a leader and retries with the same request ID. errBusy and errLate are not retried.
 var (
 	errNotLeader = errors.New("this node is not the leader") // the command was definitely not applied
 	errUnknown   = errors.New("leadership was lost while the command was in flight")
@@ -116,8 +116,8 @@ func (b *batcher) canPropose() bool {
 	return len(b.queue) >= command.MaxEntryCommands || b.bytes >= command.MaxEntryBytes
 }
 
-// run proposes entries until ctx is done, and then fails the commands that are still queued. Each entry in flight has
-// its own goroutine that delivers the results and also stops when ctx is done.
+// run proposes entries until ctx is done, and then fails the commands that are still queued. For each entry in flight,
+// a separate goroutine delivers the results. Those goroutines also stop when ctx is done.
 func (b *batcher) run(ctx context.Context) {
 	var entries sync.WaitGroup
 	defer entries.Wait()

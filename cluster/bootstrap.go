@@ -10,14 +10,15 @@ import (
 	"domicile/fsm/directory"
 )
 
-// objectionKind marks a failed callHello as the objection of a node without data.
+// objectionKind is the error kind that a node without data returns from callHello when it objects to bootstrapping.
 const objectionKind = directory.KindConflict
 
 var errNotChecked = errors.New("the node is still checking whether the region can be bootstrapped")
 
-// A BootstrapCheck lets a node without data object to bootstrapping a new cluster. One founder is enough to bootstrap,
-// because raft lets the others vote without a configuration. So every seed runs the check, and the objection of any
-// seed stops all founders. The check does not run on a node that has data, or that finds a cluster to join.
+// A BootstrapCheck lets a node that has no data prevent a new cluster from being bootstrapped. A single founder is
+// enough to bootstrap, because Raft lets the other nodes vote without a configuration. Every seed therefore runs the
+// check, and an objection from any seed stops all founders. A node skips the check if it has data or finds a cluster to
+// join.
 //
 // A nil *BootstrapCheck never objects.
 type BootstrapCheck struct {
@@ -32,7 +33,7 @@ type BootstrapCheck struct {
 	blocked   error     // see Err
 }
 
-// Err returns the objection of this node or of a seed if it is the only thing that prevents the bootstrap. Otherwise it
+// Err returns an objection from this node or from a seed, but only if nothing else prevents the bootstrap. Otherwise it
 // returns nil.
 func (c *BootstrapCheck) Err() error {
 	if c == nil {
@@ -43,7 +44,7 @@ func (c *BootstrapCheck) Err() error {
 	return c.blocked
 }
 
-// run calls Check unless it was called within Interval, and returns its latest result.
+// run returns the latest result of Check. It calls Check again only if Interval has passed since the previous call.
 func (c *BootstrapCheck) run(ctx context.Context) error {
 	if c == nil {
 		return nil
@@ -56,7 +57,7 @@ func (c *BootstrapCheck) run(ctx context.Context) error {
 	}
 	objection = c.Check(ctx)
 	if err := ctx.Err(); err != nil {
-		return err // A check that the shutdown interrupted has not passed.
+		return err // The check was interrupted by a shutdown, so it does not count as passed.
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +65,7 @@ func (c *BootstrapCheck) run(ctx context.Context) error {
 	return objection
 }
 
-// helloError returns the error with which this node responds to callHello, or nil if it agrees to bootstrap.
+// helloError returns this node's error response to callHello, or nil if the node agrees to bootstrap.
 func (c *BootstrapCheck) helloError() error {
 	if c == nil {
 		return nil

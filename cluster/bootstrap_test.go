@@ -31,7 +31,7 @@ func (f *fakeBootstrapChecks) configure(node int, config *cluster.Config) {
 	config.BootstrapCheck = f.checks[node]
 }
 
-// awaitBlocked waits until every running node reports the objection, and has had further chances to bootstrap.
+// awaitBlocked waits until every running node reports the objection and has had several more chances to bootstrap.
 func (f *fakeBootstrapChecks) awaitBlocked(t *testing.T, c *clustertest.Cluster) {
 	t.Helper()
 	for _, i := range c.Running() {

@@ -20,8 +20,9 @@ import (
 // calls.
 func (n *Node) hasChecksum() bool { return n.fsm.View().Level() >= command.NinthLevel }
 
-// appendMarker appends an entry without commands. Unlike raft's barrier, it reaches the state machine, so it gives all nodes an
-// index to compare at. If it names a release, the nodes of that release also compare their full state there.
+// appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state
+// machine, so all nodes can compare checksums at its index. If the marker names a release, the nodes that run that
+// release also compare their full state.
 func appendMarker(r *raft.Raft, release string) raft.Future {
 	return r.ApplyLog(raft.Log{Extensions: []byte(release)}, 0)
 }
@@ -55,7 +56,8 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 		}
 		sum, ok = d.history.At(leader.Index)
 	}
-	// A node that has just installed a later snapshot cannot compare. The next confirmation will.
+	// A node that has just installed a later snapshot has no checksum for this index. It compares at the next
+	// confirmation instead.
 	if differs := sum != leader.Sum; ok && d.differsFromLeader.Swap(differs) != differs && differs {
 		n.logger.Error(errDiffers.Error(), "entry", leader.Index)
 	}
@@ -66,7 +68,7 @@ func (n *Node) verifyChecksum(ctx context.Context, leader agreement.Checkpoint) 
 	return nil
 }
 
-// recordingFSM records the checksum after each entry, and starts the comparisons that markers request.
+// recordingFSM records the checksum after each entry, and starts a comparison when a marker requests one.
 type recordingFSM struct {
 	notifyingFSM
 	node *Node

@@ -16,8 +16,9 @@ import (
 	"domicile/internal/pause"
 )
 
-// The running checksum cannot detect differences that predate it, or identical entries that were applied differently.
-// The leader therefore also appends markers at which every node computes a digest of its full state.
+// The running checksum cannot detect differences that arose before it was introduced, or identical entries that were
+// applied differently. The leader therefore also appends markers. At each marker, every node computes a digest of its
+// full state.
 
 const (
 	comparisonInterval = 24 * time.Hour
@@ -29,8 +30,8 @@ const (
 	digestInterval = time.Second
 )
 
-// comparisons holds the latest full-state comparison. It is not persisted, so a leader that was restarted, for example
-// during an upgrade, starts a new one.
+// comparisons holds the latest full-state comparison. It is not persisted, so a leader starts a new comparison after a
+// restart, for example during an upgrade.
 type comparisons struct {
 	release string // Snapshots of different releases may differ, and so may their digests.
 	// replayed is the last log index at startup. Markers up to this index are ignored, because the other nodes have
@@ -53,7 +54,7 @@ type comparison struct {
 	took    time.Duration        // time spent computing the digest
 	// incomplete is set while some node has no digest, for example because it was restarted.
 	incomplete bool
-	lastMatch  time.Time // when all nodes in service last had the same digest, in this comparison or an earlier one
+	lastMatch  time.Time // last time that all active nodes had the same digest, in this comparison or an earlier one
 }
 
 func (c comparison) isDue(now time.Time) bool {

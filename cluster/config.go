@@ -25,13 +25,13 @@ type Config struct {
 	// Advertise is the host:port at which other nodes reach the peer port. A DNS name is resolved on every dial, and
 	// its last known address is tried in parallel. The default is the address that Listen was bound to.
 	Advertise string
-	// Seeds are the peer addresses of the nodes with which to bootstrap or join the cluster. They may include
+	// Seeds lists the peer addresses that this node contacts to bootstrap or join the cluster. The list may include
 	// Advertise.
 	Seeds []string
-	// BootstrapExpect is the number of nodes that bootstrap a new cluster once every seed has confirmed that it has no
-	// data. These founders are the nodes whose addresses sort first among Seeds and Advertise, and they must all have
-	// the same seeds. With 1, a single node bootstraps the cluster. With 0, the default, the node only joins an
-	// existing cluster. A node that has data ignores this field.
+	// BootstrapExpect is the number of founders, which are the nodes that bootstrap a new cluster. They do so once
+	// every seed has confirmed that it has no data. The founders are the nodes whose addresses sort first among Seeds
+	// and Advertise, and they must all have the same seeds. If the value is 1, a single node bootstraps the cluster. If
+	// it is 0, the default, the node only joins an existing cluster. A node that has data ignores this field.
 	BootstrapExpect int
 	// BootstrapCheck can prevent the region from bootstrapping. By default there is no check.
 	BootstrapCheck *BootstrapCheck
@@ -44,8 +44,8 @@ type Config struct {
 
 	// SnapshotThreshold is the number of log entries after which a snapshot is taken. The default is 65,536.
 	SnapshotThreshold uint64
-	// SnapshotCost is the minimum cost assumed for a snapshot when it is compared with the startup time that the
-	// snapshot would save. The default is 200 ms.
+	// SnapshotCost is the minimum time that a snapshot is assumed to take. The node weighs this cost against the
+	// startup time that the snapshot would save. The default is 200 ms.
 	SnapshotCost time.Duration
 	// SnapshotInterval is how often the node checks whether a snapshot is due. The default is 2 s.
 	SnapshotInterval time.Duration
@@ -59,8 +59,8 @@ type Config struct {
 	Exit   func(code int) // terminates the process after a fatal error; defaults to os.Exit
 	// Now is the clock for deadlines and entry timestamps. The default is time.Now.
 	Now func() time.Time
-	// Describe returns this node's report about itself for other nodes. The report is paginated: from is the position
-	// of the first item, and a page must be smaller than 1 MiB. By default the node provides no report.
+	// Describe returns the report that this node provides to other nodes. The report is paginated. The argument is the
+	// position of the first item, and a page must be smaller than 1 MiB. By default, the node provides no report.
 	Describe func(from int) ([]byte, error)
 	// Dial opens a TCP connection to a peer's IP address and port. The default is egress.Dial. Tests replace it to
 	// inject faults.
@@ -73,20 +73,20 @@ type Config struct {
 
 // Timing holds the node's timeouts and intervals. Zero fields get defaults that suit nodes within one region.
 type Timing struct {
-	Heartbeat time.Duration // a follower starts an election after 1–2 times this without contact; default 200 ms
-	Election  time.Duration // a candidate without a majority retries after 1–2 times this; default 200 ms
-	Lease     time.Duration // a leader without a majority steps down after this; not used for reads; default Heartbeat
-	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this; default 1 ms
+	Heartbeat time.Duration // a follower without leader contact starts an election after 1–2 times this duration; default 200 ms
+	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
+	Lease     time.Duration // a leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
+	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms
 	Cutoff    time.Duration // local views are rejected after this long without a confirmation; default 5 s
 	WriteWait time.Duration // maximum time a write waits for a leader and its response; default 5 s
 	ReadWait  time.Duration // maximum time a read waits for confirmation and for the state to catch up; default 5 s
-	DiskStall time.Duration // a disk operation that takes longer fences the node and exits the process; default 10 s
+	DiskStall time.Duration // if a disk operation takes longer, the node disconnects from its peers and exits; default 10 s
 	Promote   time.Duration // how long a new node must keep up before it becomes a voter; default 2 s
 	Drain     time.Duration // maximum time Shutdown waits for writes in flight; default 10 s
 	Leave     time.Duration // how long a removed node keeps serving, so that load balancers can react; default 30 s
 }
 
-// Limits limits the size of the leader's queue. Zero fields get the defaults.
+// Limits sets the maximum size of the leader's queue. Zero fields get the defaults.
 type Limits struct {
 	QueueCommands int // default 4,096
 	QueueBytes    int // default 16 MiB
@@ -96,7 +96,7 @@ type Limits struct {
 // request still finds the stored result of the first attempt.
 const requestLifetime = 10 * time.Second
 
-// maxLag is the number of entries by which the state may lag behind the commit index before writes are rejected.
+// maxLag is how many entries the state may lag behind the commit index before writes are rejected.
 const maxLag = 5_000
 
 // withDefaults validates the configuration and fills in defaults for zero fields.

@@ -17,12 +17,13 @@ import (
 	"domicile/internal/pause"
 )
 
-// The crash watch replaces a killed leader within milliseconds instead of after an election timeout. Every follower
-// keeps an idle connection to the leader. When the leader's process is killed, the kernel resets that connection. If a
-// redial is then refused and another voter observes the same, the follower sends TimeoutNow to itself, which starts an
-// election immediately. Raft's voting rules still decide the outcome, so a false alarm costs an election but never
-// affects safety. A power loss, a partition or a pause does not reset connections, so Raft's normal timeouts apply in
-// those cases.
+// The crash watch replaces a killed leader within milliseconds, without waiting for an election timeout. Every follower
+// keeps an idle connection to the leader. When the leader's process is killed, the kernel resets that connection, and
+// the follower redials. If the new connection is refused and another voter confirms this, the follower sends TimeoutNow
+// to itself, which starts an election immediately.
+//
+// Raft's voting rules still decide the outcome, so a false alarm causes an extra election but never affects safety. A
+// power loss, a partition or a pause does not reset connections, so Raft's normal timeouts apply in those cases.
 
 const (
 	// watchGoodbye is the byte that a node writes to its watchers when it shuts down gracefully.
@@ -30,7 +31,7 @@ const (
 
 	takeoverInterval      = 25 * time.Millisecond // time between attempts
 	takeoverAttempts      = 20
-	takeoverYieldAttempts = 4                      // attempts reserved for a voter that is a better candidate
+	takeoverYieldAttempts = 4                      // number of attempts to skip in favor of a better candidate
 	probeTimeout          = 150 * time.Millisecond // timeout for probing the leader or another voter
 )
 
@@ -48,14 +49,14 @@ type crashWatch struct {
 	watchers map[peer.Conn]struct{} // connections of the nodes that watch this one; guarded by mu
 }
 
-// electionStagger separates the first elections of nodes that start at the same time, because a split vote costs an
-// election timeout.
+// electionStagger spaces out the first elections of nodes that start at the same time. This avoids a split vote, which
+// would cost an election timeout.
 const electionStagger = 50 * time.Millisecond
 
-// startFirstElection starts an election shortly after startup unless a leader is known. After all nodes were down there
-// is no leader, but Raft would first wait for a heartbeat timeout. If there is a leader, the other nodes reject the
-// pre-vote, so it is not disrupted. The election is triggered by shortening the heartbeat timeout by 1 ns, because any
-// reduction causes Raft to check its timer.
+// startFirstElection starts an election shortly after startup, unless a leader is known. After a restart of all nodes
+// there is no leader, and Raft would otherwise wait for a heartbeat timeout first. An existing leader is not disrupted,
+// because the other nodes reject the pre-vote. To trigger the election, the method shortens the heartbeat timeout by 1
+// ns, since any reduction makes Raft check its timer.
 func (w *crashWatch) startFirstElection(ctx context.Context) {
 	rank := time.Duration(0)
 	for _, server := range w.raft.GetConfiguration().Configuration().Servers {
@@ -164,9 +165,9 @@ func (w *crashWatch) isProcessDown(ctx context.Context, to peer.Address) bool {
 func isConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 // takeOver starts an election if another voter confirms that the leader has crashed, and retries until there is a new
-// leader. A split vote would cost a full election timeout, because a candidate cannot retry sooner. Only the best
-// candidate therefore starts an election at first. If that does not succeed within a few attempts, the other voters
-// follow one at a time.
+// leader. At first, only the best candidate starts an election. This avoids a split vote, after which a candidate must
+// wait a full election timeout to retry. If the best candidate does not win within a few attempts, the other voters try
+// one at a time.
 func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 	term := w.raft.CurrentTerm()
 	for attempt := range takeoverAttempts {
@@ -195,7 +196,8 @@ func (w *crashWatch) takeOver(ctx context.Context, lost *leader) {
 	}
 }
 
-// campaign starts an election by sending this node the TimeoutNow request of a leadership transfer.
+// campaign starts an election. The node sends itself a TimeoutNow request, as a leader would during a leadership
+// transfer.
 func (w *crashWatch) campaign() {
 	w.metrics.crashTakeovers.Inc()
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
@@ -251,9 +253,9 @@ func (w *crashWatch) pollVoters(ctx context.Context, lost *leader) crashPoll {
 	return poll
 }
 
-// lastIndex returns the index of this node's last log entry, after Raft's main loop has stored the entries it is
-// processing. The lost leader's final entries may still be arriving, and the index must not change while the voters
-// compare theirs.
+// lastIndex returns the index of this node's last log entry. It first waits for Raft's main loop to store the entries
+// that it is processing. The last entries from the crashed leader may still be arriving, and the index must not change
+// while the voters compare their logs.
 func (w *crashWatch) lastIndex(ctx context.Context) uint64 {
 	_ = await(ctx, pingRaft(w.raft))
 	return w.raft.LastIndex()
@@ -262,7 +264,7 @@ func (w *crashWatch) lastIndex(ctx context.Context) uint64 {
 // voterReport is a voter's response to callLost.
 type voterReport struct {
 	id         raft.ServerID
-	leaderDown bool   // the voter also finds the leader's process down
+	leaderDown bool   // the voter confirms that the leader's process is down
 	last       uint64 // index of the voter's last log entry; 0 if it did not respond
 }
 

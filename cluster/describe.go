@@ -40,7 +40,7 @@ func (n *Node) describe(from int) ([]byte, error) {
 	return n.config.Describe(from)
 }
 
-// Sign returns text as a statement signed with this node's certificate.
+// Sign signs the text with this node's certificate and returns the signed statement.
 func (n *Node) Sign(text []byte) ([]byte, error) {
 	return n.config.Credentials.Sign(text, n.config.Now())
 }

@@ -48,8 +48,8 @@ func wantExit(t *testing.T, c *clustertest.Cluster, node int) {
 	}
 }
 
-// A Raft leader whose disk hangs stays the leader forever, because heartbeats do not touch the disk. The watchdog must
-// fence the node, so that the others can elect a new leader, and exit the process.
+// A Raft leader with a hung disk stays the leader forever, because heartbeats do not touch the disk. The watchdog must
+// disconnect the node and exit the process, so that the other nodes can elect a new leader.
 func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	leader := c.Leader()
@@ -74,9 +74,9 @@ func TestDisk_hungLeaderIsCutOffAndExits(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-// The leader's disk reports a failed write although the entries were stored. If the node kept running, Raft would
-// overwrite the first of those entries, and the remaining ones would misrepresent its log in the next election. A node
-// without the latest writes could then win.
+// The leader's disk reports a failed write, although the entries were stored. If the node kept running, Raft would
+// overwrite only the first of those entries. The leftover entries would make the log look older in the next election,
+// so a node without the latest writes could win.
 func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	faulty := c.Leader()
@@ -97,7 +97,7 @@ func TestDisk_failedSyncLosesNothing(t *testing.T) {
 	writers.Wait()
 	c.Kill(faulty)
 
-	// Isolate the next leader with an uncommitted entry, so that it misses the write that the other two nodes then
+	// Isolate the next leader while it has an uncommitted entry. It then misses the write that the other two nodes
 	// acknowledge.
 	behind := c.Leader()
 	ahead := 3 - faulty - behind
@@ -215,7 +215,8 @@ func TestPropose_timesOutWithoutQuorum(t *testing.T) {
 	}
 }
 
-// Followers write an entry in parallel with the leader, which responds only after the entry is also on its own disk.
+// Followers write an entry in parallel with the leader. The leader responds only after the entry is also on its own
+// disk.
 func TestDisk_followersWriteInParallelWithLeader(t *testing.T) {
 	c, disks := newFaultyDiskCluster(t)
 	c.WaitIdle()

@@ -22,8 +22,8 @@ import (
 // disputeInterval is the time between polls of the running checksum.
 const disputeInterval = 100 * time.Millisecond
 
-// disputedKey is the key of disputedAt in the stable store. The value is persisted so that a restarted leader accepts
-// no writes before its first poll.
+// disputedKey is the key under which disputedAt is saved in the stable store. Saving the value ensures that a restarted
+// leader accepts no writes before its first poll.
 var disputedKey = []byte("DomicileDisputed")
 
 var (
@@ -32,14 +32,14 @@ var (
 	errExcluded = errors.New("this node is excluded because its data differs from that of the other nodes")
 )
 
-// divergence tracks differences between this node's data and that of the other nodes. Each node decides only about
-// itself, by polling the voters. DESIGN.md describes the rules.
+// divergence tracks differences between this node's data and that of the other nodes. Each node polls the voters and
+// decides only whether its own data has diverged. DESIGN.md describes the rules.
 type divergence struct {
 	history      agreement.History
 	pollRequests chan struct{} // capacity 1; triggers a poll of the running checksum
 
 	differsFromLeader atomic.Bool // as of the last confirmation; reads are rejected while it is set
-	// These are the indexes at which a poll found no majority, or 0.
+	// Each of these fields holds the index at which a poll found no majority, or 0 if there is none.
 	disputedAt   atomic.Uint64 // for the running checksum; writes are rejected
 	mismatchedAt atomic.Uint64 // for the full state; only raises an alert
 	exclusion    atomic.Pointer[storage.Exclusion]
@@ -77,7 +77,7 @@ func (d *divergence) state() directory.Divergence {
 	return directory.DivergenceNone
 }
 
-// loadDivergence loads the divergence state that the previous run of this node persisted. It must be called after the
+// loadDivergence loads the divergence state that was saved before this node restarted. It must be called after the
 // snapshot is restored and before Raft starts.
 func (n *Node) loadDivergence() error {
 	d := &n.divergence
@@ -154,9 +154,9 @@ func (n *Node) checkDivergence(ctx context.Context, s subject) {
 
 var subjectNames = map[subject]string{subjectEntries: "running checksum", subjectState: "full state"}
 
-// findFork returns the lowest index at which all of the given voters are known to differ from this node. They are
-// already known to differ at index last. Any node whose log reaches the returned index has one of the conflicting
-// versions.
+// findFork returns the lowest index at which all of the given voters are known to differ from this node. The caller
+// passes an index at which they already differ. Any node whose log reaches the returned index has one of the
+// conflicting versions.
 func (n *Node) findFork(ctx context.Context, last uint64, differing []string) uint64 {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
@@ -170,8 +170,9 @@ func (n *Node) findFork(ctx context.Context, last uint64, differing []string) ui
 	}))
 }
 
-// pollCheckpoint returns the checkpoint to use in a poll. A restarted node has none until it has applied the disputed
-// entry again, because the nodes still agree on earlier entries.
+// pollCheckpoint returns the checkpoint to use in a poll. After a restart, there is no such checkpoint until the node
+// has reapplied the disputed entry. A poll at an earlier entry would be misleading, because the nodes still agree
+// there.
 func (n *Node) pollCheckpoint(s subject) (own agreement.Checkpoint, ok bool) {
 	own = n.latestCheckpoint(s)
 	return own, own.Index != 0 && own.Index >= n.divergence.splitIndex(s).Load()

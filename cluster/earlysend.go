@@ -8,12 +8,13 @@ import (
 )
 
 // earlySender lets followers write new entries to disk in parallel with the leader. Raft sends entries only after they
-// are on the leader's disk, so a write would take two consecutive flushes. earlySender sends them as soon as Raft
-// starts to store them. When Raft later sends the same entries, it receives the response to the early request.
+// are on the leader's disk, so a write would take two consecutive flushes. earlySender sends the entries as soon as
+// Raft starts to store them. When Raft later sends the same entries, it is given the response to the early request.
 //
-// Raft still counts the leader's disk first, and then the followers'. A follower may end up with entries that the
-// leader lost in a crash or a failed write. This is as safe as any entry sent before a crash, because no other node
-// creates entries in that term, and a leader that fails to store its own entries steps down.
+// Raft still requires the leader's own write before it counts those of the followers. A follower may end up with
+// entries that the leader lost in a crash or a failed write. Such entries are as safe as any others that were sent
+// before a crash: no other node creates entries in that term, and a leader steps down if it fails to store its own
+// entries.
 //
 // While reads are being served, earlySender also notifies followers of commits immediately; see announce.
 type earlySender struct {
@@ -50,8 +51,8 @@ type earlyRequest struct {
 	finished time.Time
 }
 
-// sendEarly sends entries that this node is about to store to the followers that have all preceding entries. It sends
-// nothing unless this node is the leader of the entries' term.
+// sendEarly sends entries to the followers just before this node stores them. A follower is skipped unless it has all
+// preceding entries. Nothing is sent unless this node is the leader of the entries' term.
 func (s *earlySender) sendEarly(logs []*raft.Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -156,14 +157,14 @@ func (s *earlySender) recordRead() {
 	}
 }
 
-// announceWindow is how long after a read commits are announced. Announcing every commit would make creates about 10%
-// more expensive.
+// announceWindow is the period after a read during which commits are announced. Announcing every commit would make
+// create operations about 10% more expensive.
 const announceWindow = 25 * time.Millisecond
 
-// announce sends the commit index to a follower immediately. Raft would wait for its timer or for the next entries,
-// which the follower first writes to disk, and that would delay reads and revocations. Only a commit in the term of the
-// follower's acknowledgment is announced, because a later leader may have replaced the acknowledged entries. The caller
-// must hold mu.
+// announce sends the commit index to a follower immediately. Otherwise Raft would send it on a timer or with the next
+// entries, which the follower must first write to disk. Either would delay reads and revocations. A commit is announced
+// only if it has the same term as the follower's acknowledgment, because a later leader may have replaced the
+// acknowledged entries. The caller must hold mu.
 func (s *earlySender) announce(id raft.ServerID, f *followerLog) {
 	index := min(s.committed.index, f.next.PrevLogEntry)
 	if s.committed.term != f.next.Term || index <= f.next.LeaderCommitIndex || time.Since(s.lastRead) > announceWindow {

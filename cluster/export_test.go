@@ -27,7 +27,7 @@ type FaultyDisk struct {
 	fail error         // returned after the next write has completed; guarded by mu
 }
 
-// FailOnce performs the next log write but reports err for it, like a disk whose sync fails.
+// FailOnce makes the next log write return err even though the write is performed. This simulates a failed sync.
 func (d *FaultyDisk) FailOnce(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

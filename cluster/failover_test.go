@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// writeLoad creates organizations through all running nodes until it is stopped. It proposes each one once, and records
-// which writes were acknowledged and which failed.
+// writeLoad creates organizations through all running nodes until it is stopped. It proposes each organization once,
+// and records which writes were acknowledged and which failed.
 type writeLoad struct {
 	cluster *clustertest.Cluster
 	next    atomic.Int64
@@ -122,7 +122,7 @@ func TestFailover_killedLeaderUnderLoad(t *testing.T) {
 		l.wait(t, 200)
 	}
 	c.WaitReady()
-	// The outcome of a write that was in flight on the killed node is unknown to its caller.
+	// Failures are allowed, because a write may have been in flight on the killed node.
 	l.finish(t, true)
 }
 

@@ -42,7 +42,7 @@ func (s *session) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer)
 	m := s.node.members
 	hello := m.newHelloResponse()
 	if hello.members == 0 {
-		// No founder bootstraps while a seed fails this call, not even a founder of an earlier release.
+		// If any seed returns an error here, no founder bootstraps, not even one that runs an earlier release.
 		if err := m.config.BootstrapCheck.helloError(); err != nil {
 			return err
 		}
@@ -92,8 +92,8 @@ func (m *membership) founders() []string {
 	return all[:min(m.config.BootstrapExpect, len(all))]
 }
 
-// joiningKey is a key in Raft's stable store that marks a node that has never been a member. A joining node replays
-// configurations from before it was added, so only this mark distinguishes it from a removed node.
+// joiningKey is set in Raft's stable store if this node has never been a member. A joining node replays old
+// configurations that do not include it, so without this key it would look like a removed node.
 var joiningKey = []byte("DomicileJoining")
 
 // markJoining sets joiningKey if the data directory is empty, and reports whether the key is set.
@@ -115,8 +115,9 @@ func (m *membership) isRemoved() bool {
 	return !m.joining.Load() && len(m.servers()) > 0 && (!member || m.removals.removedAt(m.self.ID) != 0)
 }
 
-// isDetached reports whether this node was removed from its cluster and no longer has a leader. During Timing.Leave, a
-// removed node waits for an election like any other node, because load balancers may still send it requests.
+// isDetached reports whether this node was removed from its cluster and no longer has a leader. For the duration of
+// Timing.Leave, a removed node still waits for an election like any other node, because load balancers may still send
+// requests to it.
 func (m *membership) isDetached() bool {
 	if m.leadership.current.Load().isKnown() || !m.isRemoved() {
 		return false
@@ -125,16 +126,16 @@ func (m *membership) isDetached() bool {
 	return !member || m.config.Now().Sub(m.removals.removedAt(m.self.ID).UTC()) >= m.config.Timing.Leave
 }
 
-// rejoinHint returns instructions for adding a removed node again.
+// rejoinHint returns instructions for letting a removed node rejoin.
 func (m *membership) rejoinHint() string {
 	return "to let it join again, run domicile member allow " + peer.NodeName(m.self.ID) + " and empty its data directory"
 }
 
-// clearJoining clears joiningKey once this node is a member. It is called before the node reports that it is ready, so
-// that a node that is removed immediately afterwards does not rejoin.
+// clearJoining clears joiningKey once this node is a member. It is called before the node reports that it is ready.
+// Otherwise the node could rejoin if it were removed immediately afterwards.
 //
 // An entry in the node's own log does not prove membership, because the next leader may lack that entry. Being a voter
-// does, because a node is promoted only after its addition is committed.
+// does prove it, because a node is promoted only after its addition is committed.
 func (m *membership) clearJoining() {
 	if !m.joining.Load() {
 		return
@@ -151,7 +152,8 @@ func (m *membership) clearJoining() {
 // bootstrapOrJoin bootstraps a cluster or joins one, and returns when this node is a member. It does nothing on a
 // removed node, which can rejoin only with an empty data directory.
 func (m *membership) bootstrapOrJoin(ctx context.Context) {
-	// Another founder can make this node a member at any time, and a member must never advise a restore.
+	// Clear the objection on return. Another founder can make this node a member at any time, and a member must not
+	// keep advising the operator to restore.
 	defer m.config.BootstrapCheck.setBlocked(nil, m.logger)
 	level := slog.LevelInfo
 	for ctx.Err() == nil && !m.isRemoved() {
@@ -194,7 +196,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	}
 	objection = cmp.Or(check.run(ctx), objection)
 	if callErr != nil {
-		// The unreachable seed may hold the data, so following the objection's advice to restore could lose writes.
+		// Do not report the objection, which advises a restore. The unreachable seed may hold the data, so a restore
+		// could lose writes.
 		check.setBlocked(nil, m.logger)
 		if m.config.BootstrapExpect > 0 {
 			return fmt.Errorf("cannot bootstrap while a seed is unreachable, because it may hold the region's data: %w",
@@ -208,8 +211,8 @@ func (m *membership) tryBootstrapOrJoin(ctx context.Context) error {
 	return m.bootstrap(ctx, responses)
 }
 
-// helloAll sends callHello concurrently to every known address, and returns the responses of the other nodes by
-// address. objection is the error of a node whose BootstrapCheck failed.
+// helloAll sends callHello to all known addresses concurrently, and returns the other nodes' responses, keyed by
+// address. If a node's BootstrapCheck failed, its error is returned as the objection.
 func (m *membership) helloAll(ctx context.Context) (responses map[string]helloResponse, objection, callErr error) {
 	hosts := slices.Clone(m.config.Seeds)
 	for _, server := range m.servers() {
@@ -246,7 +249,8 @@ func (m *membership) helloAll(ctx context.Context) (responses map[string]helloRe
 	return responses, objection, callErr
 }
 
-// hello sends callHello to host, and records the addresses of that node and of the nodes it knows.
+// hello sends callHello to a host. It records the address of the responding node and the peer addresses in the
+// response.
 func (m *membership) hello(ctx context.Context, host string) (helloResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()

@@ -21,11 +21,11 @@ const (
 	successorTimeout = time.Second
 )
 
-// HandOver transfers leadership to another voter. Unlike TransferLeadership, it can be called on any node. to is the
-// name or Member.ID of the next leader, or empty for any voter.
+// HandOver transfers leadership to another voter. Unlike TransferLeadership, it can be called on any node. The next
+// leader is specified by name or Member.ID. An empty string selects any voter.
 //
-// The error is a *directory.Error of kind KindNotFound if the member does not exist, KindConflict if it is not a voter
-// or there is no other voter, and KindUnavailable if there is no leader or no node took over in time.
+// The error is a *directory.Error. Its kind is KindNotFound if the member does not exist, KindConflict if the member is
+// not a voter or there is no other voter, and KindUnavailable if there is no leader or no node took over in time.
 func (n *Node) HandOver(ctx context.Context, to string) error {
 	var w wire.Writer
 	w.Text(to)
@@ -81,8 +81,8 @@ func (s *session) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Wr
 	return s.node.members.handOver(ctx, to)
 }
 
-// handOver transfers leadership from this node to another voter. It retries because Raft gives the successor only one
-// election timeout, which a busy machine may miss.
+// handOver transfers leadership from this node to another voter. It retries, because Raft gives the successor only one
+// election timeout to take over, which may be too short on a busy machine.
 func (m *membership) handOver(ctx context.Context, to string) error {
 	if m.raft.State() != raft.Leader {
 		return errNotLeader
@@ -131,8 +131,8 @@ func (m *membership) candidates(to string) ([]raft.Server, error) {
 	return servers[i : i+1], nil
 }
 
-// chooseSuccessor returns the first candidate that confirms it can take over. Raft would choose based on possibly stale
-// information, and would reject writes while waiting for a candidate that hangs.
+// chooseSuccessor returns the first candidate that confirms it can take over. Raft's own choice could be based on stale
+// information. If Raft chose an unresponsive candidate, it would reject writes while waiting for that candidate.
 func (m *membership) chooseSuccessor(ctx context.Context, candidates []raft.Server) (raft.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()

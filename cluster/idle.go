@@ -9,15 +9,15 @@ import (
 )
 
 // idleSuppressor keeps an idle leader from sending redundant AppendEntries requests. Raft sends the commit index to
-// each follower every 1–2 times CommitTimeout, even if it has not changed. That timeout must be short, or reads on
-// followers would wait a long time after a write. A request that only repeats the previous one is therefore held until
-// the log or the commit index changes. Raft then receives a synthetic success response, and immediately sends the new
-// request. After maxHold, the held request is sent unchanged.
+// each follower at intervals of 1–2 times CommitTimeout, even if the index has not changed. That timeout must be short,
+// or reads on followers would wait a long time after a write. A request that only repeats the previous one is therefore
+// held until the log or the commit index changes. Raft then receives a synthetic success response, and immediately
+// sends the new request. If nothing changes within maxHold, the held request is sent as is.
 //
-// The synthetic response tells Raft that the follower still follows this leader and has its log. That information is at
-// most maxResponseAge old. Every heartbeat response confirms it, because no other node changes the follower's log
-// within a term. Raft commits nothing based on the response, since the request has no entries. Heartbeats are always
-// sent, and they maintain the lease.
+// The synthetic response tells Raft that the follower still follows this leader and has the leader's log. That
+// information is no older than maxResponseAge. Every heartbeat response confirms it, because no other node changes the
+// follower's log within a term. Raft commits nothing based on the synthetic response, since the request has no entries.
+// Heartbeats are always sent, and they maintain the lease.
 type idleSuppressor struct {
 	stopped <-chan struct{}
 	stored  atomic.Uint64 // index of the last log entry
@@ -30,7 +30,7 @@ type idleSuppressor struct {
 	changed chan struct{}                 // closed and replaced to wake held requests; guarded by mu
 }
 
-// followerAck describes the latest request without entries that a follower acknowledged.
+// followerAck describes the latest empty request (one without entries) that a follower has acknowledged.
 type followerAck struct {
 	requestKey
 	at      time.Time
@@ -40,8 +40,8 @@ type followerAck struct {
 type requestKey struct{ term, entry, entryTerm, commit uint64 }
 
 const (
-	// maxHold is the longest time for which a follower receives only heartbeats. A follower that restarts during that
-	// time learns the commit index only afterwards, unless a heartbeat to it has failed.
+	// maxHold limits how long a follower receives only heartbeats. If the follower restarts during that time, it does
+	// not learn the commit index until the hold ends. A failed heartbeat ends the hold early.
 	maxHold        = 500 * time.Millisecond
 	maxResponseAge = 100 * time.Millisecond
 )
@@ -54,8 +54,8 @@ func newRequestKey(args *raft.AppendEntriesRequest) requestKey {
 	return requestKey{term: args.Term, entry: args.PrevLogEntry, entryTerm: args.PrevLogTerm, commit: args.LeaderCommitIndex}
 }
 
-// hold blocks while args would tell the follower nothing new. It returns true if the caller should give Raft a
-// synthetic success response, and false if the request must be sent.
+// hold blocks as long as the request would tell the follower nothing new. It returns true if the caller should give
+// Raft a synthetic success response, and false if the request must be sent.
 func (s *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest) bool {
 	if len(args.Entries) > 0 || isHeartbeat(args) {
 		return false
@@ -81,7 +81,8 @@ func (s *idleSuppressor) hold(id raft.ServerID, args *raft.AppendEntriesRequest)
 // wait blocks until the log or the commit index changes, and returns true. It returns false if the deadline passes or
 // the node stops first.
 func (s *idleSuppressor) wait(changed <-chan struct{}, args *raft.AppendEntriesRequest, deadline time.Time) bool {
-	// This check catches changes from before the request was counted as waiting. Later changes close the channel.
+	// The log may have changed before this request was registered as waiting, so check once now. Any later change
+	// closes the channel.
 	if s.stored.Load() != args.PrevLogEntry || s.applied.Load() > args.LeaderCommitIndex {
 		return true
 	}
@@ -120,9 +121,10 @@ func (s *idleSuppressor) recordResponse(id raft.ServerID, args *raft.AppendEntri
 	}
 }
 
-// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress at that
-// moment, Raft stops replicating without sending the removal, and a held request is almost always in progress. Requests
-// to this follower are therefore not held, and few are sent. Call the returned function when the removal is complete.
+// beginRemoval ensures that a follower learns of its own removal. If a request to the follower is in progress when it
+// is removed, Raft stops replicating without sending the removal. Holding requests would make that almost certain.
+// beginRemoval therefore stops holding this follower's requests, and lets only a few be sent. Call the returned
+// function when the removal is complete.
 func (s *idleSuppressor) beginRemoval(id raft.ServerID) (done func()) {
 	setLeaving := func(leaving raft.ServerID) {
 		s.mu.Lock()

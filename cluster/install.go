@@ -9,8 +9,8 @@ import (
 	"domicile/fsm"
 )
 
-// installCounter counts the snapshots that are being received or restored. Raft's main loop does not respond during
-// that time, which for a large ledger can exceed the timeout for detecting a hung loop.
+// installCounter counts the snapshots that are being received or restored. Raft's main loop does not respond during an
+// installation. With a large ledger, this can take so long that the loop would otherwise be considered hung.
 type installCounter struct{ count atomic.Int32 }
 
 // restoringFSM counts the restores in progress.

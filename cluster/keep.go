@@ -16,15 +16,16 @@ import (
 	"domicile/internal/pause"
 )
 
-// catchUpTimeout is how long Keep waits for a running voter to copy the log, if a majority can be reached without that voter.
+// catchUpTimeout is how long Keep waits for a running voter to copy the log. It applies only if a majority can be
+// reached without that voter.
 const catchUpTimeout = 3 * time.Second
 
-// Keep chooses the data of one voter when nodes have diverged and no version has a majority. id is a node name or a
-// Member.ID. That node becomes the leader and demotes other voters until its version has a majority. The nodes with
-// different data then exclude themselves, and the remaining nodes become voters again.
+// Keep selects which voter's data to keep when nodes have diverged and no version has a majority. id is a node name or
+// a Member.ID. The selected node becomes the leader and demotes other voters until its version has a majority. The
+// nodes with different data then exclude themselves, and the remaining nodes become voters again.
 //
-// The error is of kind KindNotFound if the member does not exist, and KindConflict if there is nothing to decide or the
-// node cannot be kept.
+// Keep fails with KindNotFound if the member does not exist, and KindConflict if there is no divergence to resolve or
+// the node cannot be kept.
 func (n *Node) Keep(ctx context.Context, id, actor string) error {
 	members := n.surveyHealth(ctx)
 	i := slices.IndexFunc(members, func(m directory.Member) bool { return m.ID == id || m.Node == id })
@@ -85,7 +86,8 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	if n.divergence.splitIndex(s).Load() == 0 {
 		return nil // An earlier request has already resolved the divergence.
 	}
-	// A voter that starts to copy the log now may end the dispute even if this request fails.
+	// Log the choice first. Even if this request fails, a voter may now start to copy the log and thereby end the
+	// dispute.
 	n.logger.Warn("an operator chose to keep this node's data", "actor", actor)
 	for catchUpDeadline := time.Now().Add(catchUpTimeout); n.divergence.splitIndex(s).Load() != 0; {
 		if err := n.demoteNext(ctx, s, catchUpDeadline); err != nil {
@@ -104,8 +106,8 @@ func (n *Node) resolveDivergence(ctx context.Context, id, actor string) error {
 	return nil
 }
 
-// dropLog takes a snapshot and deletes the log before it. New nodes then copy this node's state, which its log may not
-// reproduce.
+// dropLog takes a snapshot and deletes the log entries that precede it. New nodes then copy this node's state directly,
+// because replaying the log might produce a different state.
 func (n *Node) dropLog(ctx context.Context) error {
 	// Wait until diverged nodes are excluded. Otherwise the snapshot could overwrite the data that they must preserve.
 	for slices.ContainsFunc(n.participants(ctx), func(m directory.Member) bool {
@@ -158,7 +160,8 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		switch {
 		case !slices.Contains(poll.SilentVoters(), member.ID):
 		case s == subjectState:
-			// The node would become a voter again without being compared, and could outvote this node later.
+			// If this voter were demoted, it would be promoted again without a comparison, and could later outvote this
+			// node.
 			return directory.Errorf(directory.KindConflict, "",
 				"%s has not been compared yet: if it is running, try again in a minute; "+
 					"otherwise start it, or remove it", member.Node)

@@ -14,8 +14,7 @@ import (
 	"domicile/cluster/raftfix"
 )
 
-// leader identifies the current leader as far as this node knows. The changed channel is closed when the leader
-// changes.
+// leader identifies the node that this node believes to be the leader. The channel is closed when the leader changes.
 type leader struct {
 	address peer.Address
 	self    bool
@@ -24,15 +23,15 @@ type leader struct {
 
 func (l *leader) isKnown() bool { return l.address.ID != "" }
 
-// Backoff limits for retries with the same leader, whose connection may have failed or which may be transferring
-// leadership.
+// Backoff limits for retrying a call to the same leader, for example after a failed connection or during a leadership
+// transfer.
 const (
 	minRetryDelay = 5 * time.Millisecond
 	maxRetryDelay = 200 * time.Millisecond
 )
 
-// waitBeforeRetry waits until the leader changes. If a leader is known, it waits at most for backoff, which it doubles
-// on each call. It returns an error if ctx is done or the node stops.
+// waitBeforeRetry waits until the leader changes. If a leader is known, the wait is limited to the backoff duration,
+// which doubles on each call. It returns an error if ctx is done or the node stops.
 func (l *leader) waitBeforeRetry(ctx context.Context, stopped <-chan struct{}, backoff *time.Duration) error {
 	var retry <-chan time.Time
 	if l.isKnown() {
@@ -62,13 +61,14 @@ type leadership struct {
 	self    peer.Address
 	logger  *slog.Logger
 	metrics *metrics
-	// transfers detects a stuck leadership transfer from rejected barriers. Watching writes is not enough, because
-	// without a barrier no read is confirmed and requests fail before they write.
+	// transfers watches for rejected barriers, which reveal a stuck leadership transfer. Watching writes is not enough:
+	// without a barrier, no read is confirmed, so requests fail before they attempt a write.
 	transfers   *raftfix.TransferWatch
 	hasChecksum func() bool
 
-	// established is the term in which this node is the leader and has committed and applied an entry of its own, or 0.
-	// It may be cleared late, so establishedTerm compares it with Raft's current term. Writers must hold mu.
+	// established is the term in which this node, as the leader, has committed and applied an entry of its own. It is 0
+	// if there is no such term. The value may be stale, so establishedTerm compares it with Raft's current term.
+	// Writers must hold mu.
 	established atomic.Uint64
 	// barrierIndex is an index that had been applied when this node last established its leadership.
 	barrierIndex atomic.Uint64
@@ -84,8 +84,8 @@ func newLeadership(self peer.Address, logger *slog.Logger, metrics *metrics) *le
 	return l
 }
 
-// run tracks Raft's leadership changes until ctx is done. It must never block, because it is the only reader of notify,
-// and Raft's main loop blocks on that channel.
+// run tracks Raft's leadership changes until ctx is done. It must never block, because it is the only reader of the
+// notify channel, and Raft's main loop blocks when sending to that channel.
 func (l *leadership) run(ctx context.Context, notify <-chan bool) {
 	observations := make(chan raft.Observation, 64)
 	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {
@@ -167,7 +167,7 @@ func (l *leadership) establish(ctx context.Context) {
 }
 
 // commitBarrier returns once an entry of the current term is applied. If the ledger has a running checksum, that entry
-// is a marker, so that nodes can compare checksums past the leadership change even if nothing else is written.
+// is a marker. The marker lets nodes compare checksums after a leadership change, even if nothing else is written.
 func (l *leadership) commitBarrier(ctx context.Context) error {
 	if !l.hasChecksum() {
 		// The entries before the barrier may raise the level.

@@ -12,8 +12,8 @@ import (
 // levelInterval is the time between checks of the ledger's level.
 const levelInterval = 100 * time.Millisecond
 
-// raiseLevelLoop raises the ledger's level to the highest one that all nodes support, while this node is the leader. An
-// unreachable node blocks the raise, because it may come back with its old release.
+// raiseLevelLoop raises the ledger's level to the highest one that all nodes support. It acts only while this node is
+// the leader. The level is not raised while a node is unreachable, because that node may come back with an old release.
 func (n *Node) raiseLevelLoop(ctx context.Context) {
 	ticker := time.NewTicker(levelInterval)
 	defer ticker.Stop()
@@ -45,8 +45,8 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 	}
 }
 
-// supportedLevel returns the highest level that every node supports. If that is below this binary's level, laggard
-// names a node that is responsible.
+// supportedLevel returns the highest level that every node supports. If this binary supports a higher level, laggard is
+// the name of a node that holds the level back.
 func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string) {
 	level = command.MaxLevel
 	for _, server := range n.members.servers() {
@@ -64,8 +64,8 @@ func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string
 	return level, laggard
 }
 
-// awaitLevel waits until the ledger has the level that a command needs. This takes a moment after a region is
-// bootstrapped. During an upgrade, it takes until the last node runs the new release.
+// awaitLevel waits until the ledger has the level that a command needs. In a newly bootstrapped region, the wait is
+// short. During an upgrade, it lasts until every node runs the new release.
 func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	for n.fsm.View().Level() < level {
 		select {

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The level is raised only when every node reports that it supports it, because a node that is down may come back with
-// an old release.
+// The level is raised only when every node reports support for it, because a node that is down may come back with an
+// old release.
 func TestLevel_waitsForEveryMember(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -25,8 +25,8 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 	}
 	clustertest.Eventually(t, "the level rises", risen, nil)
 
-	// While a node is down, a later release must not raise the level. This binary knows no higher level, so the test
-	// calls the rule directly.
+	// A later release must not raise the level while a node is down. This binary supports no higher level, so the test
+	// calls SupportedLevel directly.
 	leader, down := c.Leader(), c.Followers()[0]
 	c.Kill(down)
 	if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {

@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// maxVoters limits the number of voters, because more voters make writes slower and hardly any safer. Additional
+	// maxVoters limits the number of voters, because more voters slow down writes and add little safety. Additional
 	// nodes remain non-voters.
 	maxVoters = 7
-	// promoteLag is the number of entries by which a node may lag and still count as caught up.
+	// promoteLag is how many entries a node may lag behind and still count as caught up.
 	promoteLag = 1_000
 
 	reconcileInterval = 250 * time.Millisecond // time between checks of the members
@@ -44,7 +44,7 @@ type membership struct {
 	stable       raft.StableStore
 	leadership   *leadership
 	removals     *removals
-	disputedAt   func() uint64 // nonzero during a dispute, which new voters would decide by copying the leader's data
+	disputedAt   func() uint64 // nonzero during a dispute; a new voter would then tip the vote by copying the leader's data
 	logger       *slog.Logger
 
 	joining  atomic.Bool // this node has never been a member
@@ -70,8 +70,8 @@ func (m *membership) ownEntry() (raft.Server, bool) {
 	return servers[i], true
 }
 
-// handleJoin serves callJoin. The TLS handshake has already verified the caller's region and cluster, and its name was
-// checked against its certificate when it connected.
+// handleJoin serves callJoin. The caller's region and cluster were already verified in the TLS handshake, and the
+// caller's name was checked against its certificate.
 func (s *session) handleJoin(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	joiner := peer.ParseAddress(raft.ServerAddress(r.Text()))
 	if err := r.Done(); err != nil {
@@ -123,7 +123,8 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 	return m.addServer(ctx, raft.Nonvoter, joiner)
 }
 
-// awaitCommit waits until this node, as the leader of term, has committed all entries that are currently in its log.
+// awaitCommit waits until this node has committed all entries that are currently in its log. The node must remain the
+// leader of the given term.
 func (m *membership) awaitCommit(ctx context.Context, term uint64) error {
 	for last := m.raft.LastIndex(); m.raft.CommitIndex() < last; {
 		if err := pause.For(ctx, startInterval); err != nil {
@@ -203,8 +204,9 @@ func (m *membership) syncConfiguration() {
 	m.removalLogged = removed
 }
 
-// updateAddress writes the new address of one node that has moved into the configuration, and reports whether there was
-// such a node. Until then, only peers that have been in contact with the node can reach it.
+// updateAddress finds one node whose address has changed, and writes the new address to the Raft configuration. It
+// reports whether it found such a node. Until the configuration is updated, the node can be reached only by peers that
+// have been in contact with it.
 func (m *membership) updateAddress(ctx context.Context) bool {
 	for _, server := range m.servers() {
 		host := m.link.LastAddress(server.ID)
@@ -223,8 +225,8 @@ func (m *membership) updateAddress(ctx context.Context) bool {
 	return false
 }
 
-// promote turns a non-voter into a voter once it has kept up for Timing.Promote. Raft counts a new voter immediately,
-// no matter how far behind it is, so adding it as a voter from the start would endanger the quorum.
+// promote turns a non-voter into a voter once it has kept up for Timing.Promote. Nodes are not added as voters right
+// away, because Raft counts a new voter immediately, no matter how far behind it is. That would endanger the quorum.
 func (m *membership) promote(ctx context.Context) {
 	if len(m.voters()) >= maxVoters || m.disputedAt() != 0 {
 		return
@@ -282,7 +284,7 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		}
 		return errNotLeader
 	}
-	step := func() error { return m.removeServer(ctx, servers[i]) } // sufficient while the ledger does not record removals
+	step := func() error { return m.removeServer(ctx, servers[i]) } // the only step if the ledger does not record removals
 	if m.removals.isSupported() {
 		if err := m.removals.block(ctx, servers[i].ID, actor); err != nil {
 			return err

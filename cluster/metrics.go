@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// metrics holds the node's own metrics. Raft and the storage layer have theirs separately.
+// metrics holds the node's own metrics. Raft and the storage layer have separate metrics.
 type metrics struct {
 	gauges []prometheus.Collector
 

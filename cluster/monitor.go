@@ -16,8 +16,8 @@ const (
 	monitorInterval = time.Second // time between checks
 	// maxWriteRejection is how long a leadership transfer may block writes. Raft may wait that long for a follower.
 	maxWriteRejection = transportTimeout + 2*time.Second
-	// maxBarrierRejection is how long a leadership transfer may block a new leader's barrier. It is shorter, because
-	// the region cannot serve reads either until the first entry of a term is applied.
+	// maxBarrierRejection is how long a leadership transfer may block a new leader's barrier. It is shorter than
+	// maxWriteRejection, because reads are also blocked until the first entry of a term is applied.
 	maxBarrierRejection = 3 * time.Second
 )
 
@@ -50,8 +50,8 @@ func (m *monitor) sinceLastResponse() time.Duration {
 	return time.Since(time.Unix(0, m.lastResponse.Load()))
 }
 
-// pingRaft checks that Raft's main loop still responds. Bootstrapping with an empty configuration fails in every state
-// and changes nothing, but the request has to pass through the main loop.
+// pingRaft checks that Raft's main loop still responds. It sends a bootstrap request with an empty configuration. That
+// request always fails and changes nothing, but it has to pass through the main loop.
 func pingRaft(r *raft.Raft) raft.Future { return r.BootstrapCluster(raft.Configuration{}) }
 
 // pingLoop pings Raft's main loop periodically and records when it responds.
@@ -100,8 +100,8 @@ func (n *Node) watchTransfers(limit time.Duration) *raftfix.TransferWatch {
 	}}
 }
 
-// snapshotLoop takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written. Raft
-// itself only counts entries, which is a poor measure because an entry holds between 1 and 256 commands.
+// snapshotLoop takes a snapshot when the backlog is large enough, or after SnapshotMaxAge if anything was written.
+// Raft's own trigger only counts entries. That is a poor measure, because an entry holds between 1 and 256 commands.
 func (m *monitor) snapshotLoop(ctx context.Context) {
 	config := m.node.config
 	lastSnapshot, seq := time.Now(), m.node.fsm.View().Seq()

@@ -26,15 +26,15 @@ import (
 
 // Exit codes for fatal errors. A supervisor restarts the node after either one.
 const (
-	// ExitStalled means that the disk hung or failed a write, or that the Raft library is in a state that only a
-	// restart can fix.
+	// ExitStalled means that the disk hung, a disk write failed, or the Raft library is in a state that only a restart
+	// can fix.
 	ExitStalled = 75
-	// ExitHalted means that the log has an entry that this node must not apply, because it belongs to another region or
-	// a newer release.
+	// ExitHalted means that this node must not apply a log entry, because the entry belongs to another region or
+	// requires a newer release.
 	ExitHalted = 78
 )
 
-// Node is one raft node of a region. It is safe for concurrent use. It satisfies command.Proposer and state.Viewer.
+// Node is one Raft node of a region. It is safe for concurrent use. It implements command.Proposer and state.Viewer.
 type Node struct {
 	config      Config
 	identity    seal.Identity
@@ -87,8 +87,8 @@ var (
 	_ state.Viewer     = (*Node)(nil)
 )
 
-// New validates the configuration and returns a node without opening the disk or the network. This lets callers
-// construct the node's dependents before they call Start.
+// New validates the configuration and returns a node without opening the disk or the network. Callers can therefore set
+// up components that depend on the node before they call Start.
 func New(config Config) (*Node, error) {
 	config, err := config.withDefaults()
 	if err != nil {
@@ -230,7 +230,8 @@ func (n *Node) raftConfig() *raft.Config {
 	config.LocalID = n.self.ID
 	config.HeartbeatTimeout = n.config.Timing.Heartbeat
 	config.ElectionTimeout = n.config.Timing.Election
-	// stays below the heartbeat timeout when startFirstElection shortens it
+	// Subtract 1 ns, so that the lease does not exceed the heartbeat timeout after startFirstElection shortens that
+	// timeout.
 	config.LeaderLeaseTimeout = n.config.Timing.Lease - 1
 	config.CommitTimeout = n.config.Timing.Commit
 	config.SnapshotThreshold = n.config.SnapshotThreshold
@@ -326,8 +327,9 @@ func (n *Node) run() {
 }
 
 const (
-	// maxClockOffset is the largest clock skew that does not cause a warning. Other systems typically validate our
-	// tokens with a tolerance of about one minute, and we validate theirs with five minutes.
+	// maxClockOffset is the largest clock skew that does not cause a warning. For comparison, other systems typically
+	// tolerate about one minute of skew when they validate our tokens, and we tolerate five minutes when we validate
+	// theirs.
 	maxClockOffset       = 5 * time.Second
 	clockWarningInterval = time.Minute
 )
@@ -387,8 +389,8 @@ func (n *Node) failStalled(reason string, args ...any) {
 	n.fail(ExitStalled, reason, args...)
 }
 
-// fail disconnects the node from its peers, so that they continue without it, and exits the process. It may be called
-// from any goroutine, including Raft's, and does not return until Config.Exit does.
+// fail disconnects the node from its peers, so that they continue without it, and then exits the process. It may be
+// called from any goroutine, including Raft's. It blocks until Config.Exit returns.
 func (n *Node) fail(code int, reason string, args ...any) {
 	n.link.Fence()
 	n.logger.Error("this node is stopping: "+reason, args...)
@@ -400,7 +402,7 @@ type gate struct {
 	mu     sync.Mutex
 	active int
 	closed bool
-	empty  chan struct{} // nil until the gate is closed; closed when the last operation has left
+	empty  chan struct{} // created when the gate closes; the channel is closed once no operation is active
 }
 
 func (g *gate) enter() bool {

@@ -95,7 +95,7 @@ func TestHandOver_skipsHungVoter(t *testing.T) {
 	wantNoExit(t, c, leader)
 }
 
-// A voter that hangs just as it should take over blocks writes briefly, but causes no node to exit.
+// If the successor hangs during a leadership transfer, writes are blocked briefly, but no node exits.
 func TestHandOver_recoversIfSuccessorHangs(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
@@ -183,8 +183,7 @@ func TestMembership_survivesAddressChanges(t *testing.T) {
 	}
 }
 
-// A joining node replays configurations from before it was a member. It must not conclude from them that it was
-// removed.
+// A joining node replays old configurations that do not include it. It must not conclude that it was removed.
 func TestMembership_joiningNodeIsNotReportedAsRemoved(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 1, clustertest.Options{Founders: 1, Configure: lines.configure})
@@ -243,8 +242,8 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 	clustertest.Eventually(t, "the node is logged as reachable again", func() bool {
 		return len(lines.find("a node is reachable again", "member="+c.Name(down))) == 1
 	}, nil)
-	// The serve command adds the node's own name to every line under the key "node", so a second such key would hide
-	// it.
+	// The serve command logs the local node's name under the key "node" on every line. A second "node" key would hide
+	// that name.
 	if found := lines.find(" node="); len(found) > 0 {
 		t.Errorf("log lines with a duplicate node key: %q", found)
 	}

@@ -23,7 +23,8 @@ const (
 
 const (
 	pollTimeout = 500 * time.Millisecond
-	// pollWait is how long a node waits to reach the index of a poll. It leaves time to send the response.
+	// pollWait is how long a node waits to reach the index that a poll asks about. It is shorter than pollTimeout, to
+	// leave time for the response.
 	pollWait = pollTimeout - 100*time.Millisecond
 )
 
@@ -36,7 +37,7 @@ func (n *Node) latestCheckpoint(s subject) agreement.Checkpoint {
 }
 
 // pollMembers requests each member's checksum at own.Index. It returns when all members have responded or timed out, or
-// as soon as done returns true.
+// as soon as the done function returns true.
 func (n *Node) pollMembers(
 	ctx context.Context, s subject, own agreement.Checkpoint, members []raft.Server, done func(agreement.Poll) bool,
 ) agreement.Poll {

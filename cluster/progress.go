@@ -24,8 +24,8 @@ type progress struct {
 }
 
 // handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
-// contains a seq, it reports only the position, after waiting briefly for that seq to be applied. Releases before v0.7
-// respond without waiting.
+// contains a seq, the handler waits briefly for that seq to be applied and then reports only the position. Releases
+// before v0.7 respond without waiting.
 func (s *session) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	if r.Len() > 0 {
 		ctx, cancel := context.WithTimeout(ctx, appliedWait)
@@ -70,8 +70,8 @@ func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (pr
 	return p, r.Err() // Newer releases may send more fields.
 }
 
-// checkProgress fetches a node's progress. problem describes why the node is not caught up with this node's log, and is
-// empty if it is.
+// checkProgress fetches another node's progress. If that node has not caught up with this node's log, the returned
+// string gives the reason. Otherwise the string is empty.
 func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p progress, problem string) {
 	p, err := m.fetchProgress(ctx, peer.ParseAddress(server.Address))
 	switch {

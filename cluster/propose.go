@@ -34,10 +34,10 @@ var (
 // Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
 // through the current leader. If there is no leader or a response is lost, it retries the same request until
 // Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx does not stop a write. If the command revokes
-// access, Propose returns only when no node can grant that access anymore; see awaitRevocation.
+// access, Propose waits until no node can grant that access anymore; see awaitRevocation.
 //
-// The error is the ledger's refusal (which is also in the result), or of kind KindTooLarge or KindUnavailable. After
-// KindUnavailable, the command may still be applied until its deadline.
+// If the ledger rejects the command, its refusal is returned as the error and is also in the result. Other errors have
+// KindTooLarge or KindUnavailable. After KindUnavailable, the command may still be applied until its deadline.
 func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	start := time.Now()
 	until := start.Add(n.config.Timing.WriteWait)
@@ -93,11 +93,11 @@ type request struct {
 	until        time.Time     // when Propose stops retrying
 	lifetime     time.Duration // how far in the future the command's deadline is set
 	setsDeadline bool          // this node sets the deadline, because the caller did not
-	maybeApplied bool          // an attempt without a response may have been applied
-	expirations  int           // number of times the ledger rejected the deadline as past or too far ahead
+	maybeApplied bool          // an attempt got no response, so it may have been applied
+	expirations  int           // number of times the ledger rejected the deadline for being in the past or too far ahead
 }
 
-// encodeRequest sets the deadline, unless the caller did, and encodes the command.
+// encodeRequest encodes the command. It first sets the deadline if the caller has not set one.
 func (n *Node) encodeRequest(r *request) {
 	if r.setsDeadline {
 		r.command.Deadline = n.ledgerTime() + directory.Time(r.lifetime.Microseconds())
@@ -148,14 +148,14 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	}
 }
 
-// isDeadlineRejected reports whether the ledger rejected the deadline that this node set as past or too far ahead. This
-// happens when a new leader's clock differs.
+// isDeadlineRejected reports whether the ledger rejected a deadline that this node chose, because it was in the past or
+// too far ahead. This happens when a new leader has a different clock.
 func (r *request) isDeadlineRejected(result command.Result) bool {
 	return r.setsDeadline && result.Error != nil && result.Error.Kind == directory.KindExpired
 }
 
 // renewDeadline sets a new deadline based on the new leader's time. It fails if the request may already have been
-// applied, because the ledger forgets results after their deadlines and would apply the request again.
+// applied. The ledger forgets a result once its deadline has passed, so it would apply such a request twice.
 func (n *Node) renewDeadline(ctx context.Context, r *request) error {
 	const maxRenewals = 2
 	if r.expirations++; r.maybeApplied || r.expirations > maxRenewals {
@@ -249,8 +249,8 @@ func (n *Node) enqueue(p *proposal, forwarded bool) error {
 	return n.batcher.enqueue(p)
 }
 
-// checkWritable returns an error if this node cannot accept writes as the leader because of a dispute, a disk problem,
-// or a state that lags behind the log.
+// checkWritable returns an error if this leader cannot accept writes. The possible causes are a dispute, a disk
+// problem, and a state that lags behind the log.
 func (n *Node) checkWritable() error {
 	if n.divergence.isDisputed() {
 		return unavailableError(nil, "%s", errDisputed)
@@ -262,8 +262,8 @@ func (n *Node) checkWritable() error {
 }
 
 // checkApplyLag returns an error if the state lags too far behind the commit index, since more writes would only
-// increase the delay. The applied index advances only with commands, so Raft's internal entries up to barrierIndex, the
-// index at this leader's election, count as applied.
+// increase the delay. Raft's internal entries do not advance the applied index. All entries up to barrierIndex, which
+// was recorded when this leader was elected, therefore count as applied.
 func checkApplyLag(commit, applied, barrierIndex uint64) error {
 	if reached := max(applied, barrierIndex); commit > reached+maxLag {
 		return unavailableError(nil, "the leader has a backlog of %d entries to apply; try again later", commit-reached)

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// quorumMonitor logs when this node loses contact with a majority of the voters, and when it regains contact. Every
-// node that notices logs each event once.
+// quorumMonitor logs when this node loses contact with a majority of the voters, and when it regains contact. Each
+// affected node logs each event once.
 type quorumMonitor struct {
 	node   *Node
 	lostAt time.Time // when the quorum was lost; zero while there is a quorum
@@ -41,7 +41,7 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		q.probeVoters(ctx) // These calls let the link detect whether a certificate is the cause.
 	case age >= unreachableAfter:
 		unreachable, voters := q.probeVoters(ctx)
-		if len(unreachable) <= (voters-1)/2 { // An election is running or the leader's disk hangs; both are logged elsewhere.
+		if len(unreachable) <= (voters-1)/2 { // An election is in progress, or the leader's disk is hung. Both are logged elsewhere.
 			return
 		}
 		q.lostAt = time.Now().Add(-age)

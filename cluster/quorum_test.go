@@ -9,7 +9,8 @@ import (
 	"domicile/cluster/clustertest"
 )
 
-// A node that loses the quorum logs one line that names the unreachable voters, and one more when the quorum is back.
+// When a node loses the quorum, it logs one line that names the unreachable voters. It logs another line when the
+// quorum is restored.
 func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})
@@ -34,7 +35,8 @@ func TestQuorum_lossIsLoggedOnce(t *testing.T) {
 	}, func() any { return lines.find(back) })
 }
 
-// A new node that becomes unreachable is not reported as unreachable since before it joined.
+// If a new node becomes unreachable, the reported start of the outage is not earlier than the time when the node
+// joined.
 func TestLiveness_unreachableTimeStartsAfterJoining(t *testing.T) {
 	var lines logRecorder
 	c := clustertest.New(t, 3, clustertest.Options{Configure: lines.configure})

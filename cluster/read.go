@@ -79,13 +79,14 @@ func (n *Node) viewAt(ctx context.Context, seq uint64) (*state.View, error) {
 // readConfirmer implements linearizable reads. It determines the seq that this node's state must reach to reflect every
 // acknowledged write.
 //
-// A leader that has applied an entry of its term T knows every write acknowledged in T or earlier. A follower may apply
-// an entry before the leader does and serve it to a reader, so the leader responds with the seq of a view that contains
-// every committed entry. That seq is sufficient unless there is a leader in a later term. Electing one requires a
-// majority of the voters to enter that term, so there was none if a majority is seen in T after the read began.
+// Once a leader has applied an entry of its own term T, it has every write that was acknowledged in T or earlier. A
+// follower may apply an entry and serve it to a reader before the leader applies it. The leader therefore responds with
+// the seq of a view that contains every committed entry. That seq is sufficient unless a later term has a leader.
+// Electing such a leader requires a majority of the voters to enter the later term. So if a majority is still in T
+// after the read began, no later leader existed when it began.
 //
 // Raft's VerifyLeader is not sufficient, because it may count an acknowledgment that was sent before the read began.
-// Neither is the lease, which is only a timer.
+// The lease is not sufficient either, because it is only a timer.
 type readConfirmer struct {
 	raft       *raft.Raft
 	fsm        *fsm.FSM
@@ -119,7 +120,8 @@ type round struct {
 	err error
 }
 
-// confirm waits for a round that starts after the call, and returns it.
+// confirm waits for the next round to start and complete, and returns that round. It never uses a round that is already
+// in progress.
 func (r *readConfirmer) confirm(ctx context.Context) (*round, error) {
 	r.mu.Lock()
 	if r.next == nil {
@@ -162,10 +164,12 @@ func (r *readConfirmer) run() {
 	}
 }
 
-// neverConfirmed is the threshold above which an age means that nothing has been confirmed since the node started.
+// neverConfirmed is a threshold for readConfirmer.age. A greater age means that nothing has been confirmed since the
+// node started.
 const neverConfirmed = 365 * 24 * time.Hour
 
-// age returns the time since the start of the last confirmation that this node's state reflects.
+// age returns how long ago this node's state was last confirmed. The time is measured from the start of the last round
+// that the state reflects.
 func (r *readConfirmer) age() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -233,8 +237,8 @@ func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 	return *i, r.Done()
 }
 
-// tryLocalReadIndex returns this node's read index without blocking. It reports false unless this node is an
-// established leader that has applied all committed commands.
+// tryLocalReadIndex returns this node's read index without blocking. It succeeds only if this node is an established
+// leader that has applied all committed commands.
 func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	r.onRead()
 	term, _ := r.leadership.establishedTerm()
@@ -250,9 +254,9 @@ func (r *readConfirmer) tryLocalReadIndex() (readIndex, bool) {
 	return index, true
 }
 
-// hasAppliedCommitted reports whether this leader's view contains every committed command. Raft's internal entries
-// never reach the state machine, so if no command is pending, any gap to the commit index consists only of such
-// entries.
+// hasAppliedCommitted reports whether this leader's view contains every committed command. The view can be behind the
+// commit index and still be complete, because Raft's internal entries never reach the state machine. If no command is
+// pending, only such entries can be missing.
 func (r *readConfirmer) hasAppliedCommitted() bool {
 	commit := r.raft.CommitIndex()
 	return r.fsm.Index() >= commit || !r.hasPending()
@@ -298,7 +302,7 @@ func (r *readConfirmer) confirmOnce(ctx context.Context, from *leader) (readInde
 	if err != nil {
 		return readIndex{}, err
 	}
-	r.onTime(index.at) // A new leader must not keep its predecessor's time either.
+	r.onTime(index.at) // Update the offset on the leader too, so that a new leader stops using its predecessor's time.
 	return index, nil
 }
 
@@ -320,8 +324,8 @@ func (r *readConfirmer) fetchReadIndex(ctx context.Context, from *leader) (readI
 // errNewerTerm means that a voter is no longer in the leader's term.
 var errNewerTerm = errors.New("a voter's term differs from the leader's")
 
-// verifyQuorum returns nil once a majority of the voters has been seen in the leader's term. The leader's response and
-// this node's own term both count, so in a cluster of three voters, a follower needs no further calls.
+// verifyQuorum returns nil once a majority of the voters is known to be in the leader's term. The leader's response
+// counts, and so does this node's own term. In a cluster of three voters, a follower therefore needs no further calls.
 func (r *readConfirmer) verifyQuorum(ctx context.Context, from *leader, index readIndex) error {
 	need := len(index.voters)/2 + 1
 	var others []peer.Address

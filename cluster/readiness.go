@@ -16,12 +16,13 @@ const (
 
 	// memberTimeout is how long a member may take to respond before it counts as down.
 	memberTimeout = time.Second
-	// maxLevelWait limits the wait for a level that the leader cannot raise, for example because its disk is full.
+	// maxLevelWait limits how long a node waits for the level to be raised. The leader may be unable to raise it, for
+	// example because its disk is full.
 	maxLevelWait = 5 * time.Second
 )
 
-// readiness holds the parts of Ready that need the network or the disk. They are determined in the background, so that
-// Ready never waits.
+// readiness holds the results of the readiness checks that need the network or the disk. These checks run in the
+// background, so that Ready never blocks.
 type readiness struct {
 	levelSettled       atomic.Bool // the level has reached the highest one that all nodes support, or the wait timed out
 	otherVoterHasSpace atomic.Bool // this node's disk is nearly full, and another voter is ready and has free space
@@ -47,8 +48,8 @@ func (n *Node) trackReadiness(ctx context.Context) {
 }
 
 // awaitSupportedLevel waits until the ledger has the highest level that all nodes support, and reports whether that
-// happened in time. Writes at a lower level would lack the data that later levels record. A node that is down ends the
-// wait.
+// happened in time. The wait matters because writes at a lower level would omit data that later levels record. If a
+// node is down, the wait ends immediately.
 func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	deadline := time.Now().Add(maxLevelWait)
 	for n.fsm.View().Level() < command.MaxLevel {

@@ -14,10 +14,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// When an operator removes a node, the ledger blocks its name, so that the removal survives disk replacements, restarts
-// and restores. The node is demoted and becomes unready immediately, but it keeps following the log for Timing.Leave,
-// so that it can serve requests that load balancers still send to it. Once it has stopped or that time has passed, it
-// is removed from the Raft configuration, and its certificate is no longer accepted.
+// When an operator removes a node, the ledger blocks the node's name, so that the removal survives disk replacements,
+// restarts and restores. The node is demoted and immediately reports that it is not ready. It keeps following the log
+// for Timing.Leave, because load balancers may still send requests to it. Once the node has stopped or that time has
+// passed, the node is removed from the Raft configuration, and its certificate is no longer accepted.
 
 // removals reads and writes the ledger's records of removed nodes.
 type removals struct {
@@ -25,7 +25,7 @@ type removals struct {
 	propose func(context.Context, command.Command) (command.Result, error)
 
 	mu     sync.Mutex
-	logged map[string]directory.Time // removal time of each node whose rejection has been logged; guarded by mu
+	logged map[string]directory.Time // nodes whose rejection has been logged, with their removal times; guarded by mu
 }
 
 // isSupported reports whether the ledger records removals, which it does starting at level 6.
@@ -67,7 +67,7 @@ func (m *membership) checkNotRemoved(from peer.Address) error {
 		name, at.Format(time.RFC3339), name)
 }
 
-// activeServers returns the servers that operators see, which excludes those that are being removed.
+// activeServers returns the servers that are shown to operators. Servers that are being removed are omitted.
 func (m *membership) activeServers() []raft.Server {
 	return slices.DeleteFunc(slices.Clone(m.servers()), func(s raft.Server) bool { return m.removals.removedAt(s.ID) != 0 })
 }

@@ -136,7 +136,8 @@ func TestRemove_nodeKeepsServingDuringElection(t *testing.T) {
 	}
 }
 
-// shrinkingLoad sends writes, revocations and reads through each node until it is stopped for that node.
+// shrinkingLoad sends writes, revocations and reads through each node. The load can be stopped for each node
+// separately.
 type shrinkingLoad struct {
 	stop []context.CancelFunc
 	work []sync.WaitGroup

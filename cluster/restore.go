@@ -20,21 +20,21 @@ import (
 )
 
 // Restore creates a data directory from a backup, to recover a region after all nodes were lost. The node starts as the
-// only voter, and the other nodes join it with empty directories. Nothing else may listen on config's peer address
-// during the restore.
+// only voter, and the other nodes join it with empty directories. Nothing else may listen on the configured peer
+// address during the restore.
 //
 // Restore fails without writing anything if:
 //   - the data directory is not empty;
 //   - the backup belongs to another region or cluster, is corrupt, or is encrypted with a key that is not in the key
 //     ring;
-//   - the node is not among its own seeds, because the other, empty nodes could then bootstrap a second cluster without
+//   - the node is not among its own seeds, because the empty nodes could then bootstrap a second cluster without
 //     contacting it; or
 //   - a seed still holds data of the region.
 //
-// If a restore is interrupted, no node starts on the directory.
+// If a restore is interrupted, the directory cannot be used to start a node.
 //
-// The restored region is in quiet mode (see state.View.QuietSince), because it may be a drill that runs next to the
-// real region.
+// The restored region is in quiet mode (see state.View.QuietSince), because the restore may be a drill while the real
+// region is still running.
 func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.BackupSummary, error) {
 	config, err := config.withDefaults()
 	if err != nil {
@@ -68,8 +68,8 @@ func Restore(ctx context.Context, config Config, backup io.ReadSeeker) (storage.
 	return summary, nil
 }
 
-// withQuietMode returns a copy of a restored view that is in quiet mode until an operator confirms the region. See
-// Node.Quiet.
+// withQuietMode returns a copy of a restored view with quiet mode enabled. The mode lasts until an operator confirms
+// the region. See Node.Quiet.
 func (c Config) withQuietMode(view *state.View) *state.View {
 	return view.WithQuiet(directory.Time(c.Now().UnixMicro()))
 }
@@ -83,8 +83,8 @@ func (c Config) checkNotRemoved(view *state.View) error {
 	return nil
 }
 
-// checkDataDirEmpty returns an error if the data directory contains data. It accepts the files of a stopped node that was
-// still waiting for a cluster.
+// checkDataDirEmpty returns an error if the data directory contains data. Files left by a node that was stopped before
+// it joined a cluster do not count as data.
 func (c Config) checkDataDirEmpty() error {
 	if storage.IsUnused(c.DataDir, c.Credentials.Identity()) {
 		return nil
@@ -112,7 +112,8 @@ func (c Config) checkCanBeSoleFounder(ctx context.Context) error {
 	return c.checkSeedsHaveNoData(ctx)
 }
 
-// checkSeedsHaveNoData returns an error if any seed still holds the region's data. Unreachable seeds are assumed to be lost.
+// checkSeedsHaveNoData returns an error if any seed still holds the region's data. Unreachable seeds are assumed to be
+// lost.
 func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 	listener, err := c.Bind(ctx, c.Listen)
 	if err != nil {
@@ -136,7 +137,7 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// writeRestored creates the data directory from the snapshot that writeLedger writes.
+// writeRestored creates the data directory. It calls writeLedger to write the initial snapshot.
 func (c Config) writeRestored(writeLedger func(io.Writer) error) error {
 	disk, err := c.openDisk(c.DataDir)
 	if err != nil {
@@ -179,10 +180,12 @@ func (c Config) openDisk(dir string) (*storage.Storage, error) {
 	})
 }
 
-// initFromLedger stores a ledger as the snapshot of a new cluster whose only member is a new incarnation of this node,
-// and returns the contents of node.json. The caller must write node.json last, so that no node starts on an incomplete
-// directory. The snapshot supersedes all earlier data, and has a term in which no node can have voted. The log is left
-// empty, so every joining node receives the snapshot.
+// initFromLedger stores a ledger as the first snapshot of a new cluster. The only member of that cluster is a new
+// incarnation of this node. The snapshot supersedes all earlier data, and its term is one in which no node can have
+// voted. The log is left empty, so every joining node receives the snapshot.
+//
+// initFromLedger returns the contents of node.json. The caller must write that file last, so that no node can start
+// with an incomplete directory.
 func (c Config) initFromLedger(disk *storage.Storage, writeLedger func(io.Writer) error) (storage.NodeFile, error) {
 	identity := c.Credentials.Identity()
 	nodeFile := storage.NewNodeFile(identity)

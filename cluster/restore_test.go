@@ -170,7 +170,7 @@ func TestRestore_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	wantError(t, config, backup, "only be restored into the cluster that created it")
 }
 
-// After an interrupted restore, no node starts on the directory, and another restore into it is rejected.
+// After an interrupted restore, the directory can be used neither to start a node nor for another restore.
 func TestRestore_interruptedDirectoryIsRejected(t *testing.T) {
 	c, backup, _ := newClusterWithBackup(t, 1, clustertest.Options{})
 	killAll(c)

@@ -15,13 +15,14 @@ import (
 )
 
 // RestoreData recovers a region from the data directory of one of its nodes after a majority is permanently lost. It
-// works like Restore and performs the same checks, but reads dir instead of a backup. If dir is config's own data
-// directory, it is converted in place. Otherwise dir is left unchanged, and config's directory must be empty. The node
-// that wrote dir can be a voter or a non-voter, and must not be running.
+// works like Restore and performs the same checks, but reads dir instead of a backup. If dir is the configured data
+// directory, it is converted in place. Otherwise dir is left unchanged, and the configured directory must be empty. The
+// node that wrote dir can be a voter or a non-voter, and must not be running.
 //
 // All entries in the log are applied, including uncommitted ones, because they cannot be distinguished from
-// acknowledged writes. confirm is called with a summary of the data before anything is written, and aborts the restore
-// by returning an error. If a restore is interrupted, no node starts on the directory until the restore is repeated.
+// acknowledged writes. Before anything is written, the confirm function is called with a summary of the data. It can
+// abort the restore by returning an error. If a restore is interrupted, it must be repeated before a node can start
+// with the directory.
 func RestoreData(
 	ctx context.Context, config Config, dir string, confirm func(storage.BackupSummary) error,
 ) (storage.BackupSummary, error) {
@@ -82,8 +83,8 @@ func restoreData(
 	return summary, nodeFile.Write(dir)
 }
 
-// wrapOnlyCopyWarning adds a warning not to empty dir. Storage errors may advise emptying the directory, which is safe
-// only while other nodes still have the data.
+// wrapOnlyCopyWarning wraps an error with a warning not to empty the directory. Storage errors may advise emptying it,
+// which is safe only while other nodes still have the data.
 func wrapOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
 }

@@ -75,7 +75,7 @@ func TestRestoreData_includesUncommittedEntries(t *testing.T) {
 	}
 }
 
-// A non-voter's disk can also be restored from, even on another node. The source directory is not modified.
+// A region can also be restored from a non-voter's disk, even on another node. The source directory is not modified.
 func TestRestoreData_acceptsDiskOfAnotherNonvoter(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Founders: 3, Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Promote = time.Hour
@@ -163,8 +163,8 @@ func TestRestoreData_rejectsUnsafeOrInvalidInput(t *testing.T) {
 	}
 }
 
-// No node starts on the directory of an interrupted restore, whichever step it reached. Repeating the restore completes
-// it.
+// A node cannot start after an interrupted restore, no matter which step was interrupted. Repeating the restore
+// completes it.
 func TestRestoreData_canBeRepeatedAfterInterruption(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()

@@ -14,9 +14,9 @@ import (
 	"domicile/internal/pause"
 )
 
-// awaitRevocation waits until no node can grant the access that the command with the given seq revoked. That is the
-// case when each node has either applied the command, or rejects local views because its state has not been confirmed
-// for Timing.Cutoff.
+// awaitRevocation waits until the revocation with the given seq is effective on all nodes. Each node must either have
+// applied the command or have stopped serving local views. A node stops serving them when its state has not been
+// confirmed for Timing.Cutoff.
 func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	ctx, span := n.config.Tracer.Start(ctx, "cluster.taken", trace.WithSpanKind(trace.SpanKindInternal))
 	defer span.End()
@@ -32,8 +32,8 @@ func (n *Node) awaitRevocation(ctx context.Context, seq uint64) {
 	wg.Wait()
 }
 
-// appliedWait is how long to wait for a node to apply a command before checking whether the leader lost contact with it
-// long ago.
+// appliedWait is how long to wait for a node to apply a command. After that, the caller checks whether the node has
+// already lost contact with the leader.
 const appliedWait = 50 * time.Millisecond
 
 func (n *Node) awaitMember(ctx context.Context, member peer.Address, seq uint64) {
@@ -85,8 +85,8 @@ type appliedTracker struct {
 	members map[raft.ServerID]*appliedSeq
 }
 
-// appliedSeq is the highest seq that one node is known to have applied. Every result from the leader also updates the
-// leader's value.
+// appliedSeq is the highest seq that one node is known to have applied. For the leader, the value is also updated from
+// every command result that the leader returns.
 type appliedSeq struct {
 	calling chan struct{} // full while a call is in flight
 	seq     atomic.Uint64
@@ -142,7 +142,8 @@ func (s *session) handleConfirmationAge(_ context.Context, r *wire.Reader, w *wi
 	return nil
 }
 
-// confirmations records when this node, as the leader of a term, last confirmed the state of each other node.
+// confirmations records when this node last confirmed the state of each other node. It covers one term in which this
+// node is the leader.
 type confirmations struct {
 	mu   sync.Mutex
 	term uint64
@@ -155,8 +156,8 @@ func (c *confirmations) record(term uint64, member raft.ServerID) {
 	c.forTerm(term)[member] = time.Now()
 }
 
-// age returns the time since a node was last confirmed. A node without a confirmation in this term may have been
-// confirmed by an earlier leader, so its age is counted from the first call.
+// age returns the time since a node was last confirmed. If the node has no confirmation in this term, an earlier leader
+// may have confirmed it just before. Its age is therefore counted from the first call to this method.
 func (c *confirmations) age(term uint64, member raft.ServerID) time.Duration {
 	if term == 0 {
 		return 0 // This node is not the leader.
@@ -180,8 +181,8 @@ func (c *confirmations) forTerm(term uint64) map[raft.ServerID]time.Time {
 	return c.last
 }
 
-// signOff causes this node to reject all views from now on, and notifies the leader so that revocations do not wait for
-// this node. If this node was the leader until now, it may first have to wait for an election.
+// signOff makes this node reject all further requests for views. It also notifies the leader, so that revocations do
+// not wait for this node. If this node has just stepped down as the leader, it may have to wait for an election first.
 func (n *Node) signOff(ctx context.Context) {
 	n.signedOff.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
@@ -203,7 +204,7 @@ func (s *session) handleSignOff(_ context.Context, r *wire.Reader, _ *wire.Write
 	if term == 0 {
 		return errNotLeader
 	}
-	s.signedOff.Store(true) // Earlier read index requests may complete after this call.
+	s.signedOff.Store(true) // Keep read index requests that are still in flight from recording a new confirmation.
 	s.node.confirmed.invalidate(term, s.peer.From.ID)
 	return nil
 }

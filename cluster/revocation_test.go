@@ -57,8 +57,8 @@ func TestPropose_revocationIsEffectiveOnAllNodes(t *testing.T) {
 	}
 }
 
-// A partitioned node delays revocations only until it rejects local views on its own. Writes that revoke nothing are
-// not delayed.
+// A partitioned node delays revocations only until it starts to reject local views. Writes that revoke nothing are not
+// delayed.
 func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	const cutoff = 1500 * time.Millisecond
 	c := clustertest.New(t, 3, clustertest.Options{
@@ -95,7 +95,7 @@ func TestPropose_revocationWaitsForTheCutoff(t *testing.T) {
 	if first > 2*cutoff {
 		t.Errorf("the revocation took %s, which is longer than the cutoff", first)
 	}
-	// A new leader may start measuring the node's confirmation age only now.
+	// If the leader has changed, it may not start measuring the node's confirmation age until this revocation.
 	timePropose(revokeTokenCommand(organization.Organization, 1))
 	time.Sleep(cutoff)
 	propose(t, c.Node(via), createTokenCommand(organization.Organization, 2))

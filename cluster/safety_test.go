@@ -18,11 +18,12 @@ import (
 	"domicile/internal/release"
 )
 
-// A leader that is partitioned without noticing must not confirm reads, even if it still has responses from followers
-// that have since moved to a new term.
+// A leader may be partitioned without noticing. It must not confirm reads based on old responses from followers that
+// have since moved to a new term.
 func TestRead_staleLeaderConfirmsNothing(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
-		// The longest possible lease delays the old leader's step-down while the others elect a new one.
+		// Use the longest possible lease, so that the old leader has not stepped down yet when the others elect a new
+		// one.
 		config.Timing.Heartbeat = 500 * time.Millisecond
 		config.Timing.Election = 500 * time.Millisecond
 		config.Timing.Lease = 500 * time.Millisecond
@@ -290,8 +291,9 @@ func TestMembership_joinPromoteWipeRemove(t *testing.T) {
 	propose(t, c.Node(0), clustertest.CreateOrganization(2))
 }
 
-// A follower may apply a committed entry before the leader does and serve it to a reader. The leader must therefore not
-// return a read index from a state that lacks the entry. It waits exactly as long as a command may still be pending.
+// A follower may apply a committed entry and serve it to a reader before the leader applies it. The leader must
+// therefore not return a read index from a state that lacks the entry. The leader waits only while a command may still
+// be pending.
 func TestReadIndex_waitsForLeaderToApplyCommits(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()

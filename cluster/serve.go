@@ -17,8 +17,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// Kinds of calls between nodes, each with its request → response. Released nodes depend on these values, so only append
-// new ones.
+// These are the kinds of calls between nodes. Each comment has the form "request → response". Released versions depend
+// on these values, so add new kinds only at the end.
 const (
 	callHello           peer.Kind = 1  // identify the node and its cluster → helloResponse
 	callPropose         peer.Kind = 2  // remaining milliseconds, trace, command → result
@@ -33,7 +33,7 @@ const (
 	callSignOff         peer.Kind = 11 // the caller has stopped serving requests → empty
 	callDescribe        peer.Kind = 12 // position → result of Config.Describe
 	callChecksum        peer.Kind = 13 // subject, the caller's checkpoint → whether known, checksum at that index
-	callKeep            peer.Kind = 14 // server id, actor → empty
+	callKeep            peer.Kind = 14 // server ID, actor → empty
 )
 
 // session serves one peer's calls.
@@ -45,8 +45,8 @@ type session struct {
 	signedOff atomic.Bool
 }
 
-// slowHandlers handle calls that may block, each in its own goroutine. Non-blocking calls are handled in
-// session.handleFast.
+// slowHandlers contains the handlers for calls that may block. Each such call runs in its own goroutine. Non-blocking
+// calls are handled in session.handleFast.
 var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *wire.Writer) error{
 	callHello:           (*session).handleHello,
 	callIndex:           (*session).handleReadIndex,
@@ -65,8 +65,8 @@ var slowHandlers = map[peer.Kind]func(*session, context.Context, *wire.Reader, *
 // maxSlowCalls limits the number of concurrent slow calls per peer.
 const maxSlowCalls = 256
 
-// rejectRemovedPeer returns the encoded error response for a peer that may not call this node, or nil if the peer is
-// allowed.
+// rejectRemovedPeer returns an encoded error response if the peer is not allowed to call this node. Otherwise it
+// returns nil.
 func (n *Node) rejectRemovedPeer(from peer.Address) []byte {
 	if err := n.members.checkNotRemoved(from); err != nil {
 		return encodeFailure(err)
@@ -105,7 +105,7 @@ func (n *Node) serveCalls(ctx context.Context, from peer.Conn) {
 }
 
 // handleFast handles the calls that never block, which are also the most frequent ones. It reports whether it handled
-// f.
+// the frame.
 func (s *session) handleFast(f peer.Frame) bool {
 	switch f.Kind {
 	case callPropose:
@@ -202,8 +202,8 @@ func (s *session) handleReadIndex(ctx context.Context, _ *wire.Reader, w *wire.W
 	return nil
 }
 
-// handleLeaderLost serves callLost. It reports whether this node also finds that the leader's process has exited, and
-// the index of its last log entry.
+// handleLeaderLost serves callLost. It checks whether the leader's process has exited, and responds with the result and
+// the index of this node's last log entry.
 func (s *session) handleLeaderLost(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	server := raft.ServerAddress(r.Text())
 	if err := r.Done(); err != nil {

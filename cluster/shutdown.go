@@ -53,7 +53,7 @@ func (n *Node) drainQueue(ctx context.Context) {
 	}
 }
 
-// close stops everything that start has started so far.
+// close stops all components that have been started so far.
 func (n *Node) close() error {
 	var err error
 	n.stopOnce.Do(func() {

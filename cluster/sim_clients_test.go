@@ -41,7 +41,7 @@ func (c *clients) history() (seen uint64, acknowledged []directory.OrganizationI
 	return c.seen, slices.Clip(c.acknowledged)
 }
 
-// write creates an organization through a machine, and reports whether that was acknowledged.
+// write creates an organization through a machine, and reports whether the write was acknowledged.
 func (w *world) write(m *machine) bool {
 	n := m.node()
 	if n == nil {
@@ -57,8 +57,8 @@ func (w *world) write(m *machine) bool {
 	return err == nil
 }
 
-// read gets a confirmed view on a machine and checks it against all earlier responses. It reports whether it got a
-// view.
+// read gets a confirmed view from a machine and checks the view against all earlier responses. It reports whether the
+// read succeeded.
 func (w *world) read(m *machine) bool {
 	n := m.node()
 	if n == nil {
@@ -93,7 +93,7 @@ func (w *world) mustServe(limit time.Duration, machines ...*machine) {
 	})
 }
 
-// mustAgree waits until all nodes have every acknowledged write, and the same state.
+// mustAgree waits until all nodes have the same state, which must include every acknowledged write.
 func (w *world) mustAgree() {
 	w.t.Helper()
 	w.await("all nodes have the same state", time.Minute, func() bool {

@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loseResponses drops all of a machine's responses to requests with entries. The entries are delivered only while
-// deliver returns true.
+// loseResponses drops a machine's responses to all requests that contain entries. The requests themselves reach the
+// machine only while the deliver function returns true.
 func loseResponses(to *machine, deliver func() bool) fault {
 	return fault{request: func(m message, send func() error) error {
 		if args, ok := m.args.(*raft.AppendEntriesRequest); !ok || m.to != to.name || len(args.Entries) == 0 {

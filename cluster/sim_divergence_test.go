@@ -19,8 +19,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// forkLog performs one write through the leader, and delivers a different entry at that index to each group of
-// followers. The seq stays equal on all nodes, as it did in hashicorp/raft issue 695.
+// forkLog performs one write through the leader, but each group of followers receives a different entry at that index.
+// All nodes keep the same seq, as in hashicorp/raft issue 695.
 func (w *world) forkLog(groups ...[]*machine) {
 	w.t.Helper()
 	w.expectDivergence.Store(true)
@@ -166,8 +166,8 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 	})
 }
 
-// One node has a command at the index where the others have Raft's no-op entry of a new term. Nothing is written
-// afterwards.
+// At one index, one node has a command, while the others have the no-op entry that Raft writes in a new term. Nothing
+// is written afterwards.
 func TestDivergence_extraCommandIsFoundInAnIdleRegion(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.expectDivergence.Store(true)
@@ -301,7 +301,8 @@ func TestDivergence_slowVoterThatHasTheEntryBreaksTheTie(t *testing.T) {
 	})
 }
 
-// The diverged node is down. The majority consists of the kept node and one that never had the entry.
+// The diverged node is down. The majority consists of the node that the operator keeps and a node that never had the
+// entry.
 func TestDivergence_keepNeedsOnlyAMajority(t *testing.T) {
 	for _, test := range []struct{ restart, swap bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		simulate(t, 1, func(w *world) {
@@ -401,7 +402,7 @@ func TestDivergence_operatorKeepsOneOfThreeVersions(t *testing.T) {
 	})
 }
 
-// Two of five voters are down, and the operator keeps the version that only one of the other three has.
+// Two of five voters are down. The operator keeps a version that only one of the three running voters has.
 func TestDivergence_operatorKeepsTheMinorityWhileVotersAreDown(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(5)
@@ -465,7 +466,7 @@ func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
 		}
 		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
-		// The log does not reproduce the kept state, so the replacements need its snapshot.
+		// Replaying the log would not reproduce the state that was kept, so the replacement nodes need the snapshot.
 		w.replace(leader, third)
 		w.mustAgree()
 		w.mustCompareEqual()

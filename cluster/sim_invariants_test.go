@@ -13,8 +13,8 @@ import (
 	"domicile/cluster/storage"
 )
 
-// invariants checks for the conditions that cause lost writes. They are detectable long before a client would notice
-// the loss.
+// invariants checks for the conditions that cause lost writes. These conditions can be detected long before a client
+// would notice a loss.
 type invariants struct {
 	logger *slog.Logger
 	// expectDivergence is set by tests that cause nodes to diverge. In all other tests, the detector must never raise
@@ -139,8 +139,8 @@ func (inv *invariants) resetRegion() {
 	inv.expectDivergence.Store(false)
 }
 
-// checkRequest checks that each term has only one leader, and that the leader neither sends entries of a later term nor
-// commits entries beyond those it has sent.
+// checkRequest checks that each term has only one leader. It also checks that the leader sends no entries from a later
+// term, and commits no entries beyond those that it has sent.
 func (inv *invariants) checkRequest(m message) {
 	args, ok := m.args.(*raft.AppendEntriesRequest)
 	if !ok {

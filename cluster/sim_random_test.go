@@ -28,9 +28,9 @@ const (
 	recoveryLimit = 30 * time.Second
 )
 
-// Each seed selects a cluster size and a set of fault kinds, and injects those faults while clients write and read.
-// Afterwards a minority of the nodes may stay down. The others must resume serving, and in the end all nodes must have
-// every acknowledged write.
+// Each seed selects a cluster size and a set of fault kinds. The test injects those faults while clients write and
+// read. Afterwards, a minority of the nodes may stay down. The others must resume serving, and in the end all nodes
+// must have every acknowledged write.
 func TestSimulation_randomFaults(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -101,8 +101,8 @@ func runRandomFaults(w *world, plan *lockedRand) {
 	}
 }
 
-// stopSnapshots prevents new snapshots, which could unblock a stuck follower and hide the bug. A real node may take no
-// snapshot for hours.
+// stopSnapshots prevents new snapshots, because a snapshot could unblock a stuck follower and hide a bug. A real node
+// may go for hours without taking one.
 func stopSnapshots(w *world) {
 	for _, m := range w.all() {
 		if n := m.node(); n != nil {
@@ -237,7 +237,8 @@ func removeNode(ctx context.Context, w *world, m *machine) {
 	}
 }
 
-// leavingMachines returns the machines whose removal was requested but is not known to have completed.
+// leavingMachines returns the machines that are being removed. A machine is included until its removal is known to be
+// complete.
 func leavingMachines(w *world) []*machine {
 	return slices.DeleteFunc(w.all(), func(m *machine) bool { return !m.leaving.Load() })
 }

@@ -17,7 +17,7 @@ import (
 	"domicile/cluster/storage"
 )
 
-// The tests in this file script sequences of events that random faults produce too rarely.
+// The tests in this file reproduce specific sequences of events that rarely arise from random faults.
 
 // startThreeNodes bootstraps a region of three nodes.
 func (w *world) startThreeNodes() (leader, second, third *machine) {
@@ -28,7 +28,7 @@ func (w *world) startThreeNodes() (leader, second, third *machine) {
 	return leader, followers[0], followers[1]
 }
 
-// elect forces an election that m wins, without a leadership transfer.
+// elect makes the given machine win an election, without a leadership transfer.
 func (w *world) elect(m *machine) {
 	w.t.Helper()
 	w.await(m.name+" has all entries", time.Second, func() bool {
@@ -102,7 +102,7 @@ func TestSimulation_killedLeaderIsReplacedOnSlowDisks(t *testing.T) {
 	})
 }
 
-// A candidate grants no pre-vote to a rival while its own election is in progress, but does afterwards.
+// A candidate denies pre-votes to rivals while its own election is in progress, but grants them afterwards.
 func TestSimulation_candidateGrantsNoPreVote(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) {
@@ -184,7 +184,7 @@ func TestSimulation_replacedLeaderSendsNothingInItsOldTerm(t *testing.T) {
 			}
 			return send()
 		}})
-		// These are the calls of a replication goroutine that wakes up from its backoff.
+		// Simulate the calls that a replication goroutine makes when it wakes up from its backoff.
 		transport := old.node().RaftTransport()
 		to := third.node().RaftTransport().LocalAddr()
 		appendErr := transport.AppendEntries("", to, &raft.AppendEntriesRequest{Term: term, PrevLogEntry: 1},
@@ -243,8 +243,8 @@ func (w *world) snapshotAfter(leader *machine, entries int) {
 	must(leader.node().Raft().Snapshot().Error())
 }
 
-// The leader resends entries that follow a snapshot whose last entry is not in the follower's log (hashicorp/raft issue
-// 248).
+// The leader resends the entries that follow a snapshot. The snapshot's last entry is not in the follower's log
+// (hashicorp/raft issue 248).
 func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
@@ -373,7 +373,7 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 	})
 }
 
-// Only the old leader and the new node have the entry that adds that node.
+// The entry that adds a new node is stored only on that node and on the old leader.
 func TestSimulation_nodeWhoseJoinWasNotCommittedJoinsAgain(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		simulate(t, 1, func(w *world) {

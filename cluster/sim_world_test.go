@@ -80,9 +80,9 @@ func (m *machine) node() *cluster.Node {
 	return nil
 }
 
-// simulate runs test in a new world without nodes. The log is written directly to a file, so that it survives a panic.
-// The file is kept if the test fails, because the scheduler and Raft's timers are not seeded and the failure may not be
-// reproducible.
+// simulate runs a test in a new world that has no nodes yet. The log is written directly to a file, so that it survives
+// a panic. The file is kept if the test fails. The failure may not be reproducible, because the scheduler and Raft's
+// timers are not seeded.
 func simulate(t *testing.T, seed uint64, test func(*world)) {
 	t.Helper()
 	file, err := os.CreateTemp("", "domicile-"+strings.ReplaceAll(t.Name(), "/", "-")+"-*.log")
@@ -91,7 +91,8 @@ func simulate(t *testing.T, seed uint64, test func(*world)) {
 	}
 	dir, finished := t.TempDir(), false
 	defer func() {
-		// raft does not resolve its futures at shutdown. synctest reports the goroutines that wait for them as a deadlock.
+		// Raft does not resolve its futures at shutdown, so some goroutines wait forever. synctest reports this as a
+		// deadlock.
 		if p := recover(); p != nil && !(finished && strings.HasPrefix(fmt.Sprint(p), "deadlock")) {
 			t.Errorf("panic: %v", p)
 		}

@@ -17,7 +17,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// maxReadyAge is the maximum age of the last confirmation for a node to be ready.
+// maxReadyAge is how long a node stays ready after the leader last confirmed its state.
 const maxReadyAge = 2 * time.Second
 
 // maxLoopStall is how long Raft's main loop may be unresponsive before Live fails.
@@ -88,8 +88,8 @@ func (n *Node) Status() Status {
 	return s
 }
 
-// Quiet reports whether this region was restored from a backup and no operator has confirmed yet that it is the real one. Until
-// then it sends nothing to other systems.
+// Quiet reports whether the region is in quiet mode, in which it sends nothing to other systems. A region enters this
+// mode when it is restored from a backup, and leaves it when an operator confirms that it is the real region.
 func (n *Node) Quiet() bool { return n.fsm.View().QuietSince() != 0 }
 
 // ledgerClockOffset returns how far the ledger's time is ahead of this node's clock, as of the leader's last response.
@@ -198,7 +198,8 @@ func (n *Node) Ready() error {
 	if n.divergence.differsFromLeader.Load() {
 		return errDiffers
 	}
-	// If no voter has free space, taking all nodes out of the load balancer would only stop reads as well.
+	// If no voter has free space, stay ready. Taking all nodes out of the load balancer would not help writes, and
+	// would stop reads too.
 	if err := n.storage.Healthy(); err != nil &&
 		(!errors.Is(err, storage.ErrLowSpace) || n.readiness.otherVoterHasSpace.Load()) {
 		return err
@@ -218,8 +219,8 @@ func (n *Node) Ready() error {
 	return nil
 }
 
-// checkRecentlyConfirmed returns an error if this node is cut off from the leader. If a certificate is the cause, the
-// error includes it.
+// checkRecentlyConfirmed returns an error if this node is cut off from the leader. If a certificate problem is the
+// cause, the error describes the problem.
 func (n *Node) checkRecentlyConfirmed() error {
 	var err error
 	age := n.reads.age()
@@ -245,8 +246,8 @@ func (n *Node) DiskWarning() error {
 	return nil
 }
 
-// Live returns an error if the node needs a restart, because Raft's main loop has not responded for 30 s or the disk
-// hangs. A missing leader or a slow snapshot restore is not an error.
+// Live returns an error if the node needs a restart, because the disk is hung or Raft's main loop has not responded for
+// 30 seconds. A missing leader or a slow snapshot restore is not an error.
 func (n *Node) Live() error {
 	if elapsed := n.monitor.sinceLastResponse(); elapsed > maxLoopStall && n.installing.count.Load() == 0 {
 		return fmt.Errorf("raft has not responded for %s", elapsed.Round(time.Second))

@@ -6,17 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// mustWithhold reports whether this node, as the leader, must not replicate to a follower whose log ends at
-// followerIndex.
+// mustWithhold reports whether this leader must hold back entries from a follower whose log ends at followerIndex.
 //
-// A voter that lacks the disputed entry would copy this node's version and give it a majority, although this node may
-// be the leader only by chance. That choice is left to the operator.
+// A voter that lacks the disputed entry would copy this node's version and give that version a majority. But this node
+// may be the leader only by chance, so the operator must choose the version instead.
 func (n *Node) mustWithhold(followerIndex uint64) bool {
 	return followerIndex < n.divergence.disputedAt.Load() && len(n.keeping) == 0
 }
 
-// withhold blocks a request while mustWithhold is true. It does not fail the request, because Raft would then back off
-// for up to ten seconds after the dispute ends.
+// withhold blocks a request while mustWithhold is true. It does not fail the request, because Raft would then back off,
+// which could delay replication for up to ten seconds after the dispute ends.
 func (n *Node) withhold(followerIndex uint64) error {
 	for n.mustWithhold(followerIndex) {
 		if n.raft.State() != raft.Leader {
@@ -27,9 +26,9 @@ func (n *Node) withhold(followerIndex uint64) error {
 	return nil
 }
 
-// withholdEntries blocks a request with entries, unless the follower already has the disputed entry. If the follower's
-// response was lost, the request does not reveal that it has the entry, so withholdEntries first probes the follower's
-// log with an empty request.
+// withholdEntries blocks a request that contains entries, unless the follower already has the disputed entry. The
+// follower may have that entry without the leader knowing, if a response was lost. withholdEntries therefore first
+// probes the follower's log with an empty request.
 func (n *Node) withholdEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) error {
 	if len(args.Entries) == 0 || !n.mustWithhold(args.PrevLogEntry) {
 		return nil

@@ -32,7 +32,7 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	for _, grant := range drop {
 		changed = tx.removeGrant(o, grant) || changed
 	}
-	tx.endOverrides(o, drop, put) // first, so that a new grant cannot reactivate a stale override
+	tx.endOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
 	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
 	}
@@ -86,8 +86,8 @@ func checkGrantLimits(o *state.Organization, put []*directory.Grant) *directory.
 	return nil
 }
 
-// removeGrant removes the stored grants that have the same key as grant, whether manual or converted from a group, and
-// reports whether it removed any. If grant names a role, only grants of that role are removed.
+// removeGrant removes the manual and converted grants that have the same key as the given grant, and reports whether it
+// removed any. If the given grant names a role, only grants of that role are removed.
 func (tx *txn) removeGrant(o *state.Organization, grant *directory.Grant) bool {
 	removed := false
 	for _, converted := range []bool{false, true} {
@@ -178,8 +178,10 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 }
 
 // putAccess replaces the organization's access settings. It leaves memberships and overrides alone, so that restoring
-// the previous settings restores all access. If the new settings remove a user from a team, the user's override for
-// that team is inactive until the settings are restored, and it is deleted when the user's memberships next change.
+// the previous settings restores all access.
+//
+// If the new settings remove a user from a team, the user's override for that team becomes inactive. Restoring the
+// settings reactivates the override, unless the user's memberships change first. That change deletes the override.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {
@@ -228,9 +230,9 @@ func (tx *txn) validateMappingTargets(o *state.Organization, s *directory.Access
 	return nil
 }
 
-// convertGroupAccess turns the access that a provisioned user gets from groups into grants, because the identity
-// provider will no longer manage the user. These converted grants are stored separately from the user's manual grants.
-// No limit applies, because the user already had this access.
+// convertGroupAccess is called when the identity provider stops managing a user. It converts the access that the user
+// gets from groups into grants, which are stored separately from the user's manual grants. No limit applies, because
+// the user already had this access.
 func (tx *txn) convertGroupAccess(o *state.Organization, user *directory.User) {
 	for _, grant := range tx.grantsFromGroups(o, user) {
 		if old, ok := o.Grant(grant); ok && old.Role.Rank() >= grant.Role.Rank() {
@@ -253,8 +255,8 @@ func (tx *txn) dropConvertedGrants(o *state.Organization, user *directory.User) 
 	}
 }
 
-// grantsFromGroups returns, as converted grants, the access that a user's groups would provide if the user were active
-// and managed by the identity provider.
+// grantsFromGroups returns the access that a user's groups provide, in the form of converted grants. It treats the user
+// as active and managed by the identity provider.
 func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (grants []*directory.Grant) {
 	provisioned := *user
 	provisioned.Source, provisioned.Active = directory.SourceSCIM, true
@@ -277,8 +279,9 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 	return grants
 }
 
-// migrateConvertedUsers runs when the ledger reaches level 4. It gives users who were converted to manual management
-// before that level the grants that convertUsers creates from level 4 on.
+// migrateConvertedUsers runs when the ledger reaches level 4. From that level on, converting a user to manual
+// management turns the user's group access into grants. migrateConvertedUsers creates those grants for users who were
+// converted earlier.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		o, _ := tx.state.Write(found.Record().ID)
@@ -296,8 +299,8 @@ func (tx *txn) migrateConvertedUsers() {
 	}
 }
 
-// convertDeletedUserAccess gives a deleted user, as grants, the access that their groups would provide if the user were
-// restored now.
+// convertDeletedUserAccess is like convertGroupAccess, but for a deleted user. It converts the access that the user's
+// groups would provide if the user were restored now.
 func (tx *txn) convertDeletedUserAccess(o *state.Organization, deleted *directory.DeletedUser) {
 	for _, group := range deleted.Groups {
 		o.AddMember(group, deleted.User.Number, 0)

@@ -72,8 +72,8 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 			}
 		}
 	}
-	// Keys are ordered by creation time, so the new key must be later than the previous one even if both commands have
-	// the same timestamp.
+	// Keys are ordered by creation time, so the new key needs a later time than the previous key, even if both commands
+	// have the same timestamp.
 	created := max(tx.now, newest.Created+1)
 	tx.state.PutSigningKey(&directory.SigningKey{ID: p.ID, Use: p.Use, Private: p.Private, Public: p.Public, Created: created})
 	return tx.changedResult(created), nil

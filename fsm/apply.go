@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// maxDeadline (one minute) is how far a command's deadline may be ahead of the leader's timestamp. It therefore also
-// limits how long results are remembered.
+// maxDeadline (one minute) is how far a command's deadline may be ahead of the leader's timestamp. It also limits how
+// long results are remembered for retries.
 const maxDeadline = directory.Time(60_000_000)
 
 // A txn is the context in which one command is applied. It holds the state, the command's header, and what the handler
@@ -32,10 +32,10 @@ type txn struct {
 	auditRow      *directory.AuditRow // pending audit row; nil if the command is not audited
 	auditInRegion bool                // also write auditRow, with its details, to the region's log
 
-	cause directory.LossStep // why users lose access, if the command's kind alone does not tell
+	cause directory.LossStep // why users lose access; set only if the command's kind does not imply the cause
 	lost  []directory.Number // users whose lost membership or account is already recorded
 
-	signInUser *directory.User // user whose invitation, credentials or linked account the command changes
+	signInUser *directory.User // user affected by a change to an invitation, credentials or a linked account
 }
 
 func newTxn(s *state.State, c *command.Command) *txn {
@@ -250,9 +250,9 @@ func checkVersion(expected, current uint64) *directory.Error {
 	return directory.Errorf(directory.KindStale, "", "the resource is at version %d, not %d", current, expected)
 }
 
-// checkUpsertVersion is like checkVersion for a resource that may not exist yet. An expected version of 0 means that
-// the caller saw no resource, so the command must not overwrite one that was created since. Before level 3, the last
-// write won.
+// checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. An expected version of 0 means
+// that the resource did not exist when the caller looked. If it has been created since, the command is rejected. Before
+// level 3, such a command overwrote the resource.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 	if expected == 0 && current != 0 && tx.state.Level() >= command.ThirdLevel {
 		return directory.Errorf(directory.KindStale, "",
@@ -271,8 +271,8 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if tx.state.Level() < command.FourthLevel && r.Level >= command.FourthLevel {
 		tx.migrateConvertedUsers()
 	}
-	// Only a new ledger jumps from level 1 in one step. An upgraded ledger starts at the level of its previous release,
-	// and its founding time is unknown.
+	// Record the founding time for new ledgers only, which jump here from level 1 in one step. An upgraded ledger
+	// starts at the level of its previous release, and its founding time is unknown.
 	if tx.state.Level() == command.FirstLevel && r.Level >= command.NinthLevel {
 		tx.state.SetFounded(tx.now)
 	}

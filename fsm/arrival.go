@@ -61,7 +61,7 @@ func arrive(tx *txn, arr *command.Arrive) (command.Result, *directory.Error) {
 	tx.state.Reseal(tx.organizationID, arr.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
-		if webhook.Cursor == (directory.EventPosition{}) { // no events were missed; any other cursor requires a new snapshot
+		if webhook.Cursor == (directory.EventPosition{}) { // a zero cursor means that no events were missed; any other cursor requires a new snapshot
 			webhook.Cursor = o.EventsBefore(0)
 		}
 	}
@@ -124,8 +124,8 @@ func (tx *txn) readStagedArchive(ids []directory.PartID) (*state.Arrival, *direc
 	return a, nil
 }
 
-// validateArrival rejects an arriving organization that needs a role or plan that the region lacks, or that conflicts
-// with another organization.
+// validateArrival rejects an arriving organization if it conflicts with another organization, or if the region lacks
+// one of its roles or its plan.
 func (tx *txn) validateArrival(a *state.Arrival, kind directory.ArrivalKind) *directory.Error {
 	if arrivalEvents[kind] == "" {
 		return directory.Errorf(directory.KindInvalid, "", "unknown arrival kind %d", kind)

@@ -15,8 +15,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newRandomRegion returns an FSM at the latest level that has applied the given number of random entries, and the
-// generator of those entries.
+// newRandomRegion creates an FSM at the latest level and applies the given number of random entries. It returns the FSM
+// and the generator of the entries.
 func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
 	f, gen := newFSM(t), newGenerator(seed)
 	gen.level = command.MaxLevel
@@ -123,7 +123,7 @@ func tryArrival(t testing.TB, id directory.OrganizationID, archive []byte) (resu
 	return result, view
 }
 
-// An archive is untrusted input. Any records of the region in it, such as the operator's API keys, must not be
+// An archive is untrusted input. If it contains region-wide records, such as the operator's API keys, they must not be
 // imported.
 func TestArrive_ignoresRegionRecords(t *testing.T) {
 	s := state.New(testIdentity)

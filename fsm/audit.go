@@ -29,9 +29,12 @@ func (tx *txn) shouldAuditManual() bool {
 }
 
 // writeAuditRow appends the pending audit row, if any, to the organization's log. From level 6 on, the row also goes to
-// the region's log if the command has no organization, if it created or deleted one, or if auditInRegion is set. For a
-// creation or deletion, the region's log keeps only the organization's ID and slug. Strings are copied so that the row
-// does not keep the command's buffer alive.
+// the region's log in these cases:
+//   - The command has no organization.
+//   - The command created or deleted an organization. The region's log then keeps only the organization's ID and slug.
+//   - auditInRegion is set.
+//
+// Strings are copied so that the row does not keep the command's buffer alive.
 func (tx *txn) writeAuditRow() {
 	row := tx.auditRow
 	if row == nil {

@@ -58,8 +58,8 @@ func TestAudit_recordsAdministrativeChanges(t *testing.T) {
 	}
 }
 
-// Changes to credentials, and sign-ins of the root user and break-glass accounts, are audited by email address.
-// Sign-ins of invited users are not.
+// The audit log records changes to credentials, and sign-ins of the root user and break-glass accounts. These rows
+// identify the account by email address. Sign-ins of invited users are not audited.
 func TestAudit_recordsCredentialChanges(t *testing.T) {
 	const address = "root@acme.example"
 	l := newSessionLedger(t, 0)

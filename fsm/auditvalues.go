@@ -12,7 +12,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// An auditValue is the value of one field of a record, under the field's name in the API.
+// An auditValue holds one field of a record: the field's name in the API, and its value.
 type auditValue struct {
 	field  string
 	items  []string // a single value or the items of a list; nil if the field is empty
@@ -65,10 +65,11 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 	return all
 }
 
-// maxFullListItems is the largest combined length of the old and new list for which unchanged items are logged too.
+// maxFullListItems limits when a changed list is logged in full. If the old and new lists together have more items,
+// only the added and removed items are logged.
 const maxFullListItems = 20
 
-// subtractItems returns the items that are not in others.
+// subtractItems returns the items of the first list that are not in the second.
 func subtractItems(items, others []string) []string {
 	known := make(map[string]bool, len(others))
 	for _, item := range others {
@@ -94,7 +95,7 @@ func listValue(field string, items []string) auditValue {
 	return auditValue{field: field, items: items}
 }
 
-// secretValue returns a value whose changes are logged without its content.
+// secretValue returns the audit value of a secret. The log shows that the secret changed, but not its content.
 func secretValue(field, sealed string) auditValue {
 	if strings.Trim(sealed, "\x00") == "" { // no secret, or a zero hash
 		return auditValue{field: field, secret: true}

@@ -92,7 +92,8 @@ func TestAudit_recordsValuesOfOrganizationSettings(t *testing.T) {
 	}
 }
 
-// The region has its own audit log. For a year, it keeps which organization was deleted, by whom and when.
+// The region has its own audit log. It records which organization was deleted, by whom and when, and keeps that row for
+// a year.
 func TestRegionAudit_keepsDeletedOrganizationsForAYear(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.MaxLevel})

@@ -17,7 +17,7 @@ import (
 // benchGroupDocument stands in for the SCIM document of a group.
 var benchGroupDocument = strings.Repeat("x", 850)
 
-// benchUserDocument returns the document that the SCIM service stores for a user of about 1 KB.
+// benchUserDocument returns a user document of about 1 KB, in the form that the SCIM service stores.
 func benchUserDocument(name, external string) string {
 	return fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],`+
 		`"externalId":"%[2]s","userName":"%[1]s","name":{"formatted":"Given Family","familyName":"Family","givenName":"Given"},`+
@@ -37,7 +37,7 @@ func benchUser(i int) *command.CreateUser {
 	}}
 }
 
-// benchEntries encodes n commands into entries of size commands each. The entries are 100 µs apart.
+// benchEntries encodes n commands into entries of the given size. The entries are 100 µs apart.
 func (l *ledger) benchEntries(n, size int, payload func(i int) command.Payload) [][]byte {
 	var entries [][]byte
 	for i := 0; i < n; i += size {
@@ -175,8 +175,8 @@ func BenchmarkRestore(b *testing.B) {
 	}
 }
 
-// BenchmarkHeap reports the memory used per user, including the user's 1 KB of strings. It measures after the users are
-// created, after each is replaced once, and after a restore.
+// BenchmarkHeap reports the memory used per user, including the user's 1 KB of strings. It measures three times: after
+// creating the users, after replacing each user once, and after a restore.
 func BenchmarkHeap(b *testing.B) {
 	for name, prepare := range map[string]func(l *ledger) *FSM{
 		"created": func(l *ledger) *FSM { return l.fsm },
@@ -285,7 +285,7 @@ func BenchmarkEndSessions(b *testing.B) {
 	}
 }
 
-// BenchmarkSession measures the session lookup and expiry check that every request of a signed-in user needs.
+// BenchmarkSession measures the session lookup and expiry check, which run for every request from a signed-in user.
 func BenchmarkSession(b *testing.B) {
 	for _, size := range []int{1000, 100_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -307,8 +307,8 @@ func BenchmarkSession(b *testing.B) {
 	}
 }
 
-// BenchmarkFeedHeap reports how much memory the feed uses per MiB of its size limit, when each event holds the only
-// reference to a record.
+// BenchmarkFeedHeap reports how much memory the feed uses per MiB of its size limit. In this benchmark, each event
+// holds the only reference to its record.
 func BenchmarkFeedHeap(b *testing.B) {
 	for b.Loop() {
 		l := newBenchLedger(b, 500)

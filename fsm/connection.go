@@ -66,8 +66,8 @@ func findOwnConnection(tx *txn, id directory.ConnectionID) (*directory.Connectio
 	return old, nil
 }
 
-// checkConnectionUnique checks that the issuer and client ID of next are unique in the region, that its name is unique
-// in the organization, and that no other enabled connection has any of its domains.
+// checkConnectionUnique checks a connection for conflicts. Its combination of issuer and client ID must be unique in
+// the region, and its name must be unique in the organization. No other enabled connection may use any of its domains.
 func checkConnectionUnique(tx *txn, o *state.Organization, next *directory.Connection) *directory.Error {
 	if holder, taken := tx.state.ConnectionByClient(next.Issuer, next.ClientID); taken && holder.ID != next.ID {
 		return directory.Errorf(directory.KindConflict, "client_id",
@@ -103,8 +103,8 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 	return nil
 }
 
-// writeConnection replaces old with next, and deletes the sessions and links that the change invalidates. old is nil
-// for a new connection.
+// writeConnection stores a connection, and deletes the sessions and links that the change invalidates. The old record
+// is nil if the connection is new.
 func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	next.Organization = tx.organizationID
 	next.Created = tx.now
@@ -125,9 +125,9 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 	tx.state.PutConnection(o, next)
 }
 
-// invalidateSessionsAndLinks ends the sessions of a connection that is disabled or whose issuer or client ID changes.
-// If the issuer or client ID changes, it also deletes the connection's links, because their subjects are valid only for
-// the old client.
+// invalidateSessionsAndLinks ends a connection's sessions if the connection is disabled, or if its issuer or client ID
+// changes. In the second case, it also deletes the connection's links, because their subjects are valid only for the
+// old client.
 func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *directory.Connection) {
 	clientChanged := !old.SameClient(next)
 	if clientChanged {

@@ -39,7 +39,7 @@ func TestConnection_domainsAreExclusive(t *testing.T) {
 	l.mustReject("acme", activate, directory.KindConflict)
 	l.stepRequest("request", directory.ConnectionRequestDisabled)
 	l.do("acme", activate)
-	// enabling it again conflicts too
+	// re-enabling the connection also causes a conflict
 	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive},
 		directory.KindConflict)
 	l.stepRequest("another", directory.ConnectionRequestDisabled)
@@ -155,8 +155,8 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	l.mustReject("nowhere", pin(""), directory.KindNotFound)
 }
 
-// Of two concurrent first sign-ins, the one that is applied first pins the algorithm. The other is rejected, because it
-// was verified against the previous version of the connection.
+// If a connection's first two sign-ins are concurrent, the one that is applied first pins the algorithm. The other is
+// rejected, because it was verified against the previous version of the connection.
 func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	one, two := l.signInCommand(0, 0), l.signInCommand(1, 1)

@@ -64,8 +64,8 @@ func checkRequestConnection(tx *txn, o *state.Organization, p *command.PutConnec
 	return nil
 }
 
-// prepareConnectionRequest checks that the request can be created or edited. For an edit, it copies the fields that are
-// preserved into next.
+// prepareConnectionRequest checks that the request can be created or edited. For an edit, it copies the fields that
+// must be preserved to the new record.
 func prepareConnectionRequest(
 	o *state.Organization, p *command.PutConnectionRequest, next *directory.ConnectionRequest,
 ) *directory.Error {
@@ -179,9 +179,12 @@ func activateRequest(tx *txn, o *state.Organization, request *directory.Connecti
 	return nil
 }
 
-// carryOverSecret copies credentials from old to next, which must use the same kind of client authentication. If next
-// has no secret, it keeps the old secrets and, unless it has its own, the expiry time of the secret or certificate. If
-// next has a new secret, the old one becomes the previous secret, for as long as the identity provider accepts either.
+// carryOverSecret copies secrets from a connection's old record to its new one. Both records must use the same kind of
+// client authentication.
+//
+// If the new record has no secret, it inherits the old secrets. It also inherits the expiry time of the secret or
+// certificate, unless it has its own. If the new record has a different secret, the old secret is kept as the previous
+// secret, because the identity provider may accept either one for a while.
 func carryOverSecret(old, next *directory.Connection) {
 	switch {
 	case len(next.ClientSecret) == 0:
@@ -195,8 +198,7 @@ func carryOverSecret(old, next *directory.Connection) {
 	}
 }
 
-// isSuperseded reports whether another request is active for the request's connection, or the connection no longer
-// exists.
+// isSuperseded reports whether the request's connection has another active request or no longer exists.
 func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) bool {
 	for other := range o.ConnectionRequests() {
 		if other.Connection == request.Connection && other.State == directory.ConnectionRequestActive {
@@ -207,7 +209,7 @@ func isSuperseded(o *state.Organization, request *directory.ConnectionRequest) b
 	return !ok
 }
 
-// enableConnection enables a request's connection again, keeping the connection's current settings.
+// enableConnection re-enables a request's connection, keeping the connection's current settings.
 func enableConnection(tx *txn, o *state.Organization, request *directory.ConnectionRequest) *directory.Error {
 	old, _ := o.Connection(request.Connection)
 	next := *old

@@ -26,7 +26,7 @@ func (l *ledger) outboxLines() (list []string) {
 	return list
 }
 
-// auditLines returns the audit log, newest row first, each formatted as "event subject detail".
+// auditLines returns the rows of the audit log, newest first. Each row is formatted as "event subject detail".
 func (l *ledger) auditLines() (list []string) {
 	for row := range l.organization("acme").Audit() {
 		list = append(list, strings.TrimSpace(row.Event+" "+row.Subject+" "+row.Detail))
@@ -210,8 +210,8 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 		directory.ConnectionRequestActive)
 }
 
-// A newer request for a connection replaces the active one, rotates the secret, and deletes the sessions and links that
-// it invalidates.
+// A newer request for a connection replaces the active request and rotates the secret. Sessions and links that become
+// invalid are deleted.
 func TestStepConnectionRequest_supersedes(t *testing.T) {
 	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
@@ -306,7 +306,7 @@ func TestStepConnectionRequest_changesMethod(t *testing.T) {
 		p.ClientSecret = nil
 	}))
 	l.stepRequest("request", directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved)
-	// no secret
+	// rejected, because the request has no secret
 	l.mustReject("acme", &command.StepConnectionRequest{ID: "request", To: directory.ConnectionRequestActive},
 		directory.KindInvalid)
 }

@@ -38,8 +38,8 @@ func putSetupLink(tx *txn, o *state.Organization, p *command.PutSetupLink) (comm
 	return tx.changedResult(next.Created), nil
 }
 
-// consumeEnrollmentLink uses up the enrollment link, if any, that authorizes a change of credentials. It invalidates
-// all other links too, because they have served their purpose.
+// consumeEnrollmentLink consumes the enrollment link, if any, that authorizes a change of credentials. It also
+// invalidates the account's other links, which are no longer needed.
 func consumeEnrollmentLink(c *directory.Credentials, setup command.Setup, now directory.Time) *directory.Error {
 	link, valid := c.EnrollmentLink(setup.Link, now)
 	if setup.Link != (directory.Hash{}) && !valid {
@@ -169,8 +169,8 @@ func deleteCredentials(tx *txn, o *state.Organization, c *command.DeleteCredenti
 	return tx.saveCredentials(o, &next, "passkeys and recovery codes deleted"), nil
 }
 
-// endLocalSessions ends the sessions that an email address opened without an identity provider. This covers both the
-// account that has the address now and the invited user for whom creds was created.
+// endLocalSessions ends the sessions that were opened with an email address instead of through an identity provider. It
+// covers both the account that has the address now, and the invited user for whom the credentials were created.
 func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentials) {
 	isLocal := func(s *directory.Session) bool { return s.Kind == directory.SessionLocal }
 	if invited, ok := o.User(creds.User); ok {
@@ -187,8 +187,8 @@ func endLocalSessions(tx *txn, o *state.Organization, creds *directory.Credentia
 	}
 }
 
-// releaseFormerNames must be called after every change or deletion of a user. It deletes the credentials of a user name
-// that the user no longer has, and records the former names for a later erasure.
+// releaseFormerNames deletes the credentials that belong to a user's former user name. It also records the former
+// names, so that a later erasure can find them. It must be called whenever a user is changed or deleted.
 func (tx *txn) releaseFormerNames(o *state.Organization, old *directory.User) {
 	tx.state.RecordFormerNames(o, old)
 	if old.Source == directory.SourceInvited {

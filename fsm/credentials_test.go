@@ -109,7 +109,7 @@ func TestPutPasskey_validatesAndEnforcesLimit(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// Credentials are deleted along with their last passkey, which frees their handle and address.
+// Deleting the last passkey deletes the whole credentials record, so that its handle and address can be reused.
 func TestCredentials_areDeletedWhenEmpty(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("a", "a@acme.example")

@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A failed request to deactivate a user often mentions another user, such as their manager. Erasing that other user
-// must not hide the failure.
+// A failed deactivation request often mentions a second user, such as a manager. Erasing that second user must not hide
+// the failure.
 func TestErasure_keepsAnotherUsersFailedDeactivation(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)
 	l.do("acme", &command.CreateUser{

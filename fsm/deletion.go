@@ -9,8 +9,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// freezeOrganization stops writes to an organization before it is deleted. If a freeze is already active, it is
-// extended and keeps its seq, so that the copy saved by a concurrent deletion stays valid.
+// freezeOrganization stops writes to an organization before it is deleted. If the organization is already frozen, the
+// freeze is extended and keeps its seq. A concurrent deletion may have saved a copy at that seq, and the copy must stay
+// valid.
 func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganization) (command.Result, *directory.Error) {
 	next := &directory.Freeze{Organization: tx.organizationID, Seq: tx.seq, Expires: tx.now + directory.FreezeTTL}
 	if active, ok := tx.state.Freeze(tx.organizationID); ok {
@@ -20,7 +21,7 @@ func freezeOrganization(tx *txn, _ *state.Organization, _ *command.FreezeOrganiz
 	return command.Result{Version: next.Seq, Changed: true}, nil
 }
 
-// checkNotDeleting rejects writes to an organization while a copy of it is being saved before its deletion.
+// checkNotDeleting rejects writes to an organization that is about to be deleted, while a copy of it is being saved.
 func (tx *txn) checkNotDeleting(kind command.Kind) *directory.Error {
 	if _, frozen := tx.state.Freeze(tx.organizationID); !frozen {
 		return nil

@@ -132,7 +132,7 @@ func deleteDomain(tx *txn, o *state.Organization, d *command.DeleteDomain) (comm
 	return tx.changedResult(domain.Created), nil
 }
 
-// dropDomainClaims deletes the claims to the domains that an update removes from the organization.
+// dropDomainClaims deletes the claim for each domain that an update removes from the organization.
 func dropDomainClaims(o *state.Organization, before, after []string) {
 	for _, name := range before {
 		if !slices.Contains(after, name) {

@@ -11,7 +11,7 @@ import (
 func (tx *txn) dropErasuresOfTestCopies() {
 	for _, o := range slices.Collect(tx.state.Organizations()) {
 		if tx.state.Tombstone(o.Record().ID).Arrived != 0 {
-			// The organization arrived from an archive, so a test copy may have preceded it.
+			// The organization was imported from an archive, so the region may have held a test copy of it earlier.
 			tx.state.DropErasuresOfExistingUsers(o)
 		}
 	}

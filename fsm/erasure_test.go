@@ -15,7 +15,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// marker matches every value of the person whom these tests erase.
+// marker matches all personal data of the person whom these tests erase.
 var marker = regexp.MustCompile(`(?i)[ -~]{0,30}(marker[ -~]{0,30}|\+4930999)`)
 
 func newLedgerAt(t *testing.T, level uint64) *ledger {
@@ -155,7 +155,7 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedgerAt(t, command.TenthLevel)
-			// builds the sync log index, which the next erasure must update
+			// This erasure builds the sync log index, which the next erasure must update.
 			l.do("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 			l.spreadPersonalData()
 			hashes := l.auditHashes()
@@ -341,7 +341,7 @@ func TestErasure_keepsRowsOfUsersWithTheSameName(t *testing.T) {
 	}
 }
 
-// A restarted node rebuilds the index of the sync log, and dry runs and rolled-back commands index a copy of the log.
+// A restarted node rebuilds the sync log index. Dry runs and rolled-back commands build an index on a copy of the log.
 // None of this may affect the result of an erasure.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 	l := newLedgerAt(t, command.TenthLevel)

@@ -16,11 +16,11 @@ import (
 // A mirror is an application's copy of a region, built only from the feed. It applies every event without checking it.
 type mirror struct {
 	at        directory.EventPosition
-	users     map[string]string // "organization user" to record and roles
+	users     map[string]string // record and roles, keyed by "organization user"
 	groups    map[string]string
 	members   map[string]string // keyed by "organization group user"
 	teams     map[string]string
-	teamRoles map[string]string // "organization team user" to role
+	teamRoles map[string]string // role, keyed by "organization team user"
 
 	connections map[string]string
 }
@@ -33,7 +33,7 @@ func newMirror() *mirror {
 	}
 }
 
-// catchUp applies the events of v that the mirror has not seen yet.
+// catchUp applies the view's events that the mirror has not seen yet.
 func (m *mirror) catchUp(t *testing.T, v *state.View) {
 	t.Helper()
 	for row := range v.Events(m.at) {
@@ -236,8 +236,11 @@ func TestFeed_reportsTeamOfDeletedGroupWhenMappingsChange(t *testing.T) {
 	}
 }
 
-// This test covers cases that random histories rarely reach: memberships that an owner restores and removes again, a
-// group that succeeds a deleted one, phone numbers, and erased users.
+// This test covers cases that random histories rarely reach:
+//   - memberships that an owner restores and then removes
+//   - a group that succeeds a deleted group
+//   - phone numbers
+//   - erased users
 func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})

@@ -34,9 +34,12 @@ type FSM struct {
 	applied chan struct{} // closed and replaced whenever a view is published
 }
 
-// New returns an empty FSM. The FSM calls halt, at least once, when the node must stop: if an entry belongs to another
-// region or cluster, has an unknown kind or needs a newer level, or if applying it panics. No entries are applied after
-// that.
+// New returns an empty FSM. If the node must stop, the FSM calls halt at least once and applies no more entries. That
+// happens if an entry:
+//   - belongs to another region or cluster
+//   - has an unknown kind
+//   - needs a newer level
+//   - causes a panic
 func New(identity state.Identity, halt func(error)) *FSM {
 	f := &FSM{identity: identity, halt: halt, state: state.New(identity), applied: make(chan struct{})}
 	f.view.Store(f.state.Publish())
@@ -155,9 +158,9 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 // snapshot is an immutable view that is waiting to be written to disk.
 type snapshot struct{ view *state.View }
 
-// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. A halted FSM
-// returns an error, because raft would store the snapshot under an index that was never applied, and the node would
-// skip entries on its next start.
+// Snapshot implements raft.FSM. It only copies a pointer; Persist streams the data on another goroutine. If the FSM has
+// halted, Snapshot returns an error. Otherwise raft would store the snapshot under an index that was never applied, and
+// the node would skip entries on its next start.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if f.halted != nil {
 		return nil, f.halted

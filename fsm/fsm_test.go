@@ -28,8 +28,8 @@ func TestHandlers_coverEveryKind(t *testing.T) {
 	}
 }
 
-// A repeated request is applied once and gets the same result, both on the node that applied it and on a node that was
-// restored afterward.
+// A repeated request is applied only once, and every repetition gets the same result. This also holds on a node that
+// was restored after the first request.
 func TestRetry_returnsFirstResult(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	first := l.command("acme", createUserCommand(1))
@@ -129,8 +129,8 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 	}
 }
 
-// assertHalts applies the batch (good, bad, good) and checks that the FSM halts permanently at bad, with an error that
-// contains want.
+// assertHalts applies the batch (good, bad, good). It checks that the FSM halts permanently at the bad entry, and that
+// the error contains the expected text.
 func assertHalts(t *testing.T, f *FSM, good, bad []byte, want string) {
 	var halts []error
 	f.halt = func(err error) { halts = append(halts, err) }

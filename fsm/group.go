@@ -123,8 +123,8 @@ func (tx *txn) changeMembers(
 	return changed
 }
 
-// addMember adds a member to a group and reports whether it was new. It first deletes the member's stale overrides, so
-// that the new membership does not reactivate them.
+// addMember adds a member to a group and reports whether the membership is new. It first deletes the member's stale
+// overrides, so that the new membership does not reactivate them.
 func (tx *txn) addMember(o *state.Organization, group, member directory.Number) bool {
 	if o.HasOverrides() && !o.IsMember(group, member) {
 		tx.state.DropStaleOverrides(o, member)
@@ -183,7 +183,7 @@ func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, 
 		former.Group.Modified = 0
 		former.Group.Version = 0
 		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool {
-			// keep groups whose names the mappings still display
+			// Keep a deleted group while the mappings still display its name.
 			return tx.state.Level() >= command.SixthLevel && old.Successor == 0 &&
 				o.Rules().Settings().ReferencesGroup(old.Group.Origin())
 		})
@@ -212,8 +212,9 @@ type memberChange struct {
 	staged      *directory.StagedChange // staged change that the command consumes, or nil
 }
 
-// resolveMemberChange resolves the members that a command lists, and merges them with those of its staged change. It
-// rejects an unknown ID in add and names it in the error. Staged members that have since been deleted are skipped.
+// resolveMemberChange resolves the members that a command lists, and merges them with the members of its staged change.
+// If the command adds an unknown ID, the returned error names that ID. Staged members that have since been deleted are
+// skipped.
 func resolveMemberChange(
 	o *state.Organization, add, remove []directory.ResourceID, staged directory.ChangeID,
 ) (memberChange, *directory.Error) {
@@ -239,14 +240,14 @@ func resolveMemberChange(
 	return change, nil
 }
 
-// knownNumbers returns the numbers for ids, skipping IDs that do not exist.
+// knownNumbers maps resource IDs to their internal numbers, skipping IDs that do not exist.
 func knownNumbers(o *state.Organization, ids []directory.ResourceID) []directory.Number {
 	numbers, _ := o.Numbers(ids)
 	return numbers
 }
 
-// memberNumbers returns the numbers for ids, sorted and without duplicates. It rejects an unknown ID and names it in
-// the error.
+// memberNumbers maps resource IDs to their internal numbers, sorted and without duplicates. If an ID is unknown, the
+// returned error names it.
 func memberNumbers(o *state.Organization, ids []directory.ResourceID) ([]directory.Number, *directory.Error) {
 	numbers, unknown := o.Numbers(ids)
 	if len(unknown) > 0 {

@@ -25,7 +25,7 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 }
 
 // When the ledger reaches level 4, users who were converted to manual management keep the access that they had from
-// groups. This includes users who are deleted at that time and restored later.
+// groups. This includes deleted users who are restored later.
 func TestRaiseLevel_keepsTeamsOfConvertedUsersAtLevelFour(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	for _, name := range []string{"design", "sales"} {

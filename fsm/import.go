@@ -59,10 +59,10 @@ func (tx *txn) applyImportStep(step command.Payload) (command.Result, *directory
 	return importSteps[step.Kind()](tx, step)
 }
 
-// checkImportConflicts rejects a new user who would duplicate an imported one. That is the case if an import uses an ID
-// that another organization has imported, or if the identity provider creates a user who matches an imported user that
-// it has not claimed yet. In the second case, the service hands the imported user over to the identity provider
-// instead.
+// checkImportConflicts rejects a new user who would duplicate an imported user. There are two cases:
+//   - An import uses an ID that another organization has already imported.
+//   - The identity provider creates a user who matches an unclaimed imported user. The service then lets the identity
+//     provider take over the imported user instead.
 func (tx *txn) checkImportConflicts(o *state.Organization, c *command.CreateUser) *directory.Error {
 	if tx.importing && tx.state.ImportedAnywhere(c.ID) {
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already in use", c.ID)
@@ -90,8 +90,8 @@ func (tx *txn) recordImportedUser(o *state.Organization, user *directory.User) {
 	state.Imports.Put(o, imported)
 }
 
-// stopAwaitingProvider prevents the identity provider from claiming an imported user after the user has been converted
-// to manual management.
+// stopAwaitingProvider is called when an imported user is converted to manual management. It prevents the identity
+// provider from claiming that user later.
 func stopAwaitingProvider(o *state.Organization, id directory.ResourceID) {
 	if imported, ok := o.Imported(id); ok && imported.AwaitsProvisioning {
 		next := *imported

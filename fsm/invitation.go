@@ -11,8 +11,8 @@ import (
 )
 
 // findReplacedUsers returns the existing users that a new user replaces. A provisioned user replaces invited users who
-// never signed in. An invited user replaces a user of the same name whom the identity provider deactivated; an owner
-// must confirm this.
+// never signed in. An invited user replaces a provisioned user who has the same name and is deactivated, but only with
+// an owner's confirmation.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
 	if tx.state.Level() < command.FourthLevel {
 		return nil, nil
@@ -34,8 +34,8 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 	return nil, nil
 }
 
-// findInvitedUsers returns, without duplicates, the users with a pending invitation whose folded user name is name or
-// one of addresses.
+// findInvitedUsers returns the users who have a pending invitation and match the given name or one of the addresses. It
+// compares case-folded user names, and returns each user once.
 func findInvitedUsers(o *state.Organization, name string, addresses []string) []*directory.User {
 	if state.Invitations.Count(o) == 0 {
 		return nil
@@ -45,8 +45,8 @@ func findInvitedUsers(o *state.Organization, name string, addresses []string) []
 	return slices.Collect(o.InvitedUsers(slices.Compact(names)...))
 }
 
-// recentDeprovisioning returns "deactivated" or "deleted" if the identity provider recently did that to a user with the
-// given email address. Otherwise it returns "".
+// recentDeprovisioning checks whether the identity provider recently deprovisioned a user with the given email address.
+// It returns "deactivated", "deleted", or "" if neither happened.
 func (tx *txn) recentDeprovisioning(o *state.Organization, address string) string {
 	since := tx.now - directory.ReinviteConfirmationPeriod
 	for user := range o.UsersByEmail(address) {
@@ -66,9 +66,9 @@ func (tx *txn) recentDeprovisioning(o *state.Organization, address string) strin
 	return ""
 }
 
-// supersedeUser removes old in favor of the new user next, who inherits the grants of old's pending invitation. The
-// owner role is inherited only for an address in the organization's own domains. The identity provider is not trusted
-// for other addresses, so it must not be able to create an owner by claiming one.
+// supersedeUser replaces the old user with a new one, who inherits the grants of the old user's pending invitation. The
+// owner role is inherited only if the email address is in one of the organization's domains. The identity provider is
+// not trusted for other addresses, so it must not be able to create an owner by claiming such an address.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	inheritReferenceID(o, old, next)
 	invitation, invited := o.Invitation(old.ID)

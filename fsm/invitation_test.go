@@ -110,7 +110,8 @@ func TestInvitations_expiryRemovesOnlyUsersWhoDidNotAccept(t *testing.T) {
 	}
 }
 
-// If more invitations expire at once than one entry sweeps, the remaining ones must already be unusable.
+// Each entry sweeps only a limited number of expired invitations. Those that have not been swept yet must already be
+// unusable.
 func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	l := newInvitationLedger(t)
 	for i := range 300 {
@@ -137,7 +138,8 @@ func TestInvitations_expireBeforeTheyAreSwept(t *testing.T) {
 	}
 }
 
-// A deleted user who is restored keeps the invitation. Once it has expired, the user cannot be restored.
+// A user's invitation survives when the user is deleted and restored. Once the invitation has expired, the user cannot
+// be restored.
 func TestInvitations_surviveDeleteAndRestore(t *testing.T) {
 	l := newInvitationLedger(t)
 	l.do("acme", l.invitationCommand("ada", "ada@acme.example"))
@@ -281,7 +283,7 @@ func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
 		Email: "bob@acme.example", Handle: "handle", Passkey: directory.Passkey{ID: "key", PublicKey: "public"},
 	})
 	l.mustReject("acme", createUserWithEmail("new-bob", directory.SourceSCIM, "bob@acme.example"), directory.KindConflict)
-	// Both invitations were the same person's; the higher role wins.
+	// Both invitations belong to the same person, so the higher role wins.
 	l.do("acme", createUserWithEmail("new", directory.SourceSCIM, "ada@acme.example", "lovelace@acme.example"))
 	l.wantAccess("new", "member", "payments administrator", "support member")
 	l.mustReject("acme", createUserWithEmail("newer", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
@@ -290,12 +292,12 @@ func TestInvitations_areReplacedOnlyWhileOpen(t *testing.T) {
 	}
 }
 
-// Inviting a user whom the identity provider deactivated or deleted requires an owner's confirmation, and does not
-// bring back the earlier grants.
+// If the identity provider deactivated or deleted a user, inviting that user requires an owner's confirmation. The
+// invitation does not bring back the user's earlier grants.
 func TestInvitations_needConfirmationAfterDeprovisioning(t *testing.T) {
 	for name, test := range map[string]struct {
 		deprovision    func(l *ledger)
-		forgottenAfter directory.Time // delay after which no confirmation is needed; 0 tests the confirmation instead
+		forgottenAfter directory.Time // how long confirmation is required; if 0, the test confirms instead of waiting
 	}{
 		"deactivated": {func(l *ledger) {
 			inactive := createUserWithEmail("", 0, "ada@acme.example", "lovelace@acme.example").UserFields

@@ -102,8 +102,8 @@ func touchKey(tx *txn, use *command.TokenUse) bool {
 	return true
 }
 
-// recordKeyCreators stores the chain of creators in each existing API key. It runs when the ledger reaches level 10,
-// before any more of the intermediate keys are deleted.
+// recordKeyCreators stores the chain of creators in each existing API key. It runs when the ledger reaches level 10, so
+// that the chain stays known even if an intermediate key is deleted later.
 func (tx *txn) recordKeyCreators() {
 	for _, key := range slices.Collect(tx.state.AllKeys()) {
 		next := *key
@@ -112,7 +112,8 @@ func (tx *txn) recordKeyCreators() {
 	}
 }
 
-// auditKeyCreator adds the original creator of the API key to the audit row, if the command was sent with an API key.
+// auditKeyCreator applies to commands that were sent with an API key. It adds the key's original creator to the audit
+// row.
 func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyOfActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.TenthLevel {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{

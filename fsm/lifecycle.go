@@ -100,8 +100,9 @@ func validateConversion(o *state.Organization, ids []directory.ResourceID, to di
 	return nil
 }
 
-// changeUserSource sets the source of the given users and returns how many of them changed. When a user leaves the
-// identity provider's management, access from groups becomes grants. When the user returns, those grants are removed.
+// changeUserSource sets the source of the given users and returns how many of them changed. If the identity provider
+// stops managing a user, the user's access from groups is converted to grants. If it manages the user again, those
+// grants are removed.
 func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceID, to directory.Source) int {
 	converted := 0
 	for _, id := range ids {

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file records the access that a command removes from users, so that an owner can restore it, and sends an alert
-// if many users are affected at once. It never rejects a command.
+// The code in this file records the access that a command removes from users, so that an owner can restore that access.
+// It also sends an alert if many users are affected at once. It never rejects a command.
 
 // recordProviderLoss records that the identity provider removed users from a group, or deactivated or deleted them.
 // target is a group number or one of the special values described at directory.LossFact.
@@ -53,7 +53,8 @@ func (tx *txn) isFromProvider() bool {
 	return tx.state.Level() >= command.FourthLevel && directory.IsProviderActor(tx.actor)
 }
 
-// appendToLoss adds a step to the actor's open loss, or starts a new loss. All of the users lose the same thing.
+// appendToLoss adds a step to the actor's open loss, or starts a new loss. In one step, all of the given users lose the
+// same access.
 func (tx *txn) appendToLoss(o *state.Organization, step directory.LossStep, target directory.Number, users []*directory.User) {
 	o.SweepLosses(len(users)+64, tx.now) // limit the sweep in proportion to the size of the command
 	loss := directory.Loss{Seq: tx.seq, Begun: tx.now, Actor: tx.actor}

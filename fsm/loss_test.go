@@ -71,8 +71,8 @@ func (l *ledger) teamCount(i int) int {
 	return len(o.Access(user, l.now).Teams)
 }
 
-// The guard sends one email per loss, and only if both the count and the percentage threshold are exceeded within its
-// time window.
+// One alert email is sent per loss. It is sent only if both the count threshold and the percentage threshold are
+// exceeded within the time window.
 func TestGuard_notifiesOncePerLoss(t *testing.T) {
 	l := newLossLedger(t, 50)
 	for i := range 10 {
@@ -102,8 +102,8 @@ func TestGuard_notifiesOncePerLoss(t *testing.T) {
 	}
 }
 
-// A restored membership is stored separately from the identity provider's data. It applies even if the group was
-// deleted, until the identity provider adds the user again.
+// A restored membership is stored separately from the identity provider's data. It lasts until the identity provider
+// adds the user again, even if the group was deleted.
 func TestRestoreLoss(t *testing.T) {
 	l := newLossLedger(t, 3)
 	l.doAsProvider(&command.DeleteGroup{ID: "staff"})

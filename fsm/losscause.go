@@ -9,9 +9,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file finds the losses that a command causes indirectly, for example by changing a group mapping or renaming a
-// group. The feed compares access before and after every command, so a new cause needs no code here, only a description
-// in directory.LossFormats.
+// The code in this file finds the losses that a command causes indirectly, for example by changing a group mapping or
+// renaming a group. The feed compares access before and after every command. A new cause of losses therefore needs no
+// code here, only a description in directory.LossFormats.
 
 // recordAccessLoss records the teams and roles that users lost through a command. It skips users that
 // recordProviderLoss has already recorded.

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file restores lost access and undoes such restores. A lost group membership comes back as a restored membership,
-// and a lost team or role as a grant. Neither changes the data that the identity provider has sent.
+// The code in this file restores lost access, and can undo such a restore. A lost group membership becomes a restored
+// membership. A lost team or role becomes a grant. Neither changes the data that the identity provider has sent.
 
 // restoreLoss restores the access that users lost. It skips deactivated and deleted users, and access that the identity
 // provider has since given back. Repeating the command changes nothing.
@@ -136,8 +136,8 @@ func endRestored(tx *txn, o *state.Organization, r *command.EndRestored) (comman
 	return tx.changedResult(loss.Begun), nil
 }
 
-// dropRedundantRestoredGrants deletes a restored grant once a group provides the same access, so that the access ends
-// when the group stops providing it.
+// dropRedundantRestoredGrants deletes a restored grant once a group provides the same access. Otherwise the user would
+// keep that access after the group stops providing it.
 func (tx *txn) dropRedundantRestoredGrants() {
 	if o, ok := tx.state.Organization(tx.organizationID); !ok || !o.HasRestoredGrants() {
 		return // the common case

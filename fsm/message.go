@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// enqueueMessage adds a message to the outbox. The message gets the command's position and time and, unless it names
-// one, the command's organization. Imports send no messages.
+// enqueueMessage adds a message to the outbox. It sets the message's position and time from the command. The message's
+// organization defaults to the command's. Imports send no messages.
 func (tx *txn) enqueueMessage(m directory.Message) {
 	if tx.importing {
 		return
@@ -41,7 +41,7 @@ func remindSecret(tx *txn, o *state.Organization, s *command.RemindSecret) (comm
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
 	if s.Stage <= connection.Reminded || s.Stage > connection.RemindersDue(tx.now) {
-		// already sent, or meant for the previous secret
+		// The reminder was already sent, or was meant for the previous secret.
 		return result, nil
 	}
 	next := *connection

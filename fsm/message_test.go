@@ -83,8 +83,8 @@ func TestAckMessages(t *testing.T) {
 	}
 }
 
-// Each message of a command has its own position. The same holds for the messages of a sweep, which use the seq of the
-// preceding command.
+// Each message that a command queues has its own position. So does each message that a sweep queues, although those
+// messages use the seq of the preceding command.
 func TestMessages_positions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)

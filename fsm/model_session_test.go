@@ -29,8 +29,8 @@ func (m *model) isExpired(s directory.Session) bool {
 	return s.Expires <= m.at || s.Idle > 0 && used+s.Idle <= m.at
 }
 
-// endSessions ends the matching sessions, and queues a logout for each application that joined them and has a
-// back-channel URI.
+// endSessions ends the matching sessions. It queues a logout for each application that joined one of the sessions and
+// has a back-channel URI.
 func (m *model) endSessions(match func(directory.Session) bool) (ended int) {
 	for hash, s := range m.sessions {
 		if !match(s) {
@@ -263,8 +263,8 @@ func (m *model) applyCredentialsCommand(id directory.OrganizationID, o *modelOrg
 	return m.changedResult(c.Created)
 }
 
-// lookupAddress reports whether an address belongs to the root user, a break-glass account or an invited user. It
-// returns the invited user's ID only if the address is neither of the first two.
+// lookupAddress reports whether an address belongs to the root user, a break-glass account or an invited user. For an
+// invited user, it also returns the user ID. The root and break-glass addresses take precedence.
 func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, known bool) {
 	if email != "" && email == o.record.RootEmail || slices.Contains(o.record.BreakGlass, email) {
 		return "", true
@@ -277,8 +277,8 @@ func (o *modelOrg) lookupAddress(email string) (invited directory.ResourceID, kn
 	return "", false
 }
 
-// dropOrphanedRecords deletes the credentials of every address that its organization no longer knows or that now
-// belongs to another invited user. It also drops the sign-ins of unknown users.
+// dropOrphanedRecords deletes credentials whose address no longer has an account, or now belongs to a different invited
+// user. It also drops the sign-ins of unknown users.
 func (m *model) dropOrphanedRecords() {
 	for _, o := range m.orgs {
 		o.dropUnknownSignIns()
@@ -450,7 +450,7 @@ func equalCredentials(a, b map[string]directory.Credentials) bool {
 }
 
 // compareMessages compares the view's messages with the model's. It ignores ordinals and human-readable details, which
-// the model does not predict. If the messages match, the model adopts those of the view.
+// the model does not predict. If the messages match, it copies the view's messages to the model.
 func (m *model) compareMessages(v *state.View) error {
 	var got []directory.Message
 	for message := range v.Messages() {

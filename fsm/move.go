@@ -20,8 +20,8 @@ var moveSteps = map[[2]directory.MoveState]string{
 	{directory.MoveFrozen, directory.MoveLeft}:         directory.AuditOrganizationMoved,
 }
 
-// allowedDuringMove lists the command kinds that a move does not block: those of the move itself, and the bookkeeping
-// of background jobs that serve all organizations.
+// allowedDuringMove lists the command kinds that a move does not block. These are the move's own commands, and the
+// bookkeeping commands of region-wide background jobs.
 var allowedDuringMove = []command.Kind{
 	command.KindStepMove, command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindArrive,
 	command.KindAckWebhook, command.KindAppendSyncLog, command.KindRecordRefusals, command.KindMarkNotified,
@@ -92,8 +92,8 @@ func noteArchive(tx *txn, o *state.Organization, a *command.NoteArchive) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-// auditTransfer records, in the audit logs of both the organization and the region, which cluster the organization's
-// data goes to or comes from.
+// auditTransfer records the other cluster in a transfer of the organization's data. The row goes to both the
+// organization's and the region's audit log.
 func (tx *txn) auditTransfer(event string, o *state.Organization, other *directory.Cluster) {
 	tx.audit(event, o.Record().Slug, other.Region.ID+"/"+other.ID)
 	tx.auditInRegion = true

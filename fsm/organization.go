@@ -49,7 +49,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 			tx.notifyProvisioningState(next.SCIM)
 		}
 	}
-	if next.RootEmail == old.RootEmail { // otherwise drop the history, so that the operator's change cannot be reverted
+	if next.RootEmail == old.RootEmail { // if the operator changes the address, the history is dropped, so that the change cannot be reverted
 		next.RootMoves = old.RootMoves
 	}
 	changed := organizationChanges(old, next)
@@ -116,8 +116,8 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// republishAffectedUsers adds feed events for the users whom applications now see differently, because other attributes
-// are withheld or because an email address became verified or unverified.
+// republishAffectedUsers adds feed events for users whose data now looks different to applications. That happens if the
+// list of withheld attributes changes, or if an email address becomes verified or unverified.
 func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
 		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
@@ -126,8 +126,8 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 					directory.AttributesOverlap(r.Attributes, name)
 			})
 		})
-	// An application's copy of the data may outlive the API key or webhook that filled it and continue with another
-	// one, so checking the current recipients is not enough.
+	// Checking the current recipients is not enough. An application may have copied the data with an API key or webhook
+	// that has since been replaced.
 	withheldChanged := tx.state.Level() >= command.TenthLevel && !slices.Equal(old.Withheld, next.Withheld)
 	if tx.state.Level() < command.EighthLevel ||
 		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
@@ -142,7 +142,8 @@ func republishAffectedUsers(tx *txn, old, next *directory.Organization) {
 	}
 }
 
-// isDisclosedDifferently reports whether the user has an attribute that is withheld by only one of old and next.
+// isDisclosedDifferently reports whether an update to the organization starts or stops withholding one of the user's
+// attributes.
 func isDisclosedDifferently(user *directory.User, old, next *directory.Organization) bool {
 	for name := range user.AllAttributes() {
 		if directory.ListsAttribute(old.Withheld, name) != directory.ListsAttribute(next.Withheld, name) {
@@ -192,9 +193,9 @@ func signOutRemovedAddresses(tx *txn, old, next *directory.Organization) {
 	})
 }
 
-// validateOrganizationFields rejects values that this release does not know. If the break-glass addresses differ from
-// oldBreakGlass, they must be within the organization's domains. An unchanged list is accepted even if one of its
-// domains was lost or is not verified yet.
+// validateOrganizationFields rejects values that this release does not know. If the break-glass addresses have changed,
+// they must be in the organization's domains. An unchanged list of addresses is accepted even if one of its domains was
+// lost or is not verified yet.
 func validateOrganizationFields(f *command.OrganizationFields, oldBreakGlass []string) *directory.Error {
 	if !f.SCIM.Valid() {
 		return directory.Errorf(directory.KindInvalid, "scim", "unknown SCIM state %d", f.SCIM)

@@ -49,8 +49,8 @@ func (tx *txn) checkOwnersUnchanged(before, after *state.Organization) *director
 		(user.Source == directory.SourceRoot || before.OwnerStatus(user.ID, tx.now).Owner) {
 		return ownerRefusal(user.ID)
 	}
-	// At the limit, deleting a user evicts the oldest deleted user. The caller did not choose that user, and rejecting
-	// the eviction would block all deletions.
+	// If the list of deleted users is full, deleting a user evicts the oldest entry. Allow that even if the evicted
+	// user was an owner. The caller did not choose that user, and rejecting the eviction would block all deletions.
 	atLimit := state.DeletedUsers.Count(after) == directory.MaxDeletedUsers
 	for _, id := range touchedUsers(before, after) {
 		was := before.OwnerStatus(id, tx.now)
@@ -120,7 +120,7 @@ func ownerGroupDeleted(before, after *state.Organization) bool {
 }
 
 // sameOwnerRules reports whether a and b have the same default role and map the same groups to the owner role. It
-// compares the mappings of both modes and the effective mappings.
+// compares the automatic, the manual and the currently effective mappings.
 func sameOwnerRules(a, b *directory.AccessSettings) bool {
 	same := func(a, b *directory.AccessRules) bool {
 		return cmp.Or(a.DefaultRole, directory.RoleMember) == cmp.Or(b.DefaultRole, directory.RoleMember) &&

@@ -120,8 +120,8 @@ func TestProtectOwners_deletedOwnerDoesNotBlockDeletionsAtTheLimit(t *testing.T)
 	}
 }
 
-// An administrator may change all access settings except the default role and those that grant the owner role. Setting
-// a default explicitly is not a change.
+// An administrator may change any access setting, except for the default role and the settings that grant the owner
+// role. Explicitly setting a field to its default value does not count as a change.
 func TestSameOwnerRules(t *testing.T) {
 	owners := []directory.GroupRole{{Group: "board", Role: directory.RoleOwner}}
 	current := directory.AccessSettings{OwnerByGroup: true, Manual: directory.AccessRules{Roles: owners}}

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// putPhone sets or clears the phone number that a user entered. Clearing it is always allowed, even if the current
-// policy forbids changes.
+// putPhone sets or clears the phone number that a user entered. Clearing the number is always allowed, even if the
+// current policy forbids changes.
 func putPhone(tx *txn, o *state.Organization, p *command.PutPhone) (command.Result, *directory.Error) {
 	user, refusal := validatePhoneCommand(o, p.User, p.Number)
 	if refusal != nil {

@@ -28,7 +28,8 @@ func (l *ledger) setPhonePolicy(policy directory.PhonePolicy) {
 
 const ownPhone = "+15550101"
 
-// The policy that is active when the command is applied decides, not the one that a service read earlier.
+// The command is checked against the policy that is active when it is applied, not the policy that a service read
+// earlier.
 func TestPutPhone_policy(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	set, unset := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}

@@ -31,8 +31,8 @@ func putProvider(tx *txn, p *command.PutProvider) (command.Result, *directory.Er
 		return command.Result{}, refusal
 	}
 	if textChanged {
-		// The other document may share a command or snapshot buffer with the one being replaced. Clone it so that the
-		// buffer can be freed.
+		// The unchanged document may share a command or snapshot buffer with the replaced document. Clone the text so
+		// that the buffer can be freed.
 		next.Metadata.Text, next.Keys.Text = strings.Clone(next.Metadata.Text), strings.Clone(next.Keys.Text)
 		cached.Text = p.Text
 		next.Moves = appendProviderMoves(next.Moves, p.Moves, at)
@@ -83,8 +83,8 @@ func makeRoomForProvider(tx *txn, exists bool) *directory.Error {
 	return nil
 }
 
-// appendProviderMoves returns moves followed by more, trimmed to the most recent directory.MaxProviderMoves entries. It
-// clones the strings of the new entries.
+// appendProviderMoves appends endpoint changes to a list, and keeps only the most recent directory.MaxProviderMoves
+// entries. It clones the strings of the new entries.
 func appendProviderMoves(moves, more []directory.ProviderMove, at directory.Time) []directory.ProviderMove {
 	all := append([]directory.ProviderMove{}, moves...)
 	for _, m := range more {

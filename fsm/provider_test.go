@@ -17,8 +17,8 @@ const (
 
 const anIssuer = "https://idp.example"
 
-// putProviderCommand returns a command that stores an identity provider's document, as proposed by a service that has
-// read the currently stored copy.
+// putProviderCommand returns a command that stores an identity provider's document. The command is based on the
+// currently stored copy, as if a service had just read that copy.
 func (l *ledger) putProviderCommand(document directory.ProviderDocument, text string, at directory.Time) *command.PutProvider {
 	put := &command.PutProvider{Issuer: anIssuer, Document: document, Text: text, Fetched: at}
 	if p, ok := l.fsm.View().Provider(anIssuer); ok {
@@ -144,7 +144,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 	l.do("", first)
 	l.mustReject("", late, directory.KindStale)
 	late.Seen = (&directory.ProviderCopy{Text: "1"}).Hash()
-	l.do("", late) // like a service's retry, except that a real retry would report no move
+	l.do("", late) // simulates a service's retry, although a real retry would not repeat the endpoint change
 	p, _ := l.fsm.View().Provider(anIssuer)
 	want := []directory.ProviderMove{{Endpoint: "jwks_uri", From: "a", To: "b", At: l.now - aMinute}}
 	if !reflect.DeepEqual(p.Moves, want) {

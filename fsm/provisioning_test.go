@@ -49,7 +49,8 @@ func TestStepProvisioning(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// If a connection request also asks for directory sync, only its first activation approves the sync.
+// A connection request can also ask for directory sync. The sync is approved only the first time that the request is
+// activated.
 func TestStepConnectionRequest_directorySync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
 	l.do("acme", &command.PutConnectionRequest{

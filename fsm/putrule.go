@@ -10,8 +10,9 @@ type putRule struct {
 	tooMany string // error format that takes the limit
 }
 
-// check validates a put against the existing records. An expected version of 0 creates the record; any other version
-// replaces it. current is the version of the existing record, if found is true, and count is the number of records.
+// check validates a command that creates or replaces a record. An expected version of 0 creates the record; any other
+// version replaces it. If the record exists, found is true and current is its version. count is the number of existing
+// records.
 func (r putRule) check(id string, expected uint64, found bool, current uint64, count int) *directory.Error {
 	switch {
 	case found && expected == 0:

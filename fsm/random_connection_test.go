@@ -178,7 +178,7 @@ func (gen *generator) stepConnectionRequest(org directory.OrganizationID) *comma
 		}
 		for to := directory.ConnectionRequestDraft; to <= directory.ConnectionRequestDisabled; to++ {
 			if request.State.CanTransitionTo(to) {
-				r.To = to // the last allowed state moves the request forward
+				r.To = to // keep the last allowed state, which moves the request forward
 			}
 		}
 	}

@@ -33,7 +33,8 @@ func (gen *generator) provisioningCommand(org directory.OrganizationID) command.
 
 func (gen *generator) token() directory.TokenID { return directory.TokenID(gen.name("token", 8)) }
 
-// scimClient returns the ID of one of the organization's SCIM clients, or sometimes of another organization's.
+// scimClient returns the ID of one of the organization's SCIM clients. Sometimes it returns another organization's
+// client instead.
 func (gen *generator) scimClient(org directory.OrganizationID) directory.SCIMClientID {
 	if gen.IntN(8) == 0 {
 		return "org0-client0"

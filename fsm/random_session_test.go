@@ -85,8 +85,8 @@ func (gen *generator) putApplication() *command.PutApplication {
 	return p
 }
 
-// anySession returns a session hash. It usually belongs to the organization, but may be another organization's or
-// unknown.
+// anySession returns a session hash. The session usually belongs to the organization. Sometimes it belongs to another
+// organization or does not exist.
 func (gen *generator) anySession(org directory.OrganizationID) directory.Hash {
 	for o := range gen.view.Organizations() {
 		for s := range o.Sessions() {
@@ -115,8 +115,8 @@ func (gen *generator) address(org directory.OrganizationID) string {
 	return gen.name("mail", 6) + "@d0.example"
 }
 
-// setup returns a command.Setup that usually uses one of the address's enrollment links, and otherwise an unknown link
-// or none.
+// setup returns a command.Setup. It usually refers to an enrollment link for the given address, and sometimes to an
+// unknown link or to no link.
 func (gen *generator) setup(org directory.OrganizationID, email string) (by command.Setup) {
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
 		if credentials, ok := o.Credentials(email); ok && len(credentials.Links) > 0 {

@@ -86,7 +86,7 @@ func (gen *generator) name(prefix string, n int) string {
 }
 func (gen *generator) hash(n int) directory.Hash { return directory.Hash{0: byte(gen.IntN(n)), 31: 1} }
 
-// subject returns one of the user's two subjects at the identity provider, or sometimes another user's.
+// subject returns one of the user's two subjects at the identity provider, or sometimes another user's subject.
 func (gen *generator) subject(user directory.ResourceID) string {
 	if gen.IntN(10) == 0 {
 		user = gen.resource()
@@ -279,8 +279,8 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 	}
 }
 
-// putConnection returns a command that usually keeps the connection's issuer and client ID, so that it exercises
-// updates that must not end sessions.
+// putConnection returns a command that usually keeps the connection's issuer and client ID. This exercises updates that
+// must not end sessions.
 func (gen *generator) putConnection(
 	org directory.OrganizationID, id directory.ConnectionID, expect uint64,
 ) *command.PutConnection {

@@ -16,9 +16,9 @@ import (
 
 var update = flag.Bool("update", false, "regenerate the unreleased golden replays")
 
-// replay is a log that is checked into the repository, with one hex-encoded entry per line and the digest after each
-// entry. The log starts with a scenario: golden commands from package command, ordered so that each one finds the
-// version that it expects.
+// replay is a recorded log that is checked into the repository. It consists of one hex-encoded entry per line, and the
+// expected digest after each entry. The log starts with a scenario, which is a sequence of golden commands from package
+// command. They are ordered so that each command finds the version that it expects.
 type replay struct {
 	name     string
 	released bool // if true, -update does not regenerate the files
@@ -203,7 +203,7 @@ func (r replay) check(t *testing.T, applied map[command.Kind]int) {
 	}
 }
 
-// write records a new log that consists of the scenario, with one entry per command, followed by random entries.
+// write records a new log. The log has one entry for each command of the scenario, followed by random entries.
 func (r replay) write(t *testing.T) {
 	t.Helper()
 	f, gen := newFSM(t), newGenerator(2024)

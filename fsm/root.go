@@ -54,9 +54,9 @@ func moveRoot(tx *txn, o *state.Organization, r *command.MoveRoot) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// checkRootAddressReserved rejects a command that gives the root user's email address to another user, who could not
-// sign in with it. old is nil for a new user. Users who already have the address can still be updated, so that the
-// identity provider can deactivate them.
+// checkRootAddressReserved rejects a command that gives the root user's email address to another user, because that
+// user could not sign in with it. The old record is nil if the user is new. Users who already have the address can
+// still be updated, so that the identity provider can deactivate them.
 func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *directory.User) *directory.Error {
 	root := o.Record().RootEmail
 	if tx.state.Level() < command.TenthLevel || next.Source == directory.SourceRoot || !next.HasAddress(root) ||
@@ -66,9 +66,9 @@ func (tx *txn) checkRootAddressReserved(o *state.Organization, old, next *direct
 	return directory.Errorf(directory.KindConflict, "email", directory.RootAddressReserved)
 }
 
-// revertRootAddress restores the email address that the root user had before the change with the given seq. Whoever
-// made that change may have added passkeys beforehand, and access to the mailbox alone must not unlock the account. So
-// all credentials are deleted, and someone who can vouch for the account holder has to send a new enrollment link.
+// revertRootAddress reverts the change with the given seq, restoring the root user's previous email address. It also
+// deletes all credentials, because whoever made the change may have added passkeys first. Access to the mailbox alone
+// must not unlock the account, so someone who can vouch for the account holder has to send a new enrollment link.
 func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Result, *directory.Error) {
 	old := o.Record()
 	moves := o.Record().RevertibleRootEmailChanges(tx.now)
@@ -77,7 +77,7 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 		return command.Result{}, directory.Errorf(directory.KindStale, "",
 			"this change cannot be reverted because it is more than a week old or no longer applies")
 	}
-	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // even if the address ends up the same
+	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // needed even if the revert leaves the address unchanged
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
 	setRootAddress(tx, old, moves[i].From, moves[:i])
 	tx.audit("root.taken_back", moves[i].From, "")
@@ -87,8 +87,8 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 	return tx.changedResult(old.Created), nil
 }
 
-// setRootAddress changes the root user's email address and ends the user's sessions. This keeps a stolen session from
-// carrying over to the new address, and applications learn the address at the next sign-in.
+// setRootAddress changes the root user's email address and ends the user's sessions. Ending them keeps a stolen session
+// from carrying over to the new address. It also forces a new sign-in, from which applications learn the new address.
 func setRootAddress(
 	tx *txn, old *directory.Organization, address string, moves []directory.RootEmailChange,
 ) *directory.Organization {

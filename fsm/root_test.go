@@ -25,7 +25,7 @@ func newRootUserLedger(t *testing.T) *ledger {
 	return l
 }
 
-// setRootEmail sets the root user's address as the operator.
+// setRootEmail changes the root user's address on behalf of the operator.
 func (l *ledger) setRootEmail(address string) {
 	l.Helper()
 	org := l.organization("acme").Record()
@@ -47,8 +47,8 @@ func (l *ledger) moveRootCommand(from, to string, n int) *command.MoveRoot {
 	return &command.MoveRoot{From: from, To: to, Challenge: testHash(300 + n), ChallengeExpiry: l.now + 600_000_000}
 }
 
-// A founder moves the root account to a shared address. The account keeps its credentials, its sessions end, and the
-// identity provider can then provision the founder's own address.
+// A company's founder moves the root account to a shared address. The account keeps its credentials, but its sessions
+// end. The identity provider can then provision a user with the founder's own address.
 func TestMoveRoot(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.do("acme", l.moveRootCommand(founder, shared, 1))
@@ -76,7 +76,7 @@ func TestMoveRoot(t *testing.T) {
 	l.do("acme", &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: founder, UserNameKey: founder, Emails: []string{founder}, Attributes: "{}",
 	}})
-	// would lock out the user who now has the address
+	// moving back would lock out the user who now has the address
 	l.mustReject("acme", l.moveRootCommand(shared, founder, 2), directory.KindConflict)
 	l.checkAndRestore()
 }
@@ -115,8 +115,8 @@ func TestMoveRoot_rejectsInvalidMoves(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// The holder of the old address can revert a move. The attacker then loses all credentials and sessions, whatever they
-// changed in the meantime.
+// If an attacker moves the root account, the owner of the old address can revert the move. The attacker then loses all
+// credentials and sessions, regardless of any changes made in the meantime.
 func TestMoveRoot_revertLocksOutNewAddress(t *testing.T) {
 	l := newRootUserLedger(t)
 	first := l.do("acme", l.moveRootCommand(founder, "eve@evil.example", 1)).Seq

@@ -87,8 +87,9 @@ func deleteSchema(tx *txn, o *state.Organization, s *command.DeleteSchema) (comm
 	return tx.changedResult(schema.Created), nil
 }
 
-// findResourceUsingSchema returns a user or group that has values for a schema. A substring search is enough, because
-// quotes inside JSON strings are escaped and the URN never is, so a match is always an object key.
+// findResourceUsingSchema returns a user or group that has values for a schema. A substring search for the quoted URN
+// is enough. Quotes inside JSON strings are escaped, and the URN itself is never escaped, so a match is always an
+// object key.
 func findResourceUsingSchema(o *state.Organization, schema *directory.Schema) (directory.ResourceID, bool) {
 	key := `"` + schema.URN + `":{`
 	if schema.Resource == "Group" {

@@ -75,8 +75,8 @@ func TestSchemas_rules(t *testing.T) {
 	}
 }
 
-// A schema cannot be deleted while a resource has values for it. The URN does not count as a use if it appears inside a
-// string value or in a resource of the other type.
+// A schema cannot be deleted while a resource has values for it. The schema is not considered in use if its URN appears
+// only inside a string value, or only in a resource of the other type.
 func TestDeleteSchema_inUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.do("acme", putEmployee("{}"))

@@ -47,14 +47,14 @@ func openSession(tx *txn, o *state.Organization, os *command.OpenSession) (comma
 	return tx.changedResult(tx.now), nil
 }
 
-// suspendedError returns the refusal for a user who cannot sign in until the organization is resumed. Services
-// recognize it by its field.
+// suspendedError returns the refusal for a sign-in to a suspended organization. Services recognize this error by its
+// field, "suspended".
 func suspendedError() *directory.Error {
 	return directory.Errorf(directory.KindForbidden, "suspended", "the organization is suspended")
 }
 
-// checkSingleUse rejects a single-use value that has already been used or has expired. noun names the value in the
-// error message.
+// checkSingleUse rejects a single-use value that has already been used or has expired. The noun argument describes the
+// value in the error message.
 func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, noun string) *directory.Error {
 	if tx.state.TransactionUsed(hash) {
 		return directory.Errorf(directory.KindReplayed, "", "this %s has already been used", noun)
@@ -72,7 +72,7 @@ func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
 	return nil
 }
 
-// linkIdentity links an identity to a user unless it is already linked, and reports whether it created the link.
+// linkIdentity links an identity to a user, unless the link already exists. It reports whether it created the link.
 func linkIdentity(tx *txn, o *state.Organization, p *directory.Link) (bool, *directory.Error) {
 	link, linked := o.Link(p.Connection, p.Issuer, p.Subject)
 	if linked && link.User != p.User {
@@ -98,8 +98,8 @@ func setSessionDetails(session *directory.Session, details *command.SessionDetai
 	session.Agent, session.Address = details.Agent, details.Address
 }
 
-// createSession stores a new session for a user and returns it. If the user is at the session limit, the oldest
-// sessions are ended. A pending invitation of the user counts as accepted.
+// createSession stores and returns a new session for a user. If the user is at the session limit, the oldest sessions
+// are ended. If the user has a pending invitation, it is marked as accepted.
 func (tx *txn) createSession(o *state.Organization, user *directory.User, session directory.Session) *directory.Session {
 	sessions := slices.Collect(o.SessionsOf(user.Number))
 	for i := 0; len(sessions)-i >= directory.MaxSessionsPerUser; i++ {
@@ -148,8 +148,8 @@ func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (comman
 	return tx.changedResult(tx.now), nil
 }
 
-// auditEndedSessions records in the audit log whose sessions were ended and why. It skips users who sign themselves
-// out, here or at their identity provider, because those rows would crowd out all others.
+// auditEndedSessions writes an audit row that says whose sessions were ended and why. It writes no row when users sign
+// out themselves, whether in Domicile or at their identity provider. Such rows would crowd out all others.
 func (tx *txn) auditEndedSessions(e *command.EndSessions) {
 	subject := "all"
 	switch {
@@ -227,8 +227,9 @@ func touchSessions(tx *txn, s *command.TouchSessions) (command.Result, *director
 	return command.Result{Changed: changed}, nil
 }
 
-// touchSession records a use of a session and reports whether it is newer than the last recorded use. The time is
-// capped at the ledger's, because the service's clock may be ahead. A use after the session has expired is ignored.
+// touchSession records that a session was used, and reports whether this use is the most recent one. The time of use is
+// capped at the ledger's time, because the service's clock may be ahead. A use after the session has expired is
+// ignored.
 func touchSession(tx *txn, use *command.SessionUse) bool {
 	session, ok := tx.state.Session(use.Hash)
 	at := min(use.At, tx.now)

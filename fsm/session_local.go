@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// rootKey is the folded user name of the root user. It cannot be an email address. If another user already has this
-// name, the root user's ID, which is unpredictable, is appended to it.
+// rootKey is the case-folded user name of the root user. It is chosen so that no email address can match it. If another
+// user already has this name, the root user's unpredictable ID is appended.
 const rootKey = "\x00root"
 
 func openLocalSession(tx *txn, o *state.Organization, ols *command.OpenLocalSession) (command.Result, *directory.Error) {
@@ -87,8 +87,8 @@ func authorizeLocalSignIn(
 	return directory.AccountInvited, nil
 }
 
-// useCredentials returns the credentials as they are after the sign-in, with the recovery code removed or the passkey's
-// counter updated. It returns nil if the command uses neither.
+// useCredentials returns the updated credentials after a sign-in. It removes the recovery code that was used, or
+// updates the passkey's counter. It returns nil if the sign-in used neither.
 func useCredentials(tx *txn, o *state.Organization, ols *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
 	recovery := ols.Recovery != directory.Hash{}
 	if !recovery && ols.Passkey == "" {

@@ -25,7 +25,7 @@ func (l *ledger) invite(id directory.ResourceID, address string) {
 	}})
 }
 
-// updateAcme resets the organization to its default fields, as modified by change.
+// updateAcme updates the organization. It starts from the default fields and applies the given function to them.
 func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	fields := command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,
@@ -71,7 +71,7 @@ func TestOpenLocalSession_root(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A user who holds the root user's name key cannot block the root user's sign-in.
+// The root user can sign in even if another user has taken rootKey as a user name.
 func TestOpenLocalSession_rootKeyTaken(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	squatter := testUserFields(0, true)

@@ -244,7 +244,8 @@ func TestTouchSessions(t *testing.T) {
 	l.checkAndRestore()
 }
 
-// A use before the idle timeout extends the session, even if it is recorded after the timeout. A later use does not.
+// A session is extended if it was used before its idle timeout, even if that use is recorded after the timeout. A use
+// after the timeout does not extend the session.
 func TestTouchSessions_atIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)

@@ -79,7 +79,7 @@ func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 	}
 }
 
-// The ledger enforces the order of the steps toward active SCIM. The services decide who may take each step.
+// The ledger enforces the order of the steps that activate SCIM. The services decide who may take each step.
 func TestOrganizations_provisioning(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {

@@ -44,8 +44,8 @@ func putTeam(tx *txn, o *state.Organization, p *command.PutTeam) (command.Result
 	return tx.changedResult(next.Created), nil
 }
 
-// checkTeamNameAvailable rejects a name that another team has. Teams that are created from groups are never checked,
-// because the identity provider names them, so lists can still show duplicate names.
+// checkTeamNameAvailable rejects a name that another team has. Duplicate names are still possible, because teams that
+// come from groups are named by the identity provider and are never checked.
 func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *directory.Error {
 	for other := range o.StoredTeamsByName(team.NameKey) {
 		if _, fromGroup := teamSourceGroup(o, other.ID); !fromGroup && other.ID != team.ID {
@@ -79,7 +79,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 	return tx.changedResult(team.Created), nil
 }
 
-// teamSourceGroup returns the group from which a team is currently created, if any.
+// teamSourceGroup returns the group that a team is currently derived from, if any.
 func teamSourceGroup(o *state.Organization, id directory.TeamID) (*directory.Group, bool) {
 	group, ok := o.GroupOfTeam(id)
 	if !ok {
@@ -88,8 +88,8 @@ func teamSourceGroup(o *state.Organization, id directory.TeamID) (*directory.Gro
 	return group, o.Rules().HasAutoTeam(group)
 }
 
-// ensureTeamStored stores a record for a team that so far is only derived from its group. The record is needed once a
-// member is added manually.
+// ensureTeamStored stores a record for a team that is derived from a group. Such a team needs no record until a member
+// is added manually.
 func (tx *txn) ensureTeamStored(o *state.Organization, id directory.TeamID) {
 	if _, stored := o.StoredTeam(id); stored {
 		return
@@ -106,8 +106,8 @@ func (tx *txn) ensureTeamStored(o *state.Organization, id directory.TeamID) {
 	}
 }
 
-// syncTeamName copies a group's current name to the stored record of its team, so that the team keeps that name if the
-// group is deleted.
+// syncTeamName copies a group's current name to the team's stored record, so that the team keeps the name if the group
+// is deleted.
 func (tx *txn) syncTeamName(o *state.Organization, group *directory.Group) {
 	if o.StoredTeamCount() == 0 || !o.Rules().HasAutoTeam(group) {
 		return

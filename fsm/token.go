@@ -79,8 +79,8 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 	return nil
 }
 
-// checkAuthorizationUnused checks that the authorization being exchanged for the tokens, if any, has not been used and
-// has not expired.
+// checkAuthorizationUnused applies when an authorization is exchanged for tokens. It checks that the authorization has
+// not been used and has not expired.
 func checkAuthorizationUnused(tx *txn, ct *command.CreateToken) *directory.Error {
 	switch {
 	case ct.Consume == directory.Hash{}:
@@ -93,7 +93,7 @@ func checkAuthorizationUnused(tx *txn, ct *command.CreateToken) *directory.Error
 	return nil
 }
 
-// addToken adds a token, and drops the oldest of its kind if there are too many.
+// addToken adds a token. If there are too many tokens of that kind, it drops the oldest one.
 func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
 	existing := slices.Collect(o.TokensOf(t.Kind, t.Client))
 	limit := t.Kind.Limit()
@@ -137,8 +137,8 @@ func touchTokens(tx *txn, tt *command.TouchTokens) (command.Result, *directory.E
 	return command.Result{Changed: changed}, nil
 }
 
-// touchToken records a use of a token and reports whether it is newer than the last recorded use. The time is capped at
-// the ledger's, because the service's clock may be ahead.
+// touchToken records that a token was used, and reports whether this use is the most recent one. The time of use is
+// capped at the ledger's time, because the service's clock may be ahead.
 func touchToken(tx *txn, use *command.TokenUse) bool {
 	o, ok := tx.state.Organization(use.Organization)
 	if !ok {

@@ -107,8 +107,8 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 	}
 }
 
-// An authorization code can be consumed only once, whether by a token or by a sign-in. A rejected command does not
-// consume it.
+// An authorization code can be consumed only once, either to create a token or to sign in. A rejected command does not
+// consume the code.
 func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	l.do("acme", createUserCommand(0))
@@ -184,7 +184,7 @@ func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 	l.check()
 }
 
-// Expired tokens are removed from all indexes by the following entries, a limited number per entry.
+// Later log entries remove expired tokens from all indexes. Each entry removes only a limited number of tokens.
 func TestTokens_sweep(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", bearerTokenCommand("forever", 9000))
@@ -277,7 +277,8 @@ func TestTouchTokens(t *testing.T) {
 	l.check()
 }
 
-// A command with the maximum number of uses, each of maximum length, fits in one entry.
+// The largest possible command must fit in one entry. That command has the maximum number of uses, and each use has the
+// maximum length.
 func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 	use := command.TokenUse{
 		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: testEpoch,

@@ -38,8 +38,8 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 	return h
 }
 
-// The same log produces the same results and digests, whether it is applied one entry at a time or in batches of any
-// size, and with or without snapshots and restores in between.
+// The same log must always produce the same results and digests. The batch size must not matter, and neither must
+// snapshots and restores between entries.
 func TestTwins(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -51,8 +51,8 @@ func TestTwins(t *testing.T) {
 	}
 }
 
-// replay applies the history to a new FSM in batches of up to batch entries. If restores is positive, it switches to an
-// FSM restored from a snapshot about once in that many batches.
+// replay applies the history to a new FSM. batch is the maximum number of entries per batch. If restores is positive,
+// replay takes a snapshot about once every restores batches and continues with an FSM restored from it.
 func (h history) replay(t *testing.T, batch, restores int, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	f := newFSM(t)

@@ -7,8 +7,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// isEmailUnverified reports whether address, the primary email address of an updated user, is unverified. The flag
-// belongs to the imported address, so it is set again if the user returns to that address, as in a restore.
+// isEmailUnverified reports whether the primary email address of an updated user is unverified. The unverified flag is
+// tied to the address that was imported. If the user gets that address back, for example in a restore, the flag is set
+// again.
 func isEmailUnverified(o *state.Organization, old *directory.User, address string) bool {
 	if address == old.Email() {
 		return old.EmailUnverified
@@ -26,8 +27,8 @@ func clearUnverifiedEmail(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// markLinksVerified is called when the import source reports that the email address has been verified after all. The
-// accounts that were linked through that address are then known to belong to the user.
+// markLinksVerified is called when the import source reports that a previously unverified email address is now
+// verified. The accounts that were linked through that address are then known to belong to the user.
 func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	clearUnverifiedEmail(o, id)
 	for _, link := range slices.Collect(o.LinksOf(id)) {
@@ -39,8 +40,8 @@ func markLinksVerified(o *state.Organization, id directory.ResourceID) {
 	}
 }
 
-// dropUnverifiedLinks is called when the real holder of the email address takes over the user. The accounts that were
-// linked through the unverified address may belong to someone else, so their links and sessions are deleted.
+// dropUnverifiedLinks is called when the real owner of an unverified email address takes over the user record. Accounts
+// that were linked through that address may belong to someone else, so their links and sessions are deleted.
 func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) {
 	clearUnverifiedEmail(o, user.ID)
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
@@ -54,7 +55,7 @@ func (tx *txn) dropUnverifiedLinks(o *state.Organization, user *directory.User) 
 }
 
 // verifyEmailOnLocalSignIn marks the user's email address as verified and returns the updated user. A local sign-in
-// proves the address, because only the holder of the mailbox can have set it up.
+// proves ownership of the address, because setting up local sign-in requires access to the mailbox.
 func (tx *txn) verifyEmailOnLocalSignIn(o *state.Organization, user *directory.User) *directory.User {
 	if !user.EmailUnverified {
 		return user

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// newUnverifiedLedger returns a ledger in which user 1 was imported with an unverified address and two links. The user
-// has signed in through the link that is marked unverified; the other link is not marked.
+// newUnverifiedLedger returns a ledger in which user 1 was imported with an unverified address and two identity links.
+// Only one link is marked as unverified, and the user has signed in through that link.
 func newUnverifiedLedger(t *testing.T) *ledger {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})

@@ -231,8 +231,8 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 	}
 }
 
-// touchGroupsOf gives a new version to every group that contains member. Callers use it when the member leaves those
-// groups or when its visibility in them changes.
+// touchGroupsOf updates the version of every group that contains the given member. Call it when the member leaves those
+// groups, or becomes visible or hidden in their member lists.
 func touchGroupsOf(tx *txn, o *state.Organization, member directory.Number) {
 	for _, number := range slices.Collect(o.GroupsOf(member)) {
 		if group, ok := o.GroupByNumber(number); ok {

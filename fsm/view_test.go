@@ -9,7 +9,7 @@ import (
 )
 
 // Readers traverse published views while the writer applies entries, so run this test with -race. A view's digest must
-// stay the same however far the writer has advanced.
+// not change when the writer applies more entries.
 func TestView_immutable(t *testing.T) {
 	type published struct {
 		view   *state.View

@@ -68,8 +68,8 @@ func deleteWebhook(tx *txn, w *command.DeleteWebhook) (command.Result, *director
 	return tx.changedResult(webhook.Created), nil
 }
 
-// ackWebhook records a webhook's delivery progress. It sends one alert email if the same event keeps failing for a long
-// time, or if the receiver reports that it no longer exists, which also pauses the webhook.
+// ackWebhook records a webhook's delivery progress. If the same event keeps failing for a long time, it sends one alert
+// email. If the receiver reports that the endpoint no longer exists, it sends an alert and also pauses the webhook.
 func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Error) {
 	old, ok := tx.state.Webhook(tx.organizationID, w.ID)
 	if !ok || old.Cursor != w.Before {

@@ -10,8 +10,8 @@ import (
 // configured.
 const defaultClientHeader = "X-Forwarded-For"
 
-// normalizeClientHeader rewrites the named header as a single comma-separated list of IP addresses. Some proxies add a
-// header line instead of appending to the existing one, and some include a port, which is removed.
+// normalizeClientHeader rewrites the named header as a single comma-separated list of IP addresses without ports. This
+// is needed because some proxies add a second header line instead of appending to the first, and some include a port.
 func normalizeClientHeader(header http.Header, name string) {
 	lines := header[name]
 	if len(lines) == 0 {

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A request with an outdated preview digest is rejected. The error includes the current preview, whose digest can be
-// used to retry.
+// A request with an outdated preview digest is rejected. The error includes the current preview, so the client can
+// retry with the new digest.
 func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme")

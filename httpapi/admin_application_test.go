@@ -162,7 +162,7 @@ func TestApplications_rejectsInvalidRequests(t *testing.T) {
 	}
 }
 
-// Of several concurrent requests to rotate a secret, exactly one succeeds.
+// If several requests rotate a secret concurrently, exactly one succeeds.
 func TestApplications_concurrentRotationSucceedsOnce(t *testing.T) {
 	env := newAdminEnv(t)
 	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: applicationsPath, body: newApplication})

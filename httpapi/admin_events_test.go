@@ -79,7 +79,8 @@ group.member.added Sales alan
 team.member.added Sales ada member
 team.member.added Sales alan member`
 
-// With any page size, each event is returned once and in order. The cursor of the last page leads to later events.
+// Each event is returned once and in order, regardless of the page size. The cursor from the last page can be used to
+// fetch events that occur later.
 func TestEvents_paginatesInOrder(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
 	for _, size := range []string{"1", "2", "3", "1000"} {
@@ -221,8 +222,8 @@ func TestEvents_longPollAndStreamDeliverNewEvents(t *testing.T) {
 	await("event: user.deleted")
 }
 
-// A stream sends its position before the first event. After an API key is revoked, its open stream and long poll
-// receive no more events.
+// A stream sends its current position before the first event. Once an API key is revoked, open streams and long polls
+// that use the key receive no more events.
 func TestEvents_stopWhenAPIKeyIsRevoked(t *testing.T) {
 	env, path, organization := newEventsFixture(t)
 	key := env.mustDo(http.StatusCreated, adminRequest{

@@ -12,8 +12,8 @@ import (
 
 const operatorToken = servicestest.OperatorToken
 
-// adminEnv is a test region for calling the admin API. It has a single node that is configured with the region's public
-// URL, as if behind a load balancer, and it cannot send email.
+// adminEnv is a test region for calling the admin API. It has a single node and cannot send email. The node is
+// configured with the region's public URL, as if it were behind a load balancer.
 type adminEnv struct{ *testEnv }
 
 func newAdminEnv(t testing.TB) *adminEnv {

@@ -66,7 +66,7 @@ func (p *provisionedOrg) listLosses() []any {
 	return p.mustDo(http.StatusOK, adminRequest{method: "GET", path: p.path + "/losses"})["losses"].([]any)
 }
 
-// latestLoss returns the path of the most recent loss, and the items that each user lost in it.
+// latestLoss returns the path of the most recent loss, and its lost items grouped by user.
 func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[string]any) {
 	p.t.Helper()
 	path, byUser = p.path+"/losses/"+p.listLosses()[0].(map[string]any)["id"].(string), make(map[string][]map[string]any)
@@ -79,7 +79,7 @@ func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[stri
 	return path, byUser
 }
 
-// Renaming a group so that it no longer matches the filter is recorded as a loss.
+// If a renamed group no longer matches the filter, a loss is recorded.
 func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)
@@ -118,7 +118,7 @@ func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
 		len(p.userAccess(5)["teams"].([]any)) != 0 {
 		t.Errorf("teams after a partial restore: %v", teams)
 	}
-	// the group grants the team again, so the restored memberships are no longer needed
+	// the group is mapped to the team again, so the restored memberships are no longer needed
 	p.applyMappings(`{"auto":{"filter":["site-*","standort*"]}}`)
 	if loss := p.listLosses()[0].(map[string]any); loss["restored"] != 0.0 {
 		t.Errorf("%v restored memberships remain in addition to those from the group", loss["restored"])
@@ -191,8 +191,8 @@ func TestMappings_switchToRecreatedGroup(t *testing.T) {
 	}
 }
 
-// One user is removed from a group on purpose, and later 13 more by accident. Restoring by time brings back only those
-// 13.
+// One user is deliberately removed from a group. Later, 13 more are removed by accident. A restore with a start time
+// brings back only those 13.
 func TestLosses_restoresOnlySinceGivenTime(t *testing.T) {
 	p := newProvisionedOrg(t, 14)
 	group := p.createGroup("Staff", p.users)
@@ -275,8 +275,8 @@ func TestConsole_explainsAndRestoresLoss(t *testing.T) {
 	}
 }
 
-// A mapping whose group name and group ID disagree is rejected. Otherwise a user could edit the name, and the ID would
-// silently take precedence.
+// A mapping is rejected if its group name and group ID refer to different groups. Otherwise, when a user edited only
+// the name, the ID would silently take precedence.
 func TestMappings_rejectMismatchedGroupNameAndID(t *testing.T) {
 	p := newProvisionedOrg(t, 2)
 	p.createGroup("Interns", p.users[:1])

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Access that the identity provider removes is listed as a loss and can be restored, and the restoration can be ended.
-// SCIM keeps returning what the identity provider sent.
+// When the identity provider removes access, the change is listed as a loss. The access can be restored, and the
+// restore can be ended later. SCIM keeps returning the data that the identity provider sent.
 func TestLosses_listRestoreAndEnd(t *testing.T) {
 	p := newProvisionedOrg(t, 0)
 	env := p.adminEnv

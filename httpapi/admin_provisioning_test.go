@@ -29,7 +29,7 @@ func TestSettings_getAndPut(t *testing.T) {
 		put["version"] == 0.0 || put["request_rate"] != -1.0 {
 		t.Fatalf("put %v, got %v", put, got)
 	}
-	// Writing back the settings that were read changes nothing, not even the version.
+	// Saving the settings unchanged has no effect, and does not increment the version.
 	if again := env.mustDo(http.StatusOK, adminRequest{
 		method: "PUT", path: settingsPath, body: env.do(adminRequest{method: "GET", path: settingsPath}).body,
 	}); !sameJSON(again, put) {
@@ -51,8 +51,8 @@ func TestSettings_getAndPut(t *testing.T) {
 		http.StatusPreconditionFailed, "")
 }
 
-// A PUT keeps the fields that it omits, with or without a version. To clear a field, the request must set it
-// explicitly.
+// A PUT leaves omitted fields unchanged, whether or not it includes a version. To clear a field, the request must set
+// it explicitly.
 func TestSettings_putKeepsOmittedFields(t *testing.T) {
 	env := newAdminEnv(t)
 	settings := env.mustDo(http.StatusOK, adminRequest{
@@ -263,7 +263,7 @@ func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
 	env.wantProblem(adminRequest{method: "DELETE", path: schemaPath}, http.StatusNotFound, "")
 }
 
-// scimOrg is an organization with SCIM enabled, and the base path and token that its IdP uses.
+// scimOrg is an organization with SCIM enabled. It holds the base path and token that the organization's IdP uses.
 type scimOrg struct {
 	*adminEnv
 	path, base, token string
@@ -429,7 +429,7 @@ func TestSyncLog_recordsAndReplaysRequests(t *testing.T) {
 	s.wantProblem(adminRequest{method: "GET", path: s.path + "/sync-log?page_token=AAAA"}, http.StatusBadRequest, "page_token")
 	s.wantProblem(adminRequest{method: "GET", path: s.path + "/sync-log/1.2.3"}, http.StatusNotFound, "")
 
-	// Replaying the POST causes a conflict, because the user that it created already exists.
+	// Replaying the POST causes a conflict, because the original request already created the user.
 	replayed := s.mustDo(http.StatusOK, adminRequest{method: "POST", path: entryPath + "/replay"})
 	if replayed["status"] != 409.0 || len(replayed["effects"].([]any)) != 0 {
 		t.Fatalf("replayed %v", replayed)

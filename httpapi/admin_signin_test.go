@@ -360,7 +360,7 @@ func TestConnections_secretRotation(t *testing.T) {
 	env.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x"}`}, http.StatusConflict, "")
 }
 
-// Every URL that a connection lists for registration at the identity provider must be served by one of our routes.
+// A connection lists the URLs to register with the identity provider. Each of them must match one of our routes.
 func TestConnections_listedURLsAreServed(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -10,10 +10,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-// The test lists the sign-in log with each filter, and then checks which callers may read it.
+// This test queries the sign-in log with each filter, and then checks which callers may read it.
 func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	env := newAdminEnv(t)
-	// each has sessions for the root user, a break-glass account and an invited user
+	// each organization has sessions for the root user, a break-glass account and an invited user
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
 	f.propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{
@@ -34,7 +34,7 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	}
 	all := list("")
 	successful := len(all) - 2
-	newest := all[1] // the rows of a command are listed in reverse order
+	newest := all[1] // rows that one command added are listed in reverse order
 	delete(newest, "id")
 	at := newest["at"]
 	delete(newest, "at")

@@ -337,8 +337,8 @@ func TestAdmin_validatesRequestBodies(t *testing.T) {
 	}
 }
 
-// An operation that takes no body rejects a request that has one. Ignoring the body could do something that the caller
-// did not intend.
+// An operation that takes no body rejects requests that include one. If it ignored the body, it might do something that
+// the caller did not intend.
 func TestAdmin_rejectsUnexpectedBody(t *testing.T) {
 	env := newAdminEnv(t)
 	requests := []adminRequest{
@@ -463,7 +463,7 @@ func TestAdmin_reportsServerErrorsWithoutDetails(t *testing.T) {
 	env.mustDo(http.StatusCreated, create)
 }
 
-// Commands that result from the operator's requests name the operator as their actor.
+// When the operator makes a request, the resulting command records the operator as its actor.
 func TestAdmin_recordsOperatorAsActor(t *testing.T) {
 	env := newAdminEnv(t)
 	var actors []string

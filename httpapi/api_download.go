@@ -51,8 +51,8 @@ func (ser *server) sendDownload(c *gin.Context, media string, download *api.Down
 	return err
 }
 
-// startStream starts a response that may take a long time. It replaces the server's timeouts for the whole request with
-// a timeout for each write.
+// startStream starts a response that may take a long time. The server's timeouts for the whole request no longer apply.
+// Instead, each write has its own timeout.
 func startStream(c *gin.Context, contentType string) (streamWriter, error) {
 	if err := clearReadDeadline(c); err != nil {
 		return streamWriter{}, err

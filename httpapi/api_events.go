@@ -16,8 +16,8 @@ import (
 const (
 	// streamLifetime is the maximum duration of an event stream. Clients of server-sent events reconnect automatically.
 	streamLifetime = time.Minute
-	// streamWait is the maximum idle time of a stream, in seconds. After that, the server sends the current position,
-	// which keeps proxies from closing the connection.
+	// streamWait is the maximum idle time of a stream, in seconds. After that time, the server sends the current feed
+	// position so that proxies do not close the connection.
 	streamWait = 15
 )
 
@@ -28,8 +28,8 @@ var feedOperations = []string{
 
 const mediaStream = "text/event-stream"
 
-// eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise the handler
-// calls page, which returns a single page of events.
+// eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise it falls back
+// to the page handler, which returns a single page of events.
 func (ser *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
 	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {

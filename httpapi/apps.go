@@ -15,8 +15,8 @@ import (
 
 var (
 	classApps = &routeClass{name: "apps", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
-	// classVerify is for the authentication check that reverse proxies make for each of their requests. The body is not
-	// read.
+	// classVerify is the route class for forward authentication, which a reverse proxy calls for every request that it
+	// receives. The request body is not read.
 	classVerify = &routeClass{name: "verify", protocol: protocolOAuth, maxBody: 0}
 )
 
@@ -63,7 +63,7 @@ func (ser *server) handlePreflight(c *gin.Context) error {
 	return openapi.RespondNoContent(c)
 }
 
-// a key is published an hour before its first use, so max-age must be well below that
+// A signing key is published an hour before its first use, so max-age must be well below one hour.
 const keysCacheControl = "public, max-age=300"
 
 // getOIDCMetadata handles GET /oidc/.well-known/openid-configuration.

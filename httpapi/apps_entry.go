@@ -12,13 +12,13 @@ import (
 	"domicile/oidc/apps"
 )
 
-// fieldUnknown is the query parameter that makes the sign-in page report that the organization requested by an
-// application is not in this region.
+// fieldUnknown is a query parameter of the sign-in page. It makes the page report that the application requested an
+// organization that is not in this region.
 const fieldUnknown = "unknown"
 
-// signInURL returns the URL that starts the sign-in described by e and then continues at returnTo. Even a sign-in that
-// shows no page starts at one of our URLs, so that the sign-in rate limits apply and the cookies are set on the right
-// host.
+// signInURL returns a URL that starts a sign-in for the target e. After the sign-in, the browser continues to returnTo.
+// The URL is always one of our own, even if no page is shown, so that the sign-in rate limits apply and cookies are set
+// on the right host.
 func (ser *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
@@ -40,7 +40,7 @@ func (ser *server) signInURL(e apps.SignInTarget, returnTo string) string {
 }
 
 // renderAccountChooser asks the user which account to continue with. Each choice is a link that contains a sealed
-// request. The link that keeps the current account works only for that user.
+// request. The link to stay with the current account works only for the user who is currently signed in.
 func (ser *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
 	returnTo := ser.resumeURL(c, next.Request)
 	principal, err := ser.currentUser(c)
@@ -69,9 +69,9 @@ func (ser *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 	return ser.render(c, http.StatusOK, page)
 }
 
-// appSignInURL returns the URL at which the application whose request is pending at returnTo starts a sign-in in
-// another region. It returns "" if no request is pending or the application has no such URL. The other region cannot
-// read the pending request, so the application must send a new one.
+// appSignInURL returns the application URL that restarts a sign-in in another region. The application is the one whose
+// request is pending at returnTo. It must send a new request, because the other region cannot read the pending one. The
+// result is "" if no request is pending or the application has no such URL.
 func (ser *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
 	id, _ := ser.pendingApplication(c, returnTo)
 	if id == "" {

@@ -40,8 +40,11 @@ var identityHeaders = func() []string {
 	return names
 }()
 
-// handleVerify handles /auth/verify for any method. It responds with 200 and the user's identity, 401 if no user is
-// signed in, 403 if the session grants no access to applications, or 503 if this node cannot check the session.
+// handleVerify handles /auth/verify for any method. It responds with:
+//   - 200 and the user's identity if the session is valid
+//   - 401 if no user is signed in
+//   - 403 if the session grants no access to applications
+//   - 503 if this node cannot check the session
 //
 // The result depends only on the session cookie, not on the path or on other headers that a client could set. Every
 // response contains all identity headers, so a proxy that copies them overwrites any values that the client sent.
@@ -63,8 +66,8 @@ func (ser *server) handleVerify(c *gin.Context) error {
 	return err
 }
 
-// writeSignInRequired responds with 401 and the URL that starts a sign-in. The URL is in a header for proxies that
-// redirect, and in an HTML page for proxies that pass our response to the browser.
+// writeSignInRequired responds with 401 and the URL that starts a sign-in. The URL appears twice: in a header, for
+// proxies that send their own redirect, and in an HTML page, for proxies that pass our response to the browser.
 func (ser *server) writeSignInRequired(c *gin.Context) error {
 	start := ser.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
@@ -81,8 +84,8 @@ func (ser *server) writeSignInRequired(c *gin.Context) error {
 	return nil
 }
 
-// startProxySignIn handles GET /auth/start. It redirects to the sign-in page if necessary, and then to the target in
-// the rd parameter, which is a path or the URL of an application.
+// startProxySignIn handles GET /auth/start. It redirects to the target in the rd parameter, after a sign-in if one is
+// needed. The target is either a local path or an application URL.
 func (ser *server) startProxySignIn(c *gin.Context) error {
 	target, err := ser.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
@@ -100,8 +103,8 @@ func (ser *server) startProxySignIn(c *gin.Context) error {
 	return redirect(c, pathLogin+"?return_to="+url.QueryEscape(toReturnPath(target)))
 }
 
-// toReturnPath wraps the URL of an application in a local path that redirects to it, because a sign-in can return only
-// to a path.
+// toReturnPath returns a local path that redirects to an application's URL. This is needed because a sign-in can return
+// only to a local path.
 func toReturnPath(target string) string {
 	if strings.HasPrefix(target, "/") {
 		return target
@@ -121,9 +124,9 @@ func (ser *server) safeReturnURL(c *gin.Context, address string) (string, error)
 	return address, err
 }
 
-// parseRedirectTarget returns the target in the query parameter "rd", or in "to", which is the encoded form that
-// toReturnPath generates. Some proxies cannot escape the URL and append it to "rd=" as is. In that case the target is
-// the rest of the query, including any ampersands.
+// parseRedirectTarget returns the redirect target from the query parameter "rd" or "to". The "to" parameter holds the
+// encoded form that toReturnPath generates. Some proxies cannot escape URLs, and append the raw URL to "rd=". In that
+// case the target is the rest of the query, including any ampersands.
 func parseRedirectTarget(query string) string {
 	if raw, ok := strings.CutPrefix(query, "rd="); ok {
 		if strings.HasPrefix(raw, "/") || strings.Contains(raw, "://") {

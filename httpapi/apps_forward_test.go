@@ -19,8 +19,8 @@ var proxyMethods = []string{
 	http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 }
 
-// checkIdentity checks that the response has each identity header exactly once, and that it names the given user and
-// role.
+// checkIdentity checks that the response has each identity header exactly once, and that the headers contain the given
+// user and role.
 func (env *appEnv) checkIdentity(a reply, user, role string) {
 	env.testEnv.t.Helper()
 	for _, name := range apps.Headers() {
@@ -97,9 +97,9 @@ func (env *appEnv) newBreakGlassBrowser(address string) *oidctest.Browser {
 	return b
 }
 
-// Only the session cookie affects the forward-auth result. The path, the query, and headers that a proxy or health
-// check might send are ignored. The response sets every identity header, so a proxy that copies them overwrites any
-// that the client sent.
+// Only the session cookie affects the forward-auth result. The endpoint ignores the path, the query, and any headers
+// that a proxy or health check might send. The response sets every identity header, so a proxy that copies them
+// overwrites any values from the client.
 func TestAttack50_forwardAuthIgnoresSpoofedInput(t *testing.T) {
 	env := newAppEnv(t, false)
 	spoofs := map[string][]string{
@@ -181,8 +181,8 @@ func (env *appEnv) checkSpoofedCookies() {
 	}
 }
 
-// checkHeadersBehindProxy checks which headers reach an application behind a proxy that copies our identity headers, as
-// the proxies in deploy/examples do.
+// checkHeadersBehindProxy checks which headers reach an application that is behind a proxy. The proxy copies our
+// identity headers, like the proxies in deploy/examples.
 func (env *appEnv) checkHeadersBehindProxy() {
 	env.testEnv.t.Helper()
 	var received http.Header
@@ -226,8 +226,8 @@ func (env *appEnv) checkHeadersBehindProxy() {
 	}
 }
 
-// After sign-in, the user is redirected to the requested URL if it belongs to us or to a registered application, and to
-// the home page otherwise.
+// After sign-in, the user is redirected to the requested URL only if that URL belongs to us or to a registered
+// application. Otherwise the user is redirected to the home page.
 func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 	env := newAppEnv(t, false)
 	signedIn := env.newSignedInBrowser(appUserEmail)

@@ -68,8 +68,8 @@ func (env *appEnv) addSigningKey() {
 	env.proposeForRegion(&key)
 }
 
-// registerApp creates or replaces an application. An empty secret makes it a public client. Its home page is registered
-// as a post-logout redirect URI.
+// registerApp creates or replaces an application. If the secret is empty, the application is a public client. The
+// application's home page is registered as a post-logout redirect URI.
 func (env *appEnv) registerApp(id directory.ApplicationID, secret, backChannel string, redirects ...string) {
 	env.testEnv.t.Helper()
 	p := &command.PutApplication{

@@ -11,8 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// newAppLogoutEnv returns an appEnv whose identity provider redirects back after a logout, a signed-in browser, and an
-// ID token for that browser's session.
+// newAppLogoutEnv returns an appEnv, a signed-in browser, and an ID token for that browser's session. The identity
+// provider is configured to redirect back after a logout.
 func newAppLogoutEnv(t *testing.T) (env *appEnv, b *oidctest.Browser, hint string) {
 	t.Helper()
 	env = newAppEnv(t, false)
@@ -61,8 +61,8 @@ func (env *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) re
 	return env.get(b, resp.Header.Get("Location"))
 }
 
-// A logout that an application starts continues at the identity provider. The browser may come back to any node, which
-// redirects it to the application with the original state parameter.
+// An application-initiated logout continues at the identity provider. The browser may then return to any node. That
+// node redirects to the application with the original state parameter.
 func TestApps_logoutContinuesAtIdP(t *testing.T) {
 	env, b, hint := newAppLogoutEnv(t)
 	a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
@@ -74,7 +74,7 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 			t.Errorf("cookies were not deleted: %v", left)
 		}
 	}
-	// The session at the identity provider has ended too, so it asks for the password.
+	// The IdP session has ended too, so the identity provider asks for the password.
 	idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
 	if page, _, err := b.SignIn(t.Context(), idpURL, appUserEmail, "wrong"); err != nil ||
 		page.StatusCode != http.StatusUnauthorized {
@@ -98,8 +98,8 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 	}
 }
 
-// The browser returns to the application even if the identity provider omits our state parameter. It is not redirected
-// if the state belongs to another logout, or if the cookie is forged or left over from an earlier logout.
+// The browser is redirected to the application even if the identity provider omits our state parameter. There is no
+// redirect if the state belongs to another logout, or if the cookie is forged or left over from an earlier logout.
 func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)

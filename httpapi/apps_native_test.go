@@ -19,7 +19,8 @@ const (
 	desktopCallback = "http://127.0.0.1:51004/callback"
 )
 
-// registerNative registers a public application for phones and desktops that uses RS256 and refresh tokens.
+// registerNative registers a native (mobile or desktop) application. It is a public client that uses RS256 and refresh
+// tokens.
 func (env *appEnv) registerNative() {
 	env.testEnv.t.Helper()
 	uris := []string{phoneCallback, "http://127.0.0.1/callback"}
@@ -28,8 +29,8 @@ func (env *appEnv) registerNative() {
 	}})
 }
 
-// A native application that uses the unmodified go-oidc and oauth2 libraries, and accepts only RS256, can sign a user
-// in. It can refresh tokens on either node until the user is deactivated.
+// A native application can sign in a user with the unmodified go-oidc and oauth2 libraries, even if it accepts only
+// RS256. It can refresh tokens on either node until the user is deactivated.
 func TestApps_nativeClientSignsInAndRefreshes(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

@@ -82,9 +82,9 @@ func (env *appEnv) checkRecentAuthTime(code string) {
 	}
 }
 
-// An application's prompt and max_age parameters are forwarded to the identity provider, which asks for the password
-// again even though the user has a session there. The ID token then has the new auth_time. The sign-in starts on a
-// different node than the one that handles the authorization request and the callback.
+// An application's prompt and max_age parameters are forwarded to the identity provider. The identity provider then
+// asks for the password again, even though the user has a session there, and the ID token has the new auth_time. One
+// node starts the sign-in, and the other handles the authorization request and the callback.
 func TestApps_forwardsPromptAndMaxAge(t *testing.T) {
 	for name, test := range map[string]struct {
 		connSettings   directory.ConnectionSettings
@@ -152,8 +152,8 @@ func TestApps_reusesSessionWithinMaxAge(t *testing.T) {
 	}
 }
 
-// A user who removes the reauthentication requirement from a URL, a form or the request to the identity provider still
-// gets a session, but the application gets no code for that session.
+// A user may remove the reauthentication requirement from a URL, a form or the request to the identity provider. The
+// user then still gets a session, but the application gets no authorization code for that session.
 func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault oidctest.Fault
@@ -198,8 +198,8 @@ func TestApps_reauthenticationCannotBeBypassed(t *testing.T) {
 	}
 }
 
-// If the identity provider does not return auth_time, it is asked to authenticate the user again with prompt=login. For
-// max_age, this takes a second round trip, but never a third.
+// If the identity provider does not return auth_time, we force reauthentication with prompt=login. For a max_age
+// request, this takes a second round trip, but never a third.
 func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 	t.Run("prompt=login", func(t *testing.T) {
 		env := newAppEnv(t, false)
@@ -234,8 +234,8 @@ func TestApps_forcesSignInWhenAuthTimeIsMissing(t *testing.T) {
 }
 
 // Google supports neither prompt=login nor auth_time, so it receives prompt=select_account instead. Selecting an
-// account does not count as reauthentication. The application therefore gets login_required, and the user is not left
-// on a Google page.
+// account does not count as reauthentication. The application therefore gets a login_required error, and the user is
+// not stranded on a Google page.
 func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 	for name, test := range map[string]struct {
 		connPrompt string // prompt setting of the connection
@@ -279,8 +279,8 @@ func TestApps_reportsThatGoogleCannotReauthenticate(t *testing.T) {
 	}
 }
 
-// If the identity provider refuses the sign-in, the error page offers two options: to retry for the same application
-// with the same prompt, or to return to the application. The existing session stays valid.
+// If the identity provider refuses the sign-in, the error page lets the user retry or return to the application. A
+// retry uses the same application and prompt. The existing session stays valid.
 func TestApps_offersRetryAfterRefusedReauthentication(t *testing.T) {
 	for _, mode := range []directory.ResponseMode{directory.ResponseQuery, directory.ResponseFormPost} {
 		t.Run(string(mode), func(t *testing.T) {

@@ -23,8 +23,8 @@ const (
 	shopLoginEU = shopLogin + "?iss=https%3A%2F%2Feu.example.com%2Foidc"
 )
 
-// followLocalRedirects follows redirects within our own site, and returns the first response that is a page or
-// redirects to another site.
+// followLocalRedirects follows redirects within our own site. It returns the first response that is either a page or a
+// redirect to another site.
 func (env *appEnv) followLocalRedirects(b *oidctest.Browser, a reply) reply {
 	env.testEnv.t.Helper()
 	for range 8 {
@@ -43,7 +43,7 @@ func (env *appEnv) requestAuthorization(b *oidctest.Browser, pairs ...string) re
 	return env.followLocalRedirects(b, env.get(b, env.authorizePath(pairs...)))
 }
 
-// clickLink follows the link on the page that has the given text.
+// clickLink finds the link with the given text on the page and follows it.
 func (env *appEnv) clickLink(b *oidctest.Browser, page reply, text string) reply {
 	env.testEnv.t.Helper()
 	return env.followLocalRedirects(b, env.get(b, env.findLink(page, text)))
@@ -69,14 +69,15 @@ func (ten *tenant) wantIdPRedirect(a reply) url.Values {
 	return mustURL(ten.env.t, location).Query()
 }
 
-// signInAndFollow signs a user in at the identity provider that the response redirects to, and then follows redirects
-// within our own site.
+// signInAndFollow follows the response's redirect to the identity provider and signs in the user there. It then follows
+// redirects within our own site.
 func (env *appEnv) signInAndFollow(b *oidctest.Browser, a reply, email string) reply {
 	env.testEnv.t.Helper()
 	return env.followLocalRedirects(b, env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), email)))
 }
 
-// wantCodeFor checks that the response gives the application a code for the user with the given email address.
+// wantCodeFor checks that the response gives the application an authorization code, and that the code belongs to the
+// user with the given email address.
 func (env *appEnv) wantCodeFor(a reply, email string) {
 	env.testEnv.t.Helper()
 	access, _ := env.redeemCode(env.appCallbackParams(a).Get("code"))
@@ -141,8 +142,8 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 	}
 }
 
-// If the organization parameter matches two organizations, an ID takes precedence over a reference ID, and a reference
-// ID over a slug or domain.
+// The organization parameter may match two organizations. The order of precedence is ID, then reference ID, then slug
+// or domain.
 func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -224,8 +225,8 @@ func TestDirectSignIn_keepsRequestIfConnectionIsDisabled(t *testing.T) {
 	}
 }
 
-// A browser that returns from the identity provider without a session is not redirected there again, which would cause
-// a loop.
+// If a browser returns from the identity provider without a session, it is not sent back again. This prevents a
+// redirect loop.
 func TestDirectSignIn_redirectsOnlyOnceWithoutSession(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -266,8 +267,8 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	}
 }
 
-// The identity provider may return a different user than the one in the hint. The user is then asked which account to
-// use, every time, and the sign-in never continues automatically.
+// The identity provider may return a different user than the one in the login hint. In that case, the user is always
+// asked which account to use. The sign-in never continues automatically.
 func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -277,7 +278,8 @@ func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
 	env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
 }
 
-// An application that names an organization never receives a user of another organization, whatever the user does.
+// If an application requests a specific organization, it never receives a user from another organization, no matter
+// what the user does.
 func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -309,7 +311,7 @@ func TestAccountChoice_excludesOtherOrganizations(t *testing.T) {
 	env.wantCodeFor(env.signInAndFollow(b, a, globexUserEmail), globexUserEmail)
 }
 
-// A user who has a session reauthenticates at the identity provider of that session, without seeing any of our pages.
+// A signed-in user reauthenticates at the same identity provider as before, without seeing any of our pages.
 func TestDirectSignIn_reauthenticatesAtSameIdP(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -359,8 +361,8 @@ func TestInitiate_allowsOnlyApplicationsAsExternalTargets(t *testing.T) {
 	}
 }
 
-// A user who selects another region is sent there through the application, which receives the issuer of that region but
-// nothing about the user.
+// If a user selects another region, the sign-in restarts through the application. The application receives that
+// region's issuer, but no information about the user.
 func TestRegion_switchesThroughApplication(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
@@ -375,7 +377,7 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 	}
 	env.setInitiateURI(shopLogin, false)
 	for _, candidate := range []string{returnTo, "/login/back/x?app=shop"} {
-		// the second is the return URL after a refused sign-in
+		// the second candidate is the return URL after a refused sign-in
 		if location := choose(candidate); location != shopLoginEU {
 			t.Errorf("%.30s: %s", candidate, location)
 		}
@@ -383,7 +385,7 @@ func TestRegion_switchesThroughApplication(t *testing.T) {
 	env.wantPageContaining(env.get(b, "/login/acme?return_to="+url.QueryEscape(returnTo)), `href="`+shopLoginEU+`"`)
 }
 
-// Users of an organization that has moved get a link to the application that names their new region.
+// If an organization has moved, its users get a link to the application. The link specifies the new region.
 func TestRegion_linksMovedOrganizationToNewRegion(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)

@@ -23,8 +23,9 @@ const (
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
 
-	// requestCookie is the prefix of the cookies in which v0.2 stores an application's request, with only a short name
-	// in the URL. This format is still needed during an upgrade, when a browser may reach nodes of both releases.
+	// requestCookie is the name prefix of the cookies that hold an application's request in the v0.2 format. In that
+	// format, the URL contains only a short name for the cookie. The format is still needed during an upgrade from
+	// v0.2, when a browser may reach both old and new nodes.
 	requestCookie  = "domicile_request_"
 	maxRequestName = 16
 
@@ -84,8 +85,8 @@ func (ser *server) resumeURL(c *gin.Context, request string) string {
 	return resumePath + name
 }
 
-// pendingRequest returns the sealed authorization request for the value of the resume parameter. The value is either
-// the request itself or, in the v0.2 format, the name of the cookie that holds it.
+// pendingRequest returns the sealed authorization request that the resume parameter refers to. The parameter usually
+// contains the request itself. In the v0.2 format, it names the cookie that holds the request.
 func (ser *server) pendingRequest(c *gin.Context, text string) string {
 	if len(text) > maxRequestName {
 		return text
@@ -93,8 +94,9 @@ func (ser *server) pendingRequest(c *gin.Context, text string) string {
 	return cookieValue(c.Request, ser.cookieName(requestCookie+text))
 }
 
-// redirectPostToGet returns a handler that redirects a possibly cross-site POST to an equivalent GET of path (OpenID
-// Connect Core §3.1.2.1, RP-Initiated Logout §2). Browsers do not send the session cookie with a cross-site POST.
+// redirectPostToGet returns a handler that redirects a POST to an equivalent GET request for path (OpenID Connect Core
+// §3.1.2.1, RP-Initiated Logout §2). The POST may come from another site, in which case browsers omit the session
+// cookie.
 func (ser *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
@@ -116,7 +118,7 @@ func redirectExternal(c *gin.Context, location string) error {
 	return nil
 }
 
-// handleAppError redirects an error to the application if the redirect URI is known to belong to it. Otherwise it shows
+// handleAppError sends an error to the application's redirect URI if that URI has been validated. Otherwise it shows
 // the error to the user (RFC 6749 §4.1.2.1).
 func (ser *server) handleAppError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
@@ -207,8 +209,8 @@ func (ser *server) postAppLogout(c *gin.Context) error {
 	})
 }
 
-// postLogoutURL returns the application URL to redirect to when the browser returns from the identity provider's
-// logout, or "" if there is none.
+// postLogoutURL returns the application's post-logout redirect URL, or "" if there is none. It is called when the
+// browser returns from signing out at the identity provider.
 func (ser *server) postLogoutURL(c *gin.Context) string {
 	value := cookieValue(c.Request, ser.cookieName(postLogoutCookie))
 	if value == "" || ser.Apps == nil {

@@ -36,9 +36,9 @@ func (env *appEnv) newStandardClient(style oauth2.AuthStyle) (context.Context, *
 	}
 }
 
-// An application that uses the unmodified go-oidc and oauth2 libraries can sign in a user who has no session yet, with
-// requests alternating between two nodes. It verifies the ID token with the published keys and calls the userinfo
-// endpoint.
+// An application can use the unmodified go-oidc and oauth2 libraries to sign in a user who has no session yet. It
+// verifies the ID token with the published keys and calls the userinfo endpoint. The requests alternate between two
+// nodes.
 func TestApps_worksWithStandardClientLibraries(t *testing.T) {
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
@@ -269,8 +269,8 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 	}
 }
 
-// Until the application and its redirect URI have been validated, errors are shown to the user on a page with fixed
-// text. Later errors are sent to the application.
+// If an error occurs before the application and its redirect URI are validated, the user sees a page with a fixed
+// message. Later errors are sent to the application.
 func TestApps_showsErrorPageUntilRedirectURIIsValidated(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.newSignedInBrowser(appUserEmail)
@@ -329,8 +329,8 @@ func TestApps_redirectsAuthorizePostToGet(t *testing.T) {
 	}
 }
 
-// With an ID token for the current session, the user is signed out and redirected right away. Otherwise the user must
-// confirm the logout, and only our own page may post the confirmation.
+// If the request includes an ID token for the current session, the user is signed out and redirected immediately.
+// Otherwise the user must confirm the logout, and only our own page may post the confirmation.
 func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 	env := newAppEnv(t, false)
 	logoutURL := func(pairs ...string) string {

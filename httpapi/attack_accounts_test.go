@@ -41,9 +41,8 @@ func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 	return directory.ResourceID(id)
 }
 
-// An attacker tries to set up an account with the victim's email address before the victim's first sign-in. The
-// attacker must not control that account afterward, and an identity is never linked to an account based on a
-// self-asserted name.
+// An attacker tries to set up an account with the victim's email address before the victim first signs in. The attacker
+// must not control that account afterward. A self-asserted name must never be enough to link an identity to an account.
 func TestAttack30_accountPreHijacking(t *testing.T) {
 	const address = "victim@acme.example"
 	attackAsOutsider := func(t *testing.T, e *testEnv) {
@@ -291,7 +290,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 		}
 		t.Run("email set to "+address, func(t *testing.T) {
 			e.t = t
-			// The invited user can still sign in with an emailed code, which is sent only to them.
+			// The invited user can still sign in with an emailed code, and no one else receives that code.
 			b := e.browser()
 			e.do(b, http.MethodPost, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}})
 			emails := e.takeEmails()
@@ -321,8 +320,8 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 	}
 }
 
-// An attacker who has a user's session, but not their credentials, cannot link another identity to that user. Links are
-// created only by a sign-in, and only for the user whom the identity provider authenticated.
+// An attacker who has stolen a user's session, but not the credentials, cannot link another identity to that user. Only
+// a sign-in creates a link, and only for the user that the identity provider authenticated.
 func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

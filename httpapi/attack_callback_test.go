@@ -25,12 +25,13 @@ func (ten *tenant) countTokenAndUserinfoCalls() int {
 	return ten.provider.Count(oidctest.EndpointToken) + ten.provider.Count(oidctest.EndpointUserinfo)
 }
 
-// The organizations acme and evil share the redirect URI. Evil's authorization endpoint forwards a victim to acme's
-// identity provider with acme's client ID. That provider returns a code and identifies itself in the iss parameter.
-// Because the sign-in was started with evil, the code must not be sent to evil or anywhere else.
+// The organizations acme and evil use the shared redirect URI. A victim starts a sign-in with evil, whose authorization
+// endpoint forwards the victim to acme's identity provider with acme's client ID. Acme's identity provider returns a
+// code and identifies itself in the iss parameter. The sign-in was started with a different issuer, so the code must
+// not be sent to evil or anywhere else.
 func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 	for name, test := range map[string]struct {
-		advertisedIss bool // evil advertised the iss parameter when its connection was created
+		advertisedIss bool // whether evil advertised the iss parameter when its connection was created
 		faults        []oidctest.Fault
 	}{
 		"evil advertises iss":        {true, nil},
@@ -64,7 +65,7 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 				t.Errorf("acme's identity provider received %d requests, and evil's %d",
 					acme.countTokenAndUserinfoCalls(), evil.countTokenAndUserinfoCalls())
 			}
-			// The mix-up was the only problem: acme's users can sign in through the same redirect URI.
+			// Without the mix-up, acme's users can sign in through the same redirect URI.
 			if done := e.signIn(victim, "alice@acme.example"); done.status != http.StatusSeeOther {
 				t.Errorf("acme's own sign-in: %d %v", done.status, e.logs.last("sign-in refused"))
 			}
@@ -141,8 +142,9 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 	b.SetCookies(e.serverURL(), []*http.Cookie{{Name: name, Value: value, Path: "/", Secure: true}})
 }
 
-// The attacker has started a sign-in and has its cookie, callback URL and code. No matter which of these are planted in
-// the victim's browser, the victim is either signed in to their own account or not signed in at all.
+// The attacker starts a sign-in and obtains its cookie, callback URL and code. The attacker then plants some of these
+// in the victim's browser. In every case, the victim either is signed in to their own account or is not signed in at
+// all.
 func TestAttack46_plantedTransaction(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -150,8 +152,8 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 	acme.addProvisionedUser("sub-mallory", "mallory@acme.example")
 	for _, test := range []struct {
 		name string
-		// plant prepares the victim's browser and returns the URL that the victim is lured to. The callback URLs of the
-		// victim and the attacker are own and theirs.
+		// plant prepares the victim's browser and returns the URL that the victim is lured to. The parameter "own" is
+		// the victim's callback URL, and "theirs" is the attacker's.
 		plant func(victim *oidctest.Browser, own *url.URL, planted *http.Cookie, theirs *url.URL) string
 		want  oidc.Reason
 	}{

@@ -104,8 +104,9 @@ func (m *maliciousIdP) prepareAttempt() {
 	}
 }
 
-// The host name of a working identity provider is rebound to an internal address, either before the sign-in or after
-// one of its responses. The name must be resolved and checked again for every connection.
+// DNS rebinding points the host name of a working identity provider to an internal address. This happens either before
+// the sign-in or after one of the identity provider's responses. The node must resolve and check the name again for
+// every network connection.
 func TestAttack40_rebindingDuringSignIn(t *testing.T) {
 	m := newMaliciousIdP(t)
 	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
@@ -143,8 +144,8 @@ func (c idpCall) previousPath() string {
 	return path
 }
 
-// The discovery document of a valid issuer lists an internal address for each endpoint in turn. The node must not
-// connect to it.
+// A valid issuer's discovery document lists an internal address as an endpoint. The node must not connect to that
+// address. Each endpoint is tested.
 func TestAttack38_internalURLsInDiscoveryDocument(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -164,7 +165,8 @@ func TestAttack38_internalURLsInDiscoveryDocument(t *testing.T) {
 	})
 }
 
-// Each endpoint of a valid issuer in turn redirects to an internal address. The node must not follow the redirect.
+// An endpoint of a valid issuer redirects to an internal address. The node must not follow the redirect. Each endpoint
+// is tested.
 func TestAttack39_redirectToInternalAddress(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
@@ -206,8 +208,8 @@ func TestAttack39_redirectDuringRegistration(t *testing.T) {
 	env.mustDo(http.StatusCreated, f.issuerRequests(m.issuer)[0])
 }
 
-// invalidCertificates returns certificates that must fail verification, keyed by the subdomain of acme.example that
-// presents each one.
+// invalidCertificates returns certificates that must fail verification. Each map key is the subdomain of acme.example
+// that presents the certificate.
 func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certificate {
 	untrustedCA, now := newTestCA(t), time.Now()
 	return map[string]tls.Certificate{
@@ -220,8 +222,8 @@ func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certific
 	}
 }
 
-// Each endpoint of an identity provider in turn presents an invalid certificate. The endpoint must receive no request,
-// so that neither a code nor the client secret can leak.
+// An identity provider's endpoint presents an invalid certificate. The node must not send it a request, so that neither
+// a code nor the client secret can leak. Each endpoint is tested.
 func TestAttack58_invalidCertificateAtEachEndpoint(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.invalidCertificates(t)

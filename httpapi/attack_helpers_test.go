@@ -13,7 +13,7 @@ import (
 
 // hostRewriter is a transport that stands in for DNS. It sends requests for known hosts to loopback listeners.
 type hostRewriter struct {
-	hosts     map[string]string // host:port by host
+	hosts     map[string]string // maps a host name to the host:port of its listener
 	onRequest func(*http.Request)
 	next      http.RoundTripper
 }
@@ -38,8 +38,8 @@ func (e *testEnv) useHostRewriter(h *hostRewriter) {
 	e.replaceNodes(2)
 }
 
-// knownIdPEnv is a test region whose fake identity provider has the host name of a well-known one, such as Google or
-// Entra ID.
+// knownIdPEnv is a test region whose fake identity provider uses the host name of a real one, such as Google or Entra
+// ID.
 type knownIdPEnv struct {
 	*testEnv
 	*tenant
@@ -58,7 +58,7 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	ten := &tenant{env: e, id: "acme", slug: "acme", connection: "cloud"}
 	ten.settings.AuthMethod = directory.AuthPost
 	address := ""
-	for range 10 { // another process may take the port in between
+	for range 10 { // retry, because another process may take the port before we listen on it
 		address = freeAddress(t)
 		ten.provider, err = oidctest.New(oidctest.Config{
 			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),

@@ -11,8 +11,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// forgedHeaderSets lists headers that misstate a request's host or client address. Both evil.example and 198.51.100.66
-// are reserved for documentation.
+// forgedHeaderSets lists sets of headers that forge a request's host or client address. Both evil.example and
+// 198.51.100.66 are reserved for documentation.
 var forgedHeaderSets = map[string]map[string]string{
 	"Host":             {"Host": "evil.example"},
 	"Host with a port": {"Host": "evil.example:443"},
@@ -75,8 +75,8 @@ func (e *testEnv) checkNoForgedHost(a reply, what string) {
 	}
 }
 
-// URLs are built from the configuration. The client address comes from the connection, or from the last address that a
-// trusted proxy forwards. Headers from the client are not trusted for either.
+// Headers from the client must affect neither URLs nor the client address. URLs are built from the configuration. The
+// client address comes from the network connection, or is the last address that a trusted proxy forwards.
 func TestAttack49_forgedHeadersAreIgnored(t *testing.T) {
 	for setup, proxies := range map[string][]netip.Prefix{
 		"directly":               nil,

@@ -18,8 +18,8 @@ import (
 	"domicile/oidc"
 )
 
-// tokenForger is one node's transport to an identity provider whose token endpoint is compromised and returns a forged
-// ID token for any code. It passes all other requests through, and records when keys are fetched.
+// tokenForger is a node's HTTP transport that simulates a compromised token endpoint. It returns a forged ID token for
+// any code. It passes all other requests to the identity provider, and records when keys are fetched.
 type tokenForger struct {
 	next     http.RoundTripper
 	now      func() time.Time

@@ -13,8 +13,8 @@ import (
 )
 
 // Break-glass sign-in is available even while the identity provider works, because an outage cannot be detected from
-// outside. A user who signs in this way leaves an audit trail that they cannot erase, has limited permissions, and is
-// signed out after an hour.
+// outside. To limit abuse, a break-glass session has limited permissions, expires after an hour, and leaves an audit
+// trail that the user cannot erase.
 func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 	const breakGlassEmail = "spare@globex.example"
 	e := newLocalEnv(t).testEnv

@@ -39,7 +39,7 @@ func mustParseAddrs(texts ...string) []netip.Addr {
 	return list
 }
 
-// trapListener is a loopback listener that stands in for a service on the internal network. It counts connections and
+// trapListener is a loopback listener that simulates a service on the internal network. It counts connections and
 // closes them immediately.
 type trapListener struct {
 	port       string
@@ -104,7 +104,7 @@ func (tl *trapListener) internalHosts() []string {
 	return hosts
 }
 
-// maliciousIdP is an identity provider controlled by an attacker who wants to reach our internal network. It closes the
+// maliciousIdP is an attacker-controlled identity provider that tries to reach our internal network. It closes the
 // connection after each response, and always authenticates the user as Alice.
 type maliciousIdP struct {
 	*testEnv
@@ -118,7 +118,7 @@ type maliciousIdP struct {
 	conns atomic.Int32
 
 	mu            sync.Mutex
-	document      map[string]any              // guarded by mu, like all fields below
+	document      map[string]any              // this field and those below are guarded by mu
 	redirects     map[string]string           // redirect targets by path
 	after         map[string]func()           // hooks that run after a request, by path
 	overrides     map[string]http.HandlerFunc // replacement handlers by path
@@ -173,8 +173,8 @@ func newMaliciousIdP(t *testing.T) *maliciousIdP {
 	return m
 }
 
-// resetBehavior restores the identity provider's normal behavior, and replaces the node so that it has nothing cached
-// about the provider.
+// resetBehavior restores the identity provider's normal behavior. It also replaces the node, to discard any cached data
+// about the identity provider.
 func (m *maliciousIdP) resetBehavior() {
 	m.mu.Lock()
 	m.document = map[string]any{

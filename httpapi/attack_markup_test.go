@@ -48,8 +48,8 @@ func (e *testEnv) checkSecurityHeaders(a reply, what string, allowScripts bool) 
 	}
 }
 
-// A user who is created just in time gets their name from a claim, which may contain markup. Pages must show the name
-// as text. Even if they did not, the Content Security Policy would keep the markup from running.
+// With just-in-time provisioning, a user's name comes from a claim, which may contain markup. Pages must escape the
+// name. As a second line of defense, the Content Security Policy must keep any markup from running.
 func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

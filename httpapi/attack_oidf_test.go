@@ -226,8 +226,8 @@ func TestOIDF_basic(t *testing.T) {
 	})
 }
 
-// checkClaimSourcesIgnored signs in users whose tokens refer to another source for the email claims (OpenID Connect
-// Core §5.6.2). Claims from that source must be ignored, while the identity provider's own claims still apply.
+// checkClaimSourcesIgnored signs in users whose tokens refer to an external source for the email claims (OpenID Connect
+// Core §5.6.2). Claims from that source must be ignored. The identity provider's own claims must still apply.
 func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any) {
 	t.Helper()
 	claims := map[string]any{

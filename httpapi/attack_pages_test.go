@@ -16,8 +16,8 @@ import (
 	"domicile/oidc"
 )
 
-// The current and previous client secrets are sent only to the identity provider that they were entered for, no matter
-// what an owner or operator changes.
+// A client secret is sent only to the identity provider that it was configured for, no matter what an owner or operator
+// changes. This applies to both the current and the previous secret.
 func TestAttack44_secretIsNeverSentToAnotherIdP(t *testing.T) {
 	env := newAdminEnv(t)
 	f, thief := env.newOrgFixture("acme"), admintest.NewIssuer(t)
@@ -122,7 +122,7 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	}
 	e.wantSignedIn(attacker, true) // the logout requests ignored the planted cookie too
 
-	// The cookie of the attacker's own pending sign-in is also ignored without the prefix.
+	// Without the prefix, the cookie for the attacker's own pending sign-in is ignored too.
 	callback := e.signInUntilCallback(attacker, "mallory@acme.example", "/")
 	tx := e.cookies(attacker, "domicile_tx_")[0]
 	bare, ok := strings.CutPrefix(tx.Name, "__Host-")
@@ -136,8 +136,8 @@ func TestAttack47_siblingHostCookiesAreIgnored(t *testing.T) {
 	}
 }
 
-// A sign-in that is initiated by an identity provider, or by an attacker posing as one, ends on one of our pages even
-// if it names a malicious target.
+// An IdP-initiated sign-in ends on one of our pages even if the request specifies a malicious target. The request may
+// come from the identity provider or from an attacker who poses as it.
 func TestAttack53_maliciousTargetLinkIsIgnored(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -215,8 +215,9 @@ func parseURLOrEmpty(address string) *url.URL {
 	return u
 }
 
-// probe calls try and returns the fingerprint of the response, along with the number of ledger writes and identity
-// provider requests that it caused. If two probes cause the same work, their timing differs only by noise.
+// probe calls the try function and returns the fingerprint of the response. The result includes the number of ledger
+// writes and identity provider requests that the call caused. If two probes cause the same work, their timing reveals
+// nothing.
 func (e *testEnv) probe(ten *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()
@@ -257,8 +258,8 @@ func enumerationEmails() []string {
 	}
 }
 
-// No page or form reveals to an outsider whether a user exists, is deactivated or was deleted. The existence of an
-// organization without an enabled connection is not revealed either.
+// No page or form reveals to an outsider whether a user exists, is deactivated or was deleted. Nor do they reveal that
+// an organization exists if it has no enabled connection.
 func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	e, acme := newEnumerationEnv(t)
 	dormant := e.addTenant("dormant", "dormant.example")
@@ -324,8 +325,7 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	}
 }
 
-// A user who authenticates at the identity provider but is refused here cannot tell from the response which users
-// exist.
+// If we refuse a user whom the identity provider has authenticated, the response must not reveal which users exist.
 func TestAttack54_refusalsAreIndistinguishable(t *testing.T) {
 	e, acme := newEnumerationEnv(t)
 	for _, justInTime := range []bool{false, true} {

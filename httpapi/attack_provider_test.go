@@ -34,10 +34,10 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 	return changed.String()
 }
 
-// Evil's authorization endpoint forwards a victim to acme's identity provider, with the code challenge and nonce of a
-// sign-in that the attacker started. Acme's identity provider does not send the iss parameter, so the code could end up
-// at evil's token endpoint. This does not happen, because acme's identity provider never redirects to evil's redirect
-// URI.
+// The organization evil forwards a victim from its authorization endpoint to acme's identity provider. It uses the code
+// challenge and nonce of a sign-in that the attacker started. Acme's identity provider does not send the iss parameter,
+// so the code could end up at evil's token endpoint. The attack fails because acme's identity provider never redirects
+// to evil's redirect URI.
 func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -78,9 +78,9 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	}
 }
 
-// An owner who requests the shared redirect URI for an identity provider that does not send the iss parameter gets a
-// warning. So does the operator, who must explicitly trust the identity provider before the connection can be
-// activated.
+// Using the shared redirect URI is risky if the identity provider does not send the iss parameter. Both the owner who
+// requests it and the operator get a warning. The operator must explicitly trust the identity provider before the
+// connection can be activated.
 func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -145,8 +145,8 @@ func TestAttack16_sharedRedirectURIRequiresReview(t *testing.T) {
 	}
 }
 
-// If an identity provider that uses the shared redirect URI advertised the iss parameter when it was connected, the
-// parameter stays required even after the provider stops advertising it.
+// An identity provider that uses the shared redirect URI advertises the iss parameter at first, and later stops
+// advertising it. The parameter must still be required.
 func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -165,8 +165,8 @@ func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 	e.wantRefusal(b, e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/")), oidc.ReasonResponseIssuer)
 }
 
-// Users can sign in through an identity provider that does not check the PKCE verifier. A code stolen from one browser
-// is still useless in another, because its ID token contains the nonce of the first browser.
+// Users can sign in through an identity provider that does not check the PKCE verifier. Even then, a code stolen from
+// one browser is useless in another, because the ID token contains the first browser's nonce.
 func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -277,8 +277,8 @@ func TestAttack25_emailReassignedWithinTenant(t *testing.T) {
 	p.wantRefusal(b, p.signInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
-// A multi-tenant issuer URL is rejected when it is entered, before any request is sent to it. It is also rejected if a
-// discovery document names it as the issuer.
+// A multi-tenant issuer URL is rejected on input, before any request is sent to that URL. It is also rejected if it
+// appears as the issuer in a discovery document.
 func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 	env := newAdminEnv(t)
 	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)

@@ -19,14 +19,14 @@ import (
 // returnURLInput is one place where the server accepts a return URL.
 type returnURLInput struct {
 	name string
-	// returns the final redirect target, or the one that a page carries forward
+	// submit returns the final redirect target, or the return URL that the resulting page contains.
 	submit       func(b *oidctest.Browser, target string) string
 	stripsOrigin bool // absolute URLs of our own origin are reduced to their path
 	maxLen       int  // maximum URL length in bytes; 0 means unlimited
 }
 
-// The test submits more than a thousand return URLs to every place that accepts one, at both the start and the end of a
-// sign-in. None may redirect the browser to another origin, and accepted URLs must be used unchanged.
+// This test submits more than a thousand return URLs to every input that accepts one, at both the start and the end of
+// a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_openRedirectCorpus(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t, false)
@@ -104,7 +104,7 @@ func (e *testEnv) returnURLInputs(ten *tenant) []returnURLInput {
 	}
 	query := func(path, name, target string) string { return path + "?" + url.Values{name: {target}}.Encode() }
 	returnURLOf := func(page reply) string {
-		// decodes the return_to parameter, in which absolute URLs are wrapped in a local path
+		// Decode the return_to parameter. An absolute URL is wrapped in a local path.
 		returnTo := parseURLOrEmpty(page.header.Get("Location")).Query().Get("return_to")
 		if wrapped, ok := strings.CutPrefix(returnTo, "/auth/start?to="); ok {
 			text, _ := base64.RawURLEncoding.DecodeString(wrapped)
@@ -163,8 +163,8 @@ func returnToInPage(page reply) string {
 	return "/"
 }
 
-// overwriteReturnURL replaces the return URL in the cookie of the browser's only pending sign-in. It simulates a buggy
-// node that stored the URL without validating it.
+// overwriteReturnURL replaces the return URL in the browser's transaction cookie. The browser must have exactly one
+// pending sign-in. This simulates a buggy node that stored the URL without validating it.
 func (e *testEnv) overwriteReturnURL(b *oidctest.Browser, target string) {
 	e.t.Helper()
 	cookies := e.cookies(b, "domicile_tx_")

@@ -86,8 +86,8 @@ func blockUntilDisconnect(r *http.Request) {
 	<-r.Context().Done()
 }
 
-// meteredTransport is a node's outbound transport. For one URL path, it counts the response bytes that are read and
-// uses a separate transport, which can have shorter timeouts than in production.
+// meteredTransport is a node's outbound transport. For requests to one URL path, it counts the response bytes that are
+// read. Those requests use a separate transport, so that they can have shorter timeouts than in production.
 type meteredTransport struct {
 	normal, forPath http.RoundTripper
 
@@ -117,8 +117,8 @@ func (m *meteredBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Each endpoint of an identity provider in turn sends endless or stalled responses. The node must neither read them to
-// the end nor keep waiting for them. Once the identity provider behaves again, users can sign in.
+// An identity provider's endpoint sends an endless or stalled response. The node must not read the whole response or
+// wait indefinitely. Once the identity provider recovers, users can sign in. Each endpoint is tested.
 func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 	t.Parallel()
 	m := newMaliciousIdP(t)
@@ -151,7 +151,8 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 }
 
 const (
-	// limit of waiting sign-ins per identity provider and node, and how many more the test starts
+	// Each node lets at most maxWaitingSignIns sign-ins wait for one identity provider. The test exceeds that limit by
+	// excessSignIns.
 	maxWaitingSignIns, excessSignIns = 64, 8
 	hangTimeout                      = 10 * time.Second
 )
@@ -173,7 +174,7 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			globex.addProvisionedUser("sub-bob", "bob@globex.example")
 			code := mustURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
-			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // so that one code is enough
+			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // lets all callbacks use the same code
 
 			ctx, cancel := context.WithCancel(t.Context())
 			finished := make(chan *httptest.ResponseRecorder, maxWaitingSignIns+excessSignIns)

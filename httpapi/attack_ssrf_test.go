@@ -45,8 +45,8 @@ const (
 // unallocatedIP is a public address from a range that has not been allocated.
 const unallocatedIP = "3000::1"
 
-// The issuer's host name resolves to a public address at first and to an internal address afterward, or to both at
-// once. The owner learns only that the address is not allowed.
+// The issuer's host name resolves first to a public address and later to an internal one, or to both at once. The error
+// tells the owner only that the address is not allowed.
 func TestAttack40_rebindingAtRegistration(t *testing.T) {
 	env := newAdminEnv(t)
 	f, trap := env.newOrgFixture("acme"), newTrapListener(t)

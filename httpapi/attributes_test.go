@@ -104,8 +104,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 	f.submitAsOwner("/attributes", url.Values{"do": {"release"}, "name": {"title"}})
 	checkAttributes(listing, `{"department":"Sums","title":"\u003cAnalyst\u003e"}`)
 
-	// An API key can grant access only to attributes that it can read itself. This also applies to changing a webhook's
-	// URL.
+	// An API key can grant access only to attributes that it can read itself. Changing a webhook's URL counts as
+	// granting access to the webhook's attributes.
 	hook := env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: "/api/v1/webhooks",
 		body: `{"name":"x","url":"https://127.0.0.1:1/","paused":true,"attributes":["manager"]}`,

@@ -46,12 +46,12 @@ func (ser *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 	return admin.Allow(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
 }
 
-// authenticateCaller identifies the caller by the operator token or an API key, by the cookie that a link has set, or
-// by a user's session.
+// authenticateCaller identifies the caller by a bearer token (the operator token or an API key), a link cookie, or a
+// user's session.
 //
-// A bearer token takes precedence, because clients send it deliberately. A link cookie takes precedence over the
-// session only if linkApplies reports that the link grants access to the requested resource, because anyone can send a
-// user a link.
+// A bearer token takes precedence, because clients send it deliberately. A link cookie is less trustworthy, because
+// anyone can send a link to a user. It takes precedence over the session only if linkApplies reports that the link
+// grants access to the requested resource.
 func (ser *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
 	if token, ok := bearerToken(c.Request); ok {
 		return ser.authenticateToken(c, token)

@@ -19,7 +19,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// orgFixture is an organization with one resource of every kind that has an ID, and a session for each kind of user.
+// orgFixture is a test organization. It has one resource of each kind that is addressed by ID, and a session for each
+// kind of user.
 type orgFixture struct {
 	env        *adminEnv
 	id         directory.OrganizationID
@@ -134,8 +135,8 @@ func (f *orgFixture) expandPath(pattern string) string {
 	return pathParamPattern.ReplaceAllStringFunc(pattern, func(p string) string { return f.params[p[1:]] })
 }
 
-// sampleBodies maps operation IDs to request bodies that would make a change if they were accepted. Other operations
-// get an empty JSON object.
+// sampleBodies maps operation IDs to request bodies. Each body would change something if the request were accepted.
+// Operations that are not listed get an empty JSON object.
 var sampleBodies = map[string]string{
 	"pinAlgorithm": `{"algorithm":""}`,
 	"rotateSecret": `{"client_secret":"stolen"}`, "editConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`,
@@ -155,8 +156,8 @@ func bodyFor(r *openapi.Route) string {
 
 func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 
-// Every API route is called with each kind of caller that is not an owner of the organization. No rejected request may
-// reach the ledger.
+// This test calls every API route as each kind of caller other than an owner of the organization. Rejected requests
+// must never reach the ledger.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	env := newAdminEnv(t)
 	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
@@ -204,7 +205,7 @@ func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	}
 }
 
-// Every write route that is open to owners must reject the requests that another site can make a browser send.
+// Every write route that owners may call must reject cross-site requests from a browser.
 func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -240,8 +241,8 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 	}
 }
 
-// An owner must get 404 from every route if the path combines the owner's own organization with the ID of another
-// organization's resource.
+// An owner puts the ID of another organization's resource into a path under their own organization. Every route must
+// respond with 404.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	env := newAdminEnv(t)
 	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
@@ -269,8 +270,8 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	}
 }
 
-// expectUnchanged records the organization's state. The returned function checks that the state is still the same and
-// that no command has reached the ledger since.
+// expectUnchanged records the organization's state and returns a function that checks it. The check fails if the state
+// has changed or any command has reached the ledger in the meantime.
 func (env *adminEnv) expectUnchanged(f *orgFixture) func() {
 	env.t.Helper()
 	seq, before := f.view().Seq(), env.snapshotOrg(f)
@@ -330,8 +331,8 @@ func TestAuthz_auditLogRecordsCaller(t *testing.T) {
 	}
 }
 
-// An owner may change some fields of the organization, and a break-glass session may change none. The test fails if a
-// field is missing from its lists.
+// An owner may change some fields of the organization, and a break-glass session may change none. The test fails if it
+// does not list every field.
 func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -369,7 +370,7 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 			}
 		}
 	}
-	for field := range ownerFields { // includes the break-glass list, so that one hour of access cannot be made permanent
+	for field := range ownerFields { // includes the break-glass list, so that a one-hour session cannot grant itself permanent access
 		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}

@@ -11,15 +11,15 @@ import (
 	"domicile/internal/ui"
 )
 
-// A page shows the brand of the organization that the user named in the request or is signed in to. It never shows the
-// brand of an organization that was found by looking up a user's email address, because that would reveal which
-// organization the user belongs to.
+// A page shows an organization's brand if the user named that organization in the request or is signed in to it. The
+// brand is never selected by looking up a user's email address, because that would reveal which organization the user
+// belongs to.
 const (
 	keyBrandOrganization   = "about"   // context key for the organization that the handler selected
 	keySessionOrganization = "session" // context key for the organization of the signed-in user
 
-	// brandCookie passes the organization to pages that cannot otherwise determine it: the page for entering a code,
-	// and the page shown after signing out.
+	// brandCookie identifies the organization on the two pages that have no other way to determine it: the code entry
+	// page and the signed-out page.
 	brandCookie = "domicile_brand"
 	brandMaxAge = 15 * time.Minute
 )
@@ -28,7 +28,8 @@ const (
 // accepts, or "" for no organization.
 func setBrandOrganization(c *gin.Context, name string) { c.Set(keyBrandOrganization, name) }
 
-// brandOrganization returns a name of the organization whose brand the response should show, or "" if it is unknown.
+// brandOrganization returns the name of the organization whose brand the response should show, or "" if the
+// organization is unknown.
 func (ser *server) brandOrganization(c *gin.Context) string {
 	if name, ok := c.Get(keyBrandOrganization); ok {
 		return name.(string)

@@ -26,9 +26,9 @@ const (
 
 	languageCookie = "language"
 	languageMaxAge = 365 * 24 * time.Hour
-	flashCookie    = "said" // result message of a form, shown on the next page
+	flashCookie    = "said" // holds the result message of a form until the next page shows it
 	flashMaxAge    = time.Minute
-	createdCookie  = "made" // digest of the last form that created a secret that is shown only once
+	createdCookie  = "made" // holds the digest of the last form that created a secret
 	createdMaxAge  = 24 * time.Hour
 )
 
@@ -56,8 +56,8 @@ func (ser *server) pageRoutes(root string, all []pages.Page) []route {
 	return routes
 }
 
-// managementLinks returns links to what the user can manage: the organization, or else the teams that the user
-// administers.
+// managementLinks returns a link to the organization if the user can manage it. Otherwise it returns links to the teams
+// that the user administers.
 func (ser *server) managementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
 	caller, err := ser.Console.CallerBySession(ctx, principal.User, principal.Session)
 	if err != nil {
@@ -87,7 +87,7 @@ func (ser *server) callerOrganization(c *gin.Context) (*directory.Organization, 
 	return o, caller, err
 }
 
-// openConsole handles GET /console. It redirects to the console of the caller's organization, or to that of the region.
+// openConsole handles GET /console. It redirects to the caller's organization console or to the region console.
 func (ser *server) openConsole(c *gin.Context) error {
 	o, caller, err := ser.callerOrganization(c)
 	switch {
@@ -212,9 +212,9 @@ func (ser *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// pagePostHandler returns the POST handler of a console page. The handler runs the action of the button that was
-// clicked and then redirects, so that reloading the page does not submit the form twice. A rejected form is shown again
-// with the user's input.
+// pagePostHandler returns the POST handler of a console page. The handler runs the action for the clicked button. It
+// then redirects, so that reloading the page does not resubmit the form. A rejected form is shown again with the user's
+// input.
 func (ser *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	return func(c *gin.Context) error {
 		if err := parseMultipartForm(c.Request); err != nil {
@@ -272,8 +272,8 @@ func (ser *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	}
 }
 
-// lastCreateForm returns the digest of the last form that created a secret that is shown only once. If the same form
-// arrives again, the user has reloaded the page.
+// lastCreateForm returns the digest of the last form that created a secret. Such a secret is shown only once. If the
+// same form is submitted again, the user has reloaded the page.
 func (ser *server) lastCreateForm(c *gin.Context) string {
 	return cookieValue(c.Request, ser.cookieName(createdCookie))
 }
@@ -326,7 +326,7 @@ func (ser *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *p
 	return redirect(c, req.URL(done.Redirect))
 }
 
-// flashSeparator separates a flash message from the URL of the page that undoes the action.
+// flashSeparator separates a flash message from its undo URL.
 const flashSeparator = "\x00"
 
 func (ser *server) setFlash(c *gin.Context, text string) {
@@ -352,7 +352,7 @@ func (ser *server) language(c *gin.Context) *ui.Language {
 	return ser.pages.LanguageFor(cookieValue(c.Request, ser.cookieName(languageCookie)), c.Request.Header.Get("Accept-Language"))
 }
 
-// setLanguage handles POST /language, which the form in the footer of each page submits.
+// setLanguage handles POST /language, the target of the language form in the page footer.
 func (ser *server) setLanguage(c *gin.Context) error {
 	formValue, handled, err := ser.parseForm(c)
 	if handled {
@@ -362,7 +362,7 @@ func (ser *server) setLanguage(c *gin.Context) error {
 	return redirect(c, oidc.SanitizeReturnTo(formValue("page")))
 }
 
-// unknownActionError returns the error for a form whose action the page does not support.
+// unknownActionError returns the error for an unsupported form action.
 func unknownActionError() error {
 	return directory.Errorf(directory.KindInvalid, "", "this page does not support this action")
 }

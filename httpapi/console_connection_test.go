@@ -27,7 +27,8 @@ func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	return e, ten, b
 }
 
-// checkConsolePage opens a console page and checks that it contains every string in present and none in absent.
+// checkConsolePage opens a console page. It checks that the page contains all of the "present" strings and none of the
+// "absent" strings.
 func (ten *tenant) checkConsolePage(b *oidctest.Browser, path string, present, absent []string) reply {
 	ten.env.t.Helper()
 	page := ten.env.get(b, "/console/acme"+path)
@@ -54,8 +55,8 @@ func (ten *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.
 	return got
 }
 
-// Submitting the edit form of a connection unchanged has no effect, even if the organization's settings change before
-// the request is activated.
+// Submitting a connection's form without edits has no effect. This holds even if the organization's settings change
+// before the resulting connection request is activated.
 func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	e, ten, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic?connection=" + string(ten.connection)
@@ -98,7 +99,7 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	}
 }
 
-// The sign-in page and the overview point out a connection that has never been used. The sign-in page also lists the
+// The sign-in page and the overview flag a connection that has never been used. The sign-in page also lists the
 // connection's unverified domains.
 func TestConsole_flagsUnusedConnection(t *testing.T) {
 	_, ten, b := newTenantWithOwner(t)
@@ -165,8 +166,9 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	ten.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"}, []string{">ready", "sign-in not set up yet", "Disable"})
 }
 
-// The warning about a rejected client secret stays until the secret is replaced. The overview is red, and shows the
-// reason, as long as the most recent sign-in was refused. It also reports when the operator has requested changes.
+// The warning about a rejected client secret stays until the secret is replaced. If the most recent sign-in was
+// refused, the overview shows a red status and the reason. The overview also reports when the operator has requested
+// changes.
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	e, ten, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
@@ -206,8 +208,8 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	ten.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
 }
 
-// An owner can test and disable a connection on the page that lists it. Before it is disabled, the console shows who
-// would no longer be able to sign in.
+// An owner can test and disable a connection from the connection list. Before disabling it, the console shows who would
+// no longer be able to sign in.
 func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	e, ten, b := newTenantWithOwner(t)
 	ten.addProvisionedUser("bob", "bob@acme.example")
@@ -284,9 +286,9 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	}
 }
 
-// A connection without domains covers all of the organization's domains. The form for a second connection does not
-// prefill any of them, so submitting it unchanged reroutes no users. The page then says that the new connection is not
-// used.
+// A connection without domains covers all of the organization's domains. The form for a second connection therefore
+// does not prefill any domain, so submitting it unchanged reroutes no users. The page then reports that the new
+// connection is unused.
 func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	e, ten, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
@@ -303,8 +305,8 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	ten.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
-// If a change to a connection is pending, the connection links to that request. So does the error page for a form that
-// was opened earlier.
+// If a connection has a pending change request, the console links to that request. Submitting a form that was opened
+// before the request shows an error page with the same link.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
 	e, ten, b := newTenantWithOwner(t)
 	page := "/connect/generic?connection=" + string(ten.connection)

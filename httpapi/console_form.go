@@ -11,16 +11,15 @@ import (
 	"domicile/internal/ui"
 )
 
-// mergeConcurrentEdits compares a submitted form with the current state of the page. Fields that the user did not edit
-// keep any changes that others have made since the page was loaded. If the user and someone else changed the same
-// field, it returns a conflict. The page then shows both values, and submitting the form again overwrites the other
-// change.
+// mergeConcurrentEdits merges a submitted form with changes that others have made since the page was loaded. Fields
+// that the user did not edit keep their current values. If the user and someone else changed the same field, it returns
+// a conflict error. The page then shows both values, and resubmitting the form overwrites the other change.
 func (ser *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
 	current := *req
 	current.Form = nil
 	data, err := page.Show(&current)
 	if err != nil {
-		return nil // the resource no longer exists, which the action itself reports
+		return nil // the resource was deleted; the action will report that
 	}
 	forms, err := ser.pages.Forms(req.Language, ser.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
@@ -86,8 +85,8 @@ func (ser *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 	return ser.render(c, http.StatusOK, ser.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
 }
 
-// restoreFormSecrets restores the secrets that the user entered before the form was rejected, unless the user has
-// entered new ones.
+// restoreFormSecrets fills in the secrets that the user entered in an earlier, rejected submission of the form. Newly
+// entered secrets take precedence.
 func (ser *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")

@@ -136,7 +136,7 @@ func TestConsole_mappingsArePreviewedOncePerRequest(t *testing.T) {
 	submitWithOnePreview("/rules/review", withFormValues(draft, "do", "apply", "losing", "1"), "Previous versions")
 }
 
-// A form can hold hundreds of group mappings, and comes back with every row that was not removed.
+// A form can hold hundreds of group mappings. When it is shown again, it has every row except the removed ones.
 func TestConsole_formHoldsManyMappings(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -156,7 +156,8 @@ func TestConsole_formHoldsManyMappings(t *testing.T) {
 	}
 }
 
-// The page stays small with 1,000 groups and 100 teams that have long names, and any of them can be entered by name.
+// The page stays small even with 1,000 groups and 100 teams, all with long names. Any group or team can still be
+// entered by name.
 func TestConsole_mappingsPageStaysSmallWithManyGroups(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

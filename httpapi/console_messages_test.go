@@ -61,8 +61,8 @@ func TestConsole_normalizesDomainInput(t *testing.T) {
 	}
 }
 
-// Reloading a page that shows a new secret does not create a second secret. Once that page has been reopened,
-// submitting the same form creates another one.
+// Reloading the page that shows a new secret does not create a second secret. If the user reopens the form and submits
+// the same values, a second secret is created.
 func TestConsole_reloadDoesNotCreateSecondSecret(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

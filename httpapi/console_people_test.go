@@ -38,8 +38,8 @@ func TestConsole_teamAdministratorManagesOnlyOwnTeam(t *testing.T) {
 	}
 }
 
-// An owner can convert users between manual and SCIM management, and can restore a deleted user. A user's page explains
-// why a role is missing.
+// An owner can switch users between manual and SCIM management, and can restore a deleted user. A user's page explains
+// why the user lacks a role.
 func TestConsole_managesUsers(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -11,7 +11,7 @@ import (
 	"domicile/httpapi/pages"
 )
 
-// signInAsOperator opens the console through the operator's link and returns the cookie that the link sets.
+// signInAsOperator opens the operator's console link and returns the resulting cookie.
 func (env *adminEnv) signInAsOperator() string {
 	env.t.Helper()
 	return env.followLink(http.MethodPost,
@@ -65,8 +65,8 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 	}
 }
 
-// The operator sees the changes in a connection request with the labels of the owner's form, not with the API's field
-// names.
+// When the operator reviews a connection request, the changed fields have the same labels as in the owner's form. API
+// field names are not shown.
 func TestConsole_reviewUsesFormLabels(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -86,8 +86,7 @@ func TestConsole_reviewUsesFormLabels(t *testing.T) {
 	}
 }
 
-// postFormWithLinkCookie posts the URL-encoded fields to a console page, authenticated by the cookie that a link has
-// set.
+// postFormWithLinkCookie posts URL-encoded fields to a console page. It authenticates with a link cookie.
 func (env *adminEnv) postFormWithLinkCookie(path, linkCookie string, fields ...string) reply {
 	env.t.Helper()
 	return env.do(adminRequest{

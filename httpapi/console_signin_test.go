@@ -13,8 +13,9 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// An owner requests a connection with the redirect URI from the setup guide, and tests it before it is activated. The
-// test sign-in shows who would be signed in, but only to the owner's browser. It writes nothing to the ledger.
+// An owner requests a connection, using the redirect URI from the setup guide, and tests the connection before it is
+// activated. The test sign-in shows who would be signed in. Only the owner's browser sees the result, and nothing is
+// written to the ledger.
 func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	e := newTestEnv(t, false)
 	ten := e.addTenant("acme", "acme.example")

@@ -43,7 +43,7 @@ func (f *orgFixture) setUpConsoleUsers() []consoleUser {
 	return all
 }
 
-// consolePagePath returns the path of a console page for this organization, with any :id placeholder replaced by the ID
+// consolePagePath returns the path of a console page for this organization. It replaces any :id placeholder with the ID
 // of an existing resource.
 func (f *orgFixture) consolePagePath(page *pages.Page) string {
 	path := pages.Root(f.slug) + page.Path
@@ -130,7 +130,7 @@ func (f *orgFixture) provisionUser(name string) string {
 }
 
 // putSCIMGroup creates or replaces a SCIM group so that it has exactly the given members. If replacing the group
-// records a loss, its ID is saved in e.names["loss"].
+// records a loss, the loss ID is saved in e.params["loss"].
 func (f *orgFixture) putSCIMGroup(name string, members ...string) {
 	f.env.t.Helper()
 	list := []map[string]string{}
@@ -230,8 +230,8 @@ func TestConsole_redirectsToSignIn(t *testing.T) {
 	}
 }
 
-// A form that is submitted after the session has ended is shown again with all input except secrets, and can be
-// resubmitted. No input is echoed for a cross-site or oversized form.
+// If a form is submitted after the session has ended, it is shown again so that the user can resubmit it. All input
+// except secrets is kept. No input is echoed for a cross-site or oversized form.
 func TestConsole_keepsFormInputAfterSessionEnds(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

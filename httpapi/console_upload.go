@@ -10,9 +10,11 @@ import (
 	"domicile/internal/ui"
 )
 
-// parseMultipartForm parses a multipart form into r.PostForm, and encodes each file in base64, as the API expects. It
-// leaves other requests unchanged. Parsing stops at a file that is too large, so that the page can show the error next
-// to that field. For this reason, templates put file fields last.
+// parseMultipartForm parses a multipart form into r.PostForm. It encodes each file in base64, as the API expects.
+// Requests that are not multipart are left unchanged.
+//
+// If a file is too large, parsing stops there so that the page can show the error next to that field. Any later fields
+// are lost, so templates put file fields last.
 func parseMultipartForm(r *http.Request) error {
 	parts, err := r.MultipartReader()
 	if err != nil {

@@ -49,8 +49,8 @@ func TestConsole_confirmsNewOwners(t *testing.T) {
 	}
 }
 
-// A confirmation page does not contradict itself. The last valid day of a secret is shown as it was entered, and no
-// script shifts it to the reader's time zone.
+// The confirmation page for suspending an empty organization does not contradict itself. A secret's expiry date is
+// shown as it was entered, and is not converted to the user's time zone.
 func TestConsole_showsAccurateConfirmationAndExpiryDate(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -163,8 +163,8 @@ func TestConsole_searchesGroupsAndTeams(t *testing.T) {
 	}
 }
 
-// The holder of a setup link sees no links or buttons that they are not allowed to use. Lists explain the lock icon in
-// visible text.
+// The holder of a setup link sees only the links and buttons that they may use. Lists include visible text that
+// explains the lock icon.
 func TestConsole_hidesForbiddenActionsAndExplainsLocks(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -1,6 +1,6 @@
-// Package httpapi implements the HTTP layer. It defines the routes (see routes.go) and takes every request through the
-// same steps: limits, request events, tracing, authentication, rendering, and error responses in the format of the
-// service's protocol.
+// Package httpapi implements the HTTP layer. It defines the routes (see routes.go) and applies the same steps to every
+// request: limits, request logging, tracing, authentication, rendering and error handling. Errors are written in the
+// format of each service's protocol.
 //
-// It never makes decisions about organizations, users or sign-ins. Those are left to the services.
+// The package makes no decisions about organizations, users or sign-ins. It leaves those to the services.
 package httpapi

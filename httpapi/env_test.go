@@ -32,9 +32,9 @@ import (
 // testIdentity identifies the region and the cluster of a testEnv's ledger.
 var testIdentity = state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}
 
-// testEnv is a region with two nodes that share an in-memory ledger and a single address. It uses HTTPS, as in
-// production, unless it is in development mode. Other test types, such as adminEnv and tenant, add helpers for a
-// particular kind of caller.
+// testEnv is a region with two nodes that share an in-memory ledger and a single address. Like production, it uses
+// HTTPS except in development mode. Other test types, such as adminEnv and tenant, add helpers for a particular kind of
+// caller.
 type testEnv struct {
 	t           testing.TB
 	ledger      *fsmtest.Ledger
@@ -67,7 +67,7 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 		logs: &logBuffer{}, roots: x509.NewCertPool(),
 	}
 	e.server = httptest.NewUnstartedServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		i := e.activeNode.Load() // must be loaded before w.nodes is read, because w.nodes is written first
+		i := e.activeNode.Load() // load this before reading w.nodes, because writers update w.nodes first
 		e.nodes[i].ServeHTTP(rw, r)
 	}))
 	if dev {
@@ -99,7 +99,8 @@ func newTestEnvWithLedger(t testing.TB, ledger *fsmtest.Ledger, dev bool) *testE
 	return e
 }
 
-// setPublicURLs sets the region URL and the origin of the sign-in page for nodes that are created afterward.
+// setPublicURLs sets the region URL and the origin of the sign-in page. It affects only nodes that are created
+// afterward.
 func (e *testEnv) setPublicURLs(url, login string) {
 	e.parts.Region.URL, e.parts.Region.LoginURL = url, login+"/login"
 	e.parts.Regions[0] = e.parts.Region
@@ -114,7 +115,8 @@ func (e *testEnv) replaceNodes(n int) {
 	e.activeNode.Store(0)
 }
 
-// node is a node of a testEnv. It has its own services on top of the shared ledger, and creates them on first use.
+// node is one node of a testEnv. It shares the ledger with the other nodes but has its own services, which are created
+// on first use.
 type node struct {
 	parts       services.Parts
 	rateLimited bool

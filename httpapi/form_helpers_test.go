@@ -21,8 +21,9 @@ func (f *orgFixture) openPage(path string) reply {
 	return got
 }
 
-// defaultFormValues returns the values that a browser submits if the user clicks the button for action without editing
-// the form. If several forms have that button, hiddenFields selects one by the names and values of its hidden fields.
+// defaultFormValues returns the values that a browser would submit for an unedited form. The form is the one that has a
+// button for the given action. If several forms have that button, hiddenFields selects one of them by name-value pairs
+// of hidden fields.
 func defaultFormValues(t *testing.T, page reply, action string, hiddenFields ...string) url.Values {
 	t.Helper()
 	root, err := html.Parse(strings.NewReader(page.body))

@@ -13,7 +13,7 @@ import (
 type editCase struct {
 	page             string // path of the page, relative to the organization's console
 	action           string
-	hiddenFields     []string // name-value pairs that select the form if several have the same button
+	hiddenFields     []string // name-value pairs that identify the form if several forms have the same button
 	field            string
 	input            string
 	path             string // API path of the same resource
@@ -134,8 +134,8 @@ func TestForms_keepInputAfterError(t *testing.T) {
 	}
 }
 
-// If group mappings are edited in two tabs, the second tab must not overwrite what the first one added, even if the
-// mappings do not affect any user yet. The same applies to an outdated review page.
+// If group mappings are edited in two tabs, the second tab must not overwrite the first tab's additions. This holds
+// even if the mappings do not affect any user yet. An outdated review page must not overwrite them either.
 func TestMappingsForm_detectsConcurrentEdits(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

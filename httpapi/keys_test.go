@@ -132,7 +132,7 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 	}
 }
 
-// An API key grants only its permissions, only within its scope, and only until it is revoked.
+// An API key works only for its own permissions and scope, and only until it is revoked.
 func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	env := newAdminEnv(t)
 	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
@@ -246,8 +246,8 @@ func TestAPIKeys_rejectInvalidRequests(t *testing.T) {
 // yearsFromNow returns the time the given number of years from now, in RFC 3339 format.
 func yearsFromNow(years int) string { return time.Now().AddDate(years, 0, 0).Format(time.RFC3339) }
 
-// Every API route is called with a key for each permission. The key must be accepted if and only if its permission is,
-// or includes, the one that the route requires.
+// This test calls every API route with one key for each permission. A key must be accepted if and only if it has the
+// required permission, either directly or through a broader one.
 func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	env := newAdminEnv(t)
 	var doc struct {
@@ -289,7 +289,7 @@ func TestAPIKeys_everyRouteRequiresItsPermission(t *testing.T) {
 	}
 }
 
-// A setup link lets its holder configure the steps that it lists, and nothing else.
+// The holder of a setup link can configure only the steps that the link lists.
 func TestSetupLinks_allowOnlyListedSteps(t *testing.T) {
 	env := newAdminEnv(t)
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")
@@ -394,8 +394,8 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 	})
 }
 
-// A setup link applies only to its own organization. Everywhere else, the browser keeps its existing session, because
-// anyone can send a link to an owner.
+// A setup link applies only to its own organization. Everywhere else, the browser keeps its existing session. This
+// matters because anyone can send a setup link to an owner.
 func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
 	env := newAdminEnv(t)
 	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")

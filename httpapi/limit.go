@@ -20,7 +20,7 @@ func rateLimitError(wait time.Duration, detail string) error {
 	}
 }
 
-// withThrottle wraps a handler with a rate limit for each client network.
+// withThrottle wraps a handler with a rate limit that applies to each client network separately.
 func (ser *server) withThrottle(t *limit.Throttle, next handler) handler {
 	return func(c *gin.Context) error {
 		if wait := ser.Limiter.Charge(c.ClientIP(), t); wait > 0 {
@@ -30,8 +30,8 @@ func (ser *server) withThrottle(t *limit.Throttle, next handler) handler {
 	}
 }
 
-// withOutboundLimit wraps a handler that makes outbound requests with a rate limit for each organization. The operator
-// is exempt.
+// withOutboundLimit applies a per-organization rate limit to a handler that makes outbound requests. The operator is
+// exempt.
 func (ser *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 	return func(c *gin.Context) error {
 		if openapi.MustCaller(c).Authority != api.Operator {

@@ -92,8 +92,8 @@ func checkLimited(t *testing.T, path string, got reply) {
 	}
 }
 
-// All of an owner's operations that contact other hosts share one rate limit. The operator and other organizations are
-// not affected by it.
+// An owner has one rate limit for all operations that contact other hosts. That limit does not affect the operator or
+// other organizations.
 func TestAPI_limitsOutboundRequests(t *testing.T) {
 	env := newRateLimitedEnv(t)
 	mine, other := env.newOrgFixture("mine"), env.newOrgFixture("other")

@@ -13,8 +13,8 @@ import (
 // linkCookieName returns the name of the cookie that authenticates a browser after it has opened a link.
 func (ser *server) linkCookieName() string { return ser.cookieName("domicile_visit") }
 
-// getLink handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so it
-// requires a button click. Otherwise an email scanner or a link preview could use it up.
+// getLink handles GET /enter/:secret. A setup link takes effect immediately. A console link works only once, so the
+// user must click a button to redeem it. Without that step, an email scanner or a link preview could consume the link.
 func (ser *server) getLink(c *gin.Context) error {
 	link, err := ser.Console.FindLink(c.Request.Context(), c.Param("secret"))
 	switch {

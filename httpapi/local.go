@@ -98,7 +98,7 @@ func (ser *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) strin
 }
 
 // parseForm checks that a form was submitted from our own origin, and parses it. If handled is true, the form was
-// rejected and the caller must return err.
+// rejected, and the caller must stop and return err.
 func (ser *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
 	if !ser.isSameOrigin(c.Request) {
 		return nil, true, ser.rejectCrossOriginForm(c)
@@ -157,8 +157,8 @@ func (ser *server) signInWithEmail(c *gin.Context) error {
 	})
 }
 
-// handleFirstStep passes a sign-in form to submit, and redirects to the page for entering the emailed code. The
-// response is the same whether or not the form matches a user. A malformed form is shown again with notice.
+// handleFirstStep calls submit with the sign-in form, and then redirects to the code entry page. The response is the
+// same whether or not a user matches the form. If the form is malformed, it is shown again with the given notice.
 func (ser *server) handleFirstStep(
 	c *gin.Context, p *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
 ) error {
@@ -183,7 +183,7 @@ func (ser *server) redirectToCodePage(c *gin.Context, p *localSignInPage, cookie
 	return redirect(c, withReturnTo(p.codePath(), returnTo))
 }
 
-// withReturnTo adds returnTo to the path of one of our pages, as the return_to parameter.
+// withReturnTo appends the return_to query parameter to the path of one of our pages.
 func withReturnTo(page, returnTo string) string {
 	return page + safeQuery(url.Values{"return_to": {returnTo}})
 }
@@ -226,10 +226,11 @@ func (ser *server) signInWithCode(p *localSignInPage) handler {
 }
 
 // finishLocalSignIn replaces the browser's previous session with the new one, and redirects to returnTo. A break-glass
-// session is for repairing sign-in and grants no access to applications, so it is redirected to our home page instead.
+// user goes to our home page instead, because a break-glass session is only for repairing sign-in and grants no access
+// to applications.
 func (ser *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
 	if oldToken := ser.sessionToken(c.Request); oldToken != "" {
-		// if this fails, the old session eventually expires, and its cookie is replaced anyway
+		// An error is harmless: the cookie is replaced anyway, and the old session eventually expires.
 		_ = ser.SignIn.Close(c.Request.Context(), oldToken)
 	}
 	ser.deleteCookiesIfSet(c, done.ClearCookie, ser.SignIn.HintCookie(), ser.linkCookieName())
@@ -242,8 +243,8 @@ func (ser *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, return
 	return ser.redirectAfterSignIn(c, returnTo)
 }
 
-// localRefusalClass returns the class of a local sign-in refusal. For nil and for any other error, it returns the zero
-// value, ClassInternal.
+// localRefusalClass returns the class of a local sign-in refusal. If err is nil or is not such a refusal, it returns
+// the zero value, ClassInternal.
 func localRefusalClass(err error) local.Class {
 	if refusal, ok := errors.AsType[*local.Refusal](err); ok {
 		return refusal.Reason.Class()

@@ -12,8 +12,7 @@ import (
 
 const pathAddress = "/account/address"
 
-// noticesAddress maps the reasons for rejecting a change of the root user's email address to the notices that are
-// shown.
+// noticesAddress holds the notices that explain why the root user's email address cannot be changed, keyed by reason.
 var noticesAddress = map[local.Reason]string{
 	local.ReasonForm:           "This email address is not supported. It must have one @, a domain, and only ASCII characters.",
 	local.ReasonAddressTaken:   "This address already belongs to someone in your organization, or is a break-glass address. The root account needs its own address.",
@@ -75,8 +74,8 @@ func (ser *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 	})
 }
 
-// confirmUndoEmailChange handles GET /account/address/:token, the link that is emailed to the previous address. It only
-// asks for confirmation, because email scanners also follow links.
+// confirmUndoEmailChange handles GET /account/address/:token, the undo link that is emailed to the previous address. It
+// shows a confirmation page but changes nothing, because email scanners also follow links.
 func (ser *server) confirmUndoEmailChange(c *gin.Context) error {
 	found, err := ser.Local.PreviewAddressUndo(c.Request.Context(), c.Param("token"))
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 var undoLinkPattern = regexp.MustCompile(`(?m)^ +http\S+(/account/address/\S+)$`)
 
-// A founder moves the root account to a shared email address, so that the identity provider can provision the founder
-// under the old address. The link that is sent to the old address undoes the change.
+// A founder changes the root account to a shared email address, so that the identity provider can provision the founder
+// under the old address. The old address receives a link that undoes the change.
 func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()

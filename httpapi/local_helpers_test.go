@@ -54,8 +54,8 @@ const (
 	invitedEmail    = "guest@contractor.org"
 )
 
-// localEnv is a test region with one organization that has no identity provider. Its sign-in page is served from a
-// domain name, which passkeys require.
+// localEnv is a test region with one organization that has no identity provider. The sign-in page is served from a
+// domain name, because passkeys require one.
 type localEnv struct {
 	*testEnv
 	*tenant

@@ -19,7 +19,7 @@ const (
 	pathKeys  = "/account/keys"
 )
 
-// reauthenticateURL is the URL of a sign-in that returns to the passkeys page.
+// reauthenticateURL starts a new sign-in and then returns to the passkeys page.
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
 // requireUser returns the signed-in user. If there is none, it writes a response and sets handled to true.
@@ -78,7 +78,8 @@ func (ser *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int
 	return ser.render(c, status, page)
 }
 
-// credentialFormHandler returns a handler that parses a form, requires a signed-in user, and calls change.
+// credentialFormHandler returns a handler that parses a form, requires a signed-in user, and then calls the change
+// function.
 func (ser *server) credentialFormHandler(
 	change func(c *gin.Context, p local.Caller, formValue func(string) string) error,
 ) handler {

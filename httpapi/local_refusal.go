@@ -17,7 +17,7 @@ const (
 	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
 	noticeUnknownOrganization = "This name does not match exactly one organization with single sign-on in this region. Check the name, use your email address instead, or choose another region."
 
-	pageRetrySeconds = "5" // seconds before the browser retries an unavailable page
+	pageRetrySeconds = "5" // seconds that the browser waits before it reloads an unavailable page
 
 	noticeRecovery = "Enter an email address and a recovery code. A recovery code has 20 letters and digits in four groups."
 	noticeEmail    = "Enter a valid email address and organization."
@@ -26,9 +26,9 @@ const (
 	noticeFull     = "The passkey was not added because you already have the maximum number of passkeys. Remove one first."
 )
 
-// renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a fixed text for
-// the class of the refusal, and a reference. It links to back, where the user can start over and then continue to
-// returnTo.
+// renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID
+// and a fixed message that depends on the class of the refusal. It also links to the path in back, where the user can
+// start over and then continue to returnTo.
 func (ser *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {

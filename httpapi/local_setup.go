@@ -96,8 +96,8 @@ func canRetryPasskey(err error) bool {
 	return class == local.ClassRefused || class == local.ClassExpired || class == local.ClassForm
 }
 
-// renderEnrollmentResult shows the passkey or recovery codes that were created. Recovery codes are shown only this
-// once.
+// renderEnrollmentResult shows the passkey or recovery codes that were created. The recovery codes are never shown
+// again.
 func (ser *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
 	if enrolled.ClearCookie != "" {
 		ser.deleteCookie(c, enrolled.ClearCookie)

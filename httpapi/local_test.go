@@ -118,8 +118,8 @@ func TestLocal_invitedUserSignsInWithEmailCode(t *testing.T) {
 	}), "/")
 }
 
-// Without JavaScript, an invited user can accept the invitation with an emailed code. For the root user, such a code is
-// not enough.
+// Without JavaScript, an invited user can accept the invitation with an emailed code. The root user cannot enroll with
+// an emailed code alone.
 func TestLocal_invitationWorksWithoutJavaScript(t *testing.T) {
 	env := newLocalEnv(t)
 	b, link := env.browser(), env.sendEnrollmentLink(invitedEmail)

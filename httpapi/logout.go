@@ -18,8 +18,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// fieldLocalSession is the query parameter that tells the signed-out page that the session did not involve an identity
-// provider.
+// fieldLocalSession is a query parameter of the signed-out page. It indicates that the session did not involve an
+// identity provider.
 const fieldLocalSession = "alone"
 
 const codeInvalidRequest = string(authserver.CodeInvalidRequest)
@@ -29,7 +29,7 @@ var (
 	classLogout    = &routeClass{name: "logout", protocol: protocolLogout, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
-// logoutRoutes returns the routes with which a user or an identity provider ends sessions.
+// logoutRoutes returns the routes that let users and identity providers end sessions.
 func (ser *server) logoutRoutes() []route {
 	return []route{
 		{http.MethodGet, pathLogout, classSignIn, ser.confirmLogout, nil},
@@ -74,8 +74,8 @@ func (ser *server) logout(c *gin.Context) error {
 	return ser.signOut(c, apps.LogoutResult{})
 }
 
-// signOut ends the browser's session. It then redirects to the identity provider's logout endpoint, if there is one,
-// and finally to the URL that the application requested, if any.
+// signOut ends the browser's session and redirects to the identity provider's logout endpoint, if there is one. If an
+// application requested a post-logout URL, the browser ends up at that URL.
 func (ser *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	var idpLogout oidc.LogoutRedirect
 	if session := ser.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
@@ -105,8 +105,8 @@ func (ser *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	return nil
 }
 
-// setLogoutHint stores the hint that the identity provider expects at logout in a cookie. If there is no hint, it
-// deletes the hint of any earlier sign-in.
+// setLogoutHint sets a cookie with the hint that the identity provider expects at logout. If this sign-in has no hint,
+// it deletes any cookie left by an earlier sign-in.
 func (ser *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
 	name := ser.SignIn.HintCookie()
 	switch {
@@ -117,8 +117,8 @@ func (ser *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
 	}
 }
 
-// finishLogout handles GET /logout/done, to which the identity provider redirects after its logout. It redirects only
-// to the application that started the logout, and otherwise shows the signed-out page.
+// finishLogout handles GET /logout/done, where the browser returns after signing out at the identity provider. If an
+// application started the logout, finishLogout redirects to that application. Otherwise it shows the signed-out page.
 func (ser *server) finishLogout(c *gin.Context) error {
 	name := ser.SignIn.LogoutStateCookie()
 	mismatch := ser.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
@@ -247,7 +247,7 @@ func revocationError(reason oidc.Reason) logoutError {
 	}
 }
 
-// mapLogoutRefusal converts a refused logout into the error to respond with. Temporary failures become 503, so that the
+// mapLogoutRefusal converts a logout refusal into an error response. Temporary failures become 503, so that the
 // identity provider retries.
 func mapLogoutRefusal(c *gin.Context, err error, toError func(oidc.Reason) logoutError) error {
 	refused, ok := errors.AsType[*oidc.Refusal](err)

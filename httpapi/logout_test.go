@@ -36,7 +36,7 @@ func (ten *tenant) registerLogoutURIs() {
 	})
 }
 
-// connectionURL returns the URL that consists of path followed by the connection's ID.
+// connectionURL returns the URL for the given path, with the connection's ID appended.
 func (ten *tenant) connectionURL(path string) string {
 	return ten.env.server.URL + path + string(ten.connection)
 }
@@ -52,7 +52,8 @@ func (ten *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
 	return b
 }
 
-// wantSignedIn checks on every node that the browser has a valid session if want is true, and none otherwise.
+// wantSignedIn checks on every node whether the browser has a valid session, and fails the test unless the result
+// equals want.
 func (e *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 	e.t.Helper()
 	for node := range e.nodes {
@@ -138,7 +139,7 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
 		b := acme.signInWithNewBrowser("alice@acme.example")
-		other := e.browser() // gets a second session here from the same IdP session
+		other := e.browser() // opens a second local session from the same IdP session
 		other.SetCookies(e.serverURL(), e.cookies(b, "oidctest_"))
 		if done := e.signIn(other, "alice@acme.example"); done.status != http.StatusSeeOther {
 			t.Fatalf("second sign-in %d", done.status)
@@ -211,7 +212,7 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 			if !strings.Contains(string(body), "You are signed out") || len(e.cookies(b, "domicile_logout")) != 0 {
 				t.Errorf("cookies %v\n%s", e.cookies(b, "domicile_logout"), body)
 			}
-			// The session at the identity provider has ended too, so it asks for the password again.
+			// The IdP session has ended too, so the identity provider asks for the password again.
 			authURL, _ := e.startSignIn(b, url.Values{"email": {"alice@acme.example"}})
 			if page, _, err := b.SignIn(t.Context(), authURL, "alice@acme.example", "wrong"); err != nil ||
 				page.StatusCode != http.StatusUnauthorized {
@@ -247,8 +248,8 @@ func (e *testEnv) frontchannelLogout(ten *tenant, query url.Values) reply {
 	return e.send(http.MethodGet, ten.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
 
-// A logout token with a session ID ends that session. A token with only a subject ends all of the subject's sessions on
-// the connection. A token that matches no session still succeeds.
+// A logout token with a session ID ends that session. A token with only a subject ends all of the subject's sessions
+// that were opened through the connection. The request succeeds even if the token matches no session.
 func TestBackchannelLogout_endsOnlyMatchingSessions(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	acme.addProvisionedUser("sub-bob", "bob@acme.example")
@@ -331,8 +332,8 @@ func TestBackchannelLogout_appliesTokenOnce(t *testing.T) {
 	}
 }
 
-// The test covers requests without a well-formed logout token, and valid tokens that arrive during an outage or for a
-// disabled connection.
+// This test covers requests that lack a well-formed logout token. It also covers valid tokens that arrive during an
+// outage or belong to a disabled connection.
 func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -380,8 +381,8 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 	wantJSONError(t, acme.postLogoutToken(acme.logoutToken("sub-alice", "")), http.StatusBadRequest, "invalid_request")
 }
 
-// If a token cannot be verified because the identity provider is down, the response asks for a retry instead of
-// rejecting the token permanently.
+// If a token cannot be verified because the identity provider is down, the response is a retryable error, not a
+// permanent rejection.
 func TestBackchannelLogout_isRetryableWhileIdPIsDown(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
@@ -531,8 +532,8 @@ func TestLogout_endsLocalSessionIndependentlyOfIdP(t *testing.T) {
 	})
 }
 
-// The ID token for id_token_hint is stored in an encrypted cookie that is valid only for the session it was issued
-// with.
+// The ID token for id_token_hint is stored in an encrypted cookie. The cookie is valid only for the session that it was
+// issued for.
 func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	first := acme.signInWithNewBrowser("alice@acme.example")
@@ -564,7 +565,7 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	}
 }
 
-// No query parameter can make the signed-out page redirect, and no parameter is reflected on the page.
+// Query parameters cannot make the signed-out page redirect, and are never reflected on the page.
 func TestSignedOut_ignoresQueryParameters(t *testing.T) {
 	e, _ := newLogoutEnv(t)
 	query := url.Values{}

@@ -29,8 +29,8 @@ type routeHandler struct {
 	headers []header
 }
 
-// header is a header that is the same in every response of a route. Responses share the value slice. Its capacity
-// equals its length, so appending to it makes a copy.
+// header is a response header that has a fixed value for a route. All responses share the value slice. This is safe
+// because the slice's capacity equals its length, so appending to it makes a copy.
 type header struct {
 	name  string
 	value []string
@@ -98,7 +98,7 @@ func (rh *routeHandler) prepare(c *gin.Context, requestID string) {
 }
 
 // handlePanic logs a panic and returns the error to respond with. A panic value may contain request data, so only its
-// type is logged, unless it is a runtime error.
+// type is logged. Runtime errors are an exception, and are logged in full.
 func (rh *routeHandler) handlePanic(ctx context.Context, recovered any) error {
 	if recovered != http.ErrAbortHandler {
 		text := fmt.Sprintf("%T", recovered)
@@ -179,8 +179,8 @@ func (ser *server) handleUnmatched(engine *gin.Engine) {
 	engine.NoMethod(newHandler(http.StatusMethodNotAllowed))
 }
 
-// isConsolePathWithSlash reports whether r is a GET request for a console page with a trailing slash, which users often
-// type.
+// isConsolePathWithSlash reports whether r is a GET request for a console page whose path ends in a slash. Users often
+// type such URLs.
 func isConsolePathWithSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") &&
@@ -189,7 +189,7 @@ func isConsolePathWithSlash(r *http.Request) bool {
 
 const apiRoot = "/api/"
 
-// pathRoot returns the root that path is under: scimRoot, apiRoot or "/".
+// pathRoot returns the root prefix of a path: scimRoot, apiRoot or "/".
 func pathRoot(path string) string {
 	for _, root := range []string{scimRoot, apiRoot} {
 		if strings.HasPrefix(path, root) || path == strings.TrimSuffix(root, "/") {

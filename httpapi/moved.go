@@ -12,9 +12,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// unlessMoved wraps the handler of a page on which users identify their organization. If the organization has moved, it
-// shows a link to the new location instead. It does not redirect, so that neither the user's input nor data from an
-// identity provider is sent to another region.
+// unlessMoved wraps the handler of a page on which users identify their organization. If the organization has moved,
+// the wrapper shows a link to the new location instead of the page. It does not redirect, because a redirect could send
+// the user's input or data from an identity provider to another region.
 func (ser *server) unlessMoved(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
@@ -27,7 +27,7 @@ func (ser *server) unlessMoved(next handler) handler {
 	}
 }
 
-// requestedOrganization returns the most specific identifier of an organization in the request.
+// requestedOrganization returns the most specific organization identifier that the request contains.
 func requestedOrganization(c *gin.Context) string {
 	form := c.Request.Form
 	named := cmp.Or(c.Param("slug"), c.Param("connection"), form.Get("connection"), extractSlug(form.Get("organization")))

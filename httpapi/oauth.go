@@ -23,8 +23,8 @@ var (
 	classOAuth    = &routeClass{name: "oauth", protocol: protocolOAuth, maxBody: 64 << 10, timeout: 20 * time.Second}
 )
 
-// oauthRoutes returns the routes of the OAuth 2.0 authorization server for identity providers. Its consent page uses
-// the same route class as the sign-in pages.
+// oauthRoutes returns the routes of the OAuth 2.0 authorization server, whose clients are identity providers. The
+// consent page uses the same route class as the sign-in pages.
 func (ser *server) oauthRoutes() []route {
 	if ser.OAuth == nil {
 		return nil
@@ -142,8 +142,8 @@ func (ser *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Con
 	return page
 }
 
-// handleConsentError redirects an error to the client if the redirect URI is known to belong to it. Otherwise it shows
-// the error to the user (RFC 6749 §4.1.2.1).
+// handleConsentError sends an error to the client's redirect URI if that URI has been validated. Otherwise it shows the
+// error to the user (RFC 6749 §4.1.2.1).
 func (ser *server) handleConsentError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {

@@ -46,9 +46,9 @@ func lastRelease(t *testing.T) string {
 	return version
 }
 
-// The OpenAPI document must be compatible with that of the last release. Everything that a client may rely on still
-// exists with the same type, and requests have no new required fields. The commit that removes -dev from the version
-// must save its own document for the next comparison.
+// The OpenAPI document must be backward compatible with the last release. Everything that a client may rely on must
+// still exist with the same type, and requests must have no new required fields. The release commit, which removes -dev
+// from the version, must save the new document as the next baseline.
 func TestOpenAPI_isBackwardCompatible(t *testing.T) {
 	released := releasedContract(t, lastRelease(t))
 	current := currentContract(t)
@@ -137,7 +137,7 @@ func readContract(t *testing.T, text []byte) contract {
 	return c
 }
 
-// add records the facts that schema states about the value at location and about all nested values.
+// add records the facts that a schema defines for the value at the given location, and for all nested values.
 func (c contract) add(location string, schema contractSchema) {
 	if schema.Reference != "" {
 		schema = c.schemas[path.Base(schema.Reference)]

@@ -65,8 +65,8 @@ func allStringInputs(t *testing.T) []stringInput {
 	return all
 }
 
-// decode decodes a request in which this field is set to input. It returns the normalized value, or texttest.Rejected if
-// the input is rejected.
+// decode decodes a request in which this field has the given value. It returns the normalized value, or
+// texttest.Rejected if the value is rejected.
 func (s *stringInput) decode(t *testing.T, input string) string {
 	t.Helper()
 	schema := s.schema
@@ -116,12 +116,12 @@ func collectStrings(v any, out *[]string) {
 	}
 }
 
-// Every string that an operation accepts in a body or query must declare its kind of text. Common ways of writing a
-// value of that kind must be normalized correctly.
+// Every string field in a request body or query must declare its text kind. The common formats of each kind must be
+// normalized correctly.
 func TestAPI_everyStringInputIsNormalized(t *testing.T) {
 	kinds := make(map[string]int)
 	for _, s := range allStringInputs(t) {
-		if len(s.schema.Enum) > 0 || s.schema.Format == "date-time" { // enums and times need no kind of text
+		if len(s.schema.Enum) > 0 || s.schema.Format == "date-time" { // enums and timestamps need no text kind
 			kinds["choice or time"]++
 			continue
 		}

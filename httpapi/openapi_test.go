@@ -122,9 +122,9 @@ func TestOpenAPI_hasValidStructure(t *testing.T) {
 	}
 }
 
-// TestOpenAPI_lint repeats the checks that have failed in Redocly and Spectral (make openapi), so that they also run
-// without Node.js. Every operation must declare its security requirements, even if it is public, and may use only the
-// security schemes and tags that the document defines.
+// TestOpenAPI_lint reimplements the Redocly and Spectral checks (make openapi) that have failed in the past, so that
+// they also run without Node.js. Every operation must declare its security requirements, even if it is public.
+// Operations may use only the security schemes and tags that the document defines.
 func TestOpenAPI_lint(t *testing.T) {
 	doc, _ := buildOpenAPIDocument(t)
 	schemes := doc["components"].(map[string]any)["securitySchemes"].(map[string]any)

@@ -12,12 +12,13 @@ import (
 	"domicile/oidc"
 )
 
-// defaultPageCSP returns the Content Security Policy for pages. It allows only our own style sheets and images, and
-// form submissions. Scripts are blocked, but pageCSP allows our own script on the pages that need it, such as those
-// that prompt for a passkey.
+// defaultPageCSP returns the default Content Security Policy for pages. It allows only form submissions and our own
+// style sheets and images. Scripts are blocked. pageCSP adds our own script for the pages that need it, such as passkey
+// prompts.
 //
-// Browsers also apply form-action to the redirect after a form submission. The sign-in form redirects to an identity
-// provider, so the policy allows any HTTPS URL, and in development mode any HTTP URL.
+// Browsers also apply the form-action directive to the redirect that follows a form submission. The sign-in form
+// redirects to an identity provider, so the directive allows any HTTPS URL. In development mode, it also allows any
+// HTTP URL.
 func (ser *server) defaultPageCSP() string {
 	return buildCSP("form-action 'self' " + strings.Join(ser.formSchemes(), " ") + "; ")
 }
@@ -33,10 +34,11 @@ func (ser *server) formSchemes() []string {
 	return []string{"https:"}
 }
 
-// pageCSP returns the Content Security Policy for a specific page. The redirects after a sign-in or sign-out form may
-// end at a mobile or desktop application. If the region has such an application, pages outside the console omit
-// form-action. A list of all URL schemes could exceed the header size limit, and would be no safer than allowing
-// "https:".
+// pageCSP returns the Content Security Policy for a specific page.
+//
+// The redirects after a sign-in or sign-out form may end at a mobile or desktop application with a custom URL scheme.
+// If the region has such an application, the form-action directive is omitted, except on console pages. Listing every
+// scheme instead could exceed the header size limit, and would add no security, since "https:" is already allowed.
 func (ser *server) pageCSP(c *gin.Context, page ui.Page) string {
 	policy := ser.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
@@ -69,8 +71,8 @@ func (ser *server) render(c *gin.Context, status int, page ui.Page) error {
 	return nil
 }
 
-// renderUnavailable renders a 503 page for when this node cannot check the session. If autoRetry is true, the page
-// reloads automatically. Set it only if the request is safe to repeat.
+// renderUnavailable renders the 503 page that is shown when this node cannot check the session. If autoRetry is true,
+// the page reloads automatically. Set autoRetry only if the request is safe to repeat.
 func (ser *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	h := c.Writer.Header()
 	h.Set("Retry-After", pageRetrySeconds)
@@ -120,8 +122,8 @@ func (ser *server) loginOrigin() string {
 	return u.Scheme + "://" + u.Host
 }
 
-// redirect sends the browser to a local path. It uses status 303, so the next request is always a GET (RFC 9110
-// §15.4.4). Any other URL is replaced with "/".
+// redirect sends the browser to a local path. If the argument is not a local path, "/" is used instead. The status is
+// 303, so the next request is always a GET (RFC 9110 §15.4.4).
 func redirect(c *gin.Context, path string) error {
 	if u, err := url.Parse(path); err != nil || u.IsAbs() || u.Host != "" {
 		path = "/"

@@ -22,7 +22,7 @@ type httpError struct {
 	title      string
 	field      string
 	detail     string
-	message    message.Message    // translatable form of detail; zero if detail has no format
+	message    message.Message    // translatable form of detail; zero if detail has no format string
 	also       []*directory.Error // further errors in the same request
 	retryAfter time.Duration
 	scimType   string // set only for SCIM errors
@@ -39,13 +39,13 @@ func (he *httpError) Unwrap() error { return he.cause }
 
 // translate returns the detail as a sentence in the reader's language.
 func (he *httpError) translate(l *ui.Language) string {
-	if he.message.String() != he.detail { // The detail has no format, or was replaced.
+	if he.message.String() != he.detail { // The detail has no format string, or it was replaced.
 		return ui.ToSentence(l.TranslateText(he.detail))
 	}
 	return ui.ToSentence(l.Translate(he.message))
 }
 
-// additionalErrors returns the further errors in the request, in the format of the API.
+// additionalErrors returns the request's other errors in the API format.
 func (he *httpError) additionalErrors() (errs []api.Fault) {
 	for _, other := range he.also {
 		errs = append(errs, api.Fault{Field: other.Field, Detail: other.Detail})
@@ -76,8 +76,8 @@ var statusByKind = map[directory.Kind]errorStatus{
 	directory.KindMoved:           {http.StatusMisdirectedRequest, "Moved"},
 }
 
-// toHTTPError converts any error to an httpError, independent of the protocol. Errors of unknown types are treated as
-// internal, and their text is never sent to the client.
+// toHTTPError converts any error to a protocol-independent httpError. Errors of unknown types are treated as internal,
+// and their text is never sent to the client.
 func toHTTPError(err error) *httpError {
 	if he, ok := errors.AsType[*httpError](err); ok {
 		return he
@@ -148,7 +148,8 @@ func toSCIMHTTPError(err error) *httpError {
 	return he
 }
 
-// kindForStatus returns the error kind to record in the request event for an error that has only a status.
+// kindForStatus returns the error kind that corresponds to an HTTP status. It is used to log errors that have a status
+// but no kind.
 func kindForStatus(status int) directory.Kind {
 	for kind, v := range statusByKind {
 		if v.status == status && kind != directory.KindExpired && kind != directory.KindReplayed {

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/ui/uitest"
 )
 
-// sentenceLike matches the strings that users read on the sign-in pages, either in fields of the structs of package ui
-// or as notices.
+// sentenceLike matches user-facing strings on the sign-in pages. They appear as notices or as field values of the
+// structs in package ui.
 var sentenceLike = regexp.MustCompile(`^[“%A-Z][^_/]*$`)
 
 // Every user-facing string in this package must be translated into every language.

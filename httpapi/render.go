@@ -120,7 +120,7 @@ func writeErrorPage(ser *server, c *gin.Context, he *httpError, requestID string
 		action, form = "", c.Request.PostForm
 	case he.status == http.StatusServiceUnavailable:
 		action, link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
-	default: // a user who gets this far is signed in
+	default: // the remaining errors occur only for signed-in users
 		action, link = "Back to the console", pathConsole
 	}
 	err := ser.pages.Render(&page, ser.language(c), ser.applyBrand(c, ui.Message{

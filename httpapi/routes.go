@@ -31,11 +31,11 @@ type routeClass struct {
 	timeout  time.Duration // timeout for the whole request; 0 means no timeout
 }
 
-// Route classes. Their timeouts are longer than the 5 seconds that a write waits for a leader.
+// Route classes. Their timeouts exceed 5 seconds, which is how long a write waits for a leader.
 var (
 	classSCIM = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20, timeout: 20 * time.Second}
-	// A SCIM read waits only for the leader's confirmation, which has its own timeout, so this class avoids the cost of
-	// a timer.
+	// This class has no timeout, which saves the cost of a timer. A SCIM read waits only for the leader's confirmation,
+	// and that wait has its own timeout.
 	classSCIMRead = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 1 << 20}
 	classAdmin    = &routeClass{name: "admin", protocol: protocolProblem, maxBody: 64 << 10, timeout: 20 * time.Second}
 	// classAdminLarge is for requests that contain thousands of IDs or a whole document.
@@ -99,9 +99,9 @@ func (ser *server) scimRoutes() []route {
 		{http.MethodGet, pathSCIM + "/Schemas", classSCIM, s.discoveryHandler(s.schemas), nil},
 		{http.MethodGet, pathSCIM + "/Schemas/:id", classSCIM, s.discoveryHandler(s.schema), nil},
 	}
-	// Catch-all routes handle endpoints in a different letter case, and unknown endpoints. They include OPTIONS,
-	// although no endpoint supports it, so that the Allow header lists the methods of the real endpoint. The router
-	// would list those of the catch-all patterns.
+	// Catch-all routes handle unknown endpoints and endpoints that are spelled in a different letter case. They also
+	// handle OPTIONS, although no endpoint supports it. Otherwise the router would respond itself, and its Allow header
+	// would list the methods of the catch-all routes instead of those of the real endpoint.
 	all := s.canonical
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,

@@ -20,8 +20,8 @@ import (
 	"domicile/scim"
 )
 
-// classSCIMGroups is like classSCIM, but its body limit is large enough for a group of 100,000 members, each with the
-// type, display name and URL that this service returns.
+// classSCIMGroups is like classSCIM, but has a larger body limit. The limit fits a group of 100,000 members, even if
+// each member includes the type, display name and URL that this service returns.
 var classSCIMGroups = &routeClass{name: "scim", protocol: protocolSCIM, maxBody: 32 << 20, timeout: 20 * time.Second}
 
 const (
@@ -30,8 +30,8 @@ const (
 	mediaJSON = "application/json"
 )
 
-// scimAPI is the HTTP layer of the SCIM service. It handles media types, bodies, headers and status codes, and leaves
-// the meaning of a request to the engine.
+// scimAPI is the HTTP layer of the SCIM service. It handles media types, bodies, headers and status codes. The SCIM
+// engine interprets the request.
 type scimAPI struct {
 	*server
 	engine    *scim.Engine
@@ -49,7 +49,7 @@ type scimCall struct {
 }
 
 // largeBodySemaphore limits the number of large requests in progress, so that a few clients cannot exhaust memory. A
-// request of the maximum size uses about half a gigabyte until it completes.
+// maximum-size request uses about half a gigabyte of memory while it runs.
 type largeBodySemaphore chan struct{}
 
 const (
@@ -258,8 +258,9 @@ func (s *scimAPI) schema(c *gin.Context, org directory.OrganizationID, call *sci
 	return s.engine.Schema(c.Request.Context(), org, call.actor, c.Param("id"), call.query)
 }
 
-// checkMediaType accepts the media types of RFC 7644 §3.8 in any letter case, and a missing Content-Type. It ignores
-// the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser validates the encoding.
+// checkMediaType accepts the media types listed in RFC 7644 §3.8, ignoring case. It also accepts a missing
+// Content-Type. It ignores the charset parameter, which has no effect on JSON (RFC 8259 §11). The JSON parser validates
+// the encoding.
 func checkMediaType(contentType string) error {
 	if contentType == "" {
 		return nil
@@ -271,10 +272,10 @@ func checkMediaType(contentType string) error {
 	return &scim.Error{Status: http.StatusUnsupportedMediaType, Detail: "the Content-Type must be " + mediaSCIM}
 }
 
-// readBody reads the request body, whose size the middleware has already limited. To read more than largeBody bytes, it
-// must first acquire a slot.
+// readBody reads the request body. The middleware has already limited its size. If the body is larger than largeBody,
+// readBody acquires a slot first.
 func (call *scimCall) readBody(r *http.Request) error {
-	const grow = 64 << 10 // maximum to allocate up front, because Content-Length is untrusted
+	const grow = 64 << 10 // limits the initial allocation, because Content-Length is untrusted
 	var body bytes.Buffer
 	body.Grow(int(min(max(r.ContentLength, 0), grow)) + bytes.MinRead)
 	_, err := body.ReadFrom(io.LimitReader(r.Body, largeBody+1))

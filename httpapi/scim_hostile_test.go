@@ -28,7 +28,8 @@ type hostileRequest struct {
 const maxAllocBytes = 1 << 30
 
 // wantRejected sends a request and checks that it is rejected quickly and within the memory limit. The response must
-// have one of the expected status codes and a SCIM error body with that status, a detail and, for 400, a scimType.
+// have one of the expected status codes. Its body must be a SCIM error with the same status and a detail. A 400 error
+// must also have a scimType.
 func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	t.Helper()
 	defer scimtest.LimitCPUTime(t, h.method+" "+h.path)()
@@ -80,8 +81,8 @@ func (env *scimEnv) wantRejected(t *testing.T, h hostileRequest) {
 	}
 }
 
-// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, and the paths of both. The state
-// function lists all users and groups, so that a test can check that nothing has changed.
+// newPopulatedSCIMEnv returns a SCIM test environment with one user and one group, along with their paths. The returned
+// state function lists all users and groups, so that a test can check that nothing has changed.
 func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state func() string) {
 	t.Helper()
 	env = newSCIMEnv(t)

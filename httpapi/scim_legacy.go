@@ -11,9 +11,9 @@ import (
 	"domicile/scim"
 )
 
-// legacySCIMPaths lets identity providers keep using the SCIM base path of the service that their organization was
-// imported from. It rewrites such requests to the standard routes. Legacy paths are not registered as routes, so they
-// cannot replace one.
+// legacySCIMPaths supports organizations that were imported from another service. Their identity providers can keep
+// using the old service's SCIM base path, and such requests are rewritten to the standard routes. Legacy paths are not
+// registered as routes, so they cannot override a real route.
 type legacySCIMPaths struct {
 	next   http.Handler
 	engine *scim.Engine
@@ -25,7 +25,7 @@ const (
 )
 
 func (s legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// Almost all SCIM requests have a standard path and one of our tokens, and need no lookup.
+	// Fast path: almost all SCIM requests use a standard path and a token that we issued, so they need no lookup.
 	authorization, path := r.Header.Get("Authorization"), r.URL.Path
 	isStandard := len(path) > len(standardSCIMPrefix)+idLength && strings.HasPrefix(path, standardSCIMPrefix) &&
 		path[len(standardSCIMPrefix)+idLength] == '/'
@@ -37,12 +37,13 @@ func (s legacySCIMPaths) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.next.ServeHTTP(w, r)
 }
 
-// standardPath returns the standard path for a request to a SCIM endpoint under a legacy base path. It returns false if
-// the request should not be rewritten.
+// standardPath converts a legacy SCIM request path to the standard path. It returns false if the request should not be
+// rewritten.
 func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (string, bool) {
 	path := cleanSlashes(r.URL.Path)
 	if strings.HasPrefix(path, apps.PathVerify+"/") {
-		// The rest is the path of a proxied request, which a 200 response would authorize.
+		// This is a forward-auth check, followed by the path of the proxied request. If it were routed to SCIM, a 200
+		// response would authorize that request.
 		return "", false
 	}
 	segments := strings.Split(path, "/")
@@ -64,8 +65,8 @@ func (s legacySCIMPaths) standardPath(r *http.Request, authorization string) (st
 		}
 		unauthorizedPath = standardSCIMPrefix + "-" + rest
 	}
-	// Route a rejected token to the SCIM handler, which responds with 401 or 503. An identity provider would take a 404
-	// to mean that the user was deleted.
+	// Even if the token was rejected, route the request to the SCIM handler, which responds with 401 or 503. An
+	// identity provider would interpret a 404 as meaning that the user was deleted.
 	return unauthorizedPath, unauthorizedPath != ""
 }
 

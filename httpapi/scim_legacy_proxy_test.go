@@ -12,8 +12,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// A reverse proxy appends the path of the original request to the path of its forward-auth check. If the result were
-// routed to SCIM, the check would return 200 for a SCIM token.
+// A reverse proxy appends the original request path to the forward-auth path. The combined path must not be routed to
+// SCIM, or a SCIM token would pass the forward-auth check.
 func TestLegacySCIMPaths_doNotCaptureForwardAuth(t *testing.T) {
 	env := newAdminEnv(t)
 	id := directory.OrganizationID(path.Base(env.createOrganization("acme")))

@@ -105,7 +105,7 @@ func TestSCIMConversations_strict(t *testing.T) {
 	}
 }
 
-// The test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
+// This test covers the SCIM behavior that the HTTP layer implements, such as routing, media types, size limits and
 // response headers.
 func TestSCIMHTTP_routesAndValidatesRequests(t *testing.T) {
 	env := newSCIMEnv(t)

@@ -29,7 +29,8 @@ import (
 	"domicile/scim/oauth"
 )
 
-// Deps holds the services and settings that the HTTP layer depends on. Optional fields document their zero value.
+// Deps holds the services and settings that the HTTP layer depends on. Each optional field has a comment that describes
+// its default.
 type Deps struct {
 	SCIM    *scim.Engine
 	SignIn  *oidc.Service
@@ -42,7 +43,8 @@ type Deps struct {
 
 	Region  directory.Region   // the region of this node
 	Regions []directory.Region // the regions that the sign-in page offers
-	// returns the SHA-256 hash of the current operator token; if nil or zero, no operator token is valid
+	// OperatorTokenHash returns the SHA-256 hash of the current operator token. If the function is nil or returns a
+	// zero hash, no operator token is accepted.
 	OperatorTokenHash func() [32]byte
 	Brand             func() *ui.Brand // returns the region's current brand; nil means the Domicile brand
 	TrustedProxies    []netip.Prefix   // proxies that are trusted to report the client's address; none by default
@@ -52,9 +54,9 @@ type Deps struct {
 	// TrustForwardedTraces indicates that the trusted proxies never forward a client's traceparent header.
 	TrustForwardedTraces bool
 
-	// Ready is called for each request to check whether this node should keep receiving traffic. It must not block.
-	// While it returns an error, requests are still served, but connections are closed so that clients move to other
-	// nodes. If Ready is nil, the node is always ready.
+	// Ready is called for each request to check whether this node should keep receiving traffic. It must not block. As
+	// long as it returns an error, the node still serves requests, but closes each connection afterward so that clients
+	// move to other nodes. If Ready is nil, the node is always ready.
 	Ready func() error
 
 	Logger  *slog.Logger
@@ -75,8 +77,8 @@ type server struct {
 	openAPI func() ([]byte, error) // returns the OpenAPI document, which is generated on first use
 }
 
-// handler serves a request. If it fails, it returns an *httpError, a *directory.Error, or any other error, which is
-// treated as internal.
+// handler serves a request. On failure, it returns an *httpError or a *directory.Error. Any other error is treated as
+// an internal error.
 type handler func(c *gin.Context) error
 
 // New returns the handler for the public listener.
@@ -134,9 +136,9 @@ func (ser *server) newRouter() (*gin.Engine, error) {
 	return engine, nil
 }
 
-// requestNormalizer cleans up requests before routing. It removes duplicate and trailing slashes from SCIM paths, which
-// IdPs send if the base URL was configured with a trailing slash. It also normalizes the header in which proxies report
-// the client's address.
+// requestNormalizer cleans up requests before routing. It removes duplicate and trailing slashes from SCIM paths,
+// because IdPs send them if the configured base URL ends in a slash. It also normalizes the header in which proxies
+// report the client's address.
 type requestNormalizer struct {
 	next         http.Handler
 	clientHeader string
@@ -162,14 +164,14 @@ func cleanSlashes(path string) string {
 
 // Timeouts of the public server. Each route class also has its own timeout for the handler.
 const (
-	// readHeaderTimeout limits the TLS handshake and the reading of request headers. It allows for a poor connection on
-	// which the same packet is lost three times, and is retransmitted after 1, 3 and 7 seconds.
+	// readHeaderTimeout limits the time for the TLS handshake and for reading the request headers. It is long enough
+	// for a poor connection that loses the same packet three times, with retransmissions after 1, 3 and 7 seconds.
 	readHeaderTimeout = 15 * time.Second
 	readTimeout       = 30 * time.Second
 	writeTimeout      = time.Minute
-	// idleTimeout is longer than the idle timeouts of load balancers and identity providers, which are typically one or
-	// two minutes, and ten minutes on Google Cloud. If we closed an idle connection first, the client could lose a
-	// request.
+	// idleTimeout must exceed the idle timeouts of load balancers and identity providers. If we closed an idle
+	// connection first, the client could lose a request. Their timeouts are typically one or two minutes, but Google
+	// Cloud uses ten.
 	idleTimeout = 11 * time.Minute
 )
 

@@ -39,7 +39,7 @@ func (ser *server) getSession(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	if principal.Organization.Suspended { // owners can still use the console, but not the applications that call this endpoint
+	if principal.Organization.Suspended { // owners can still use the console, but applications must not accept the session
 		return directory.Errorf(directory.KindUnauthenticated, "", "the organization is suspended")
 	}
 	name, email := displayIdentity(principal)
@@ -94,8 +94,8 @@ func (ser *server) getHome(c *gin.Context) error {
 	return ser.render(c, http.StatusOK, page)
 }
 
-// displayIdentity returns the name and email address of the user who signed in. For a break-glass session, these
-// identify the holder of the break-glass address, not the root user that the session acts as.
+// displayIdentity returns the name and email address of the user who signed in. A break-glass session acts as the root
+// user, but displayIdentity returns the holder of the break-glass address instead.
 func displayIdentity(principal oidc.Principal) (name, email string) {
 	switch {
 	case principal.Kind != directory.SessionBreakGlass:

@@ -32,8 +32,8 @@ func (ser *server) phoneRoutes() []route {
 	}
 }
 
-// newPhoneCall returns the call for an operation on the signed-in user's own phone number. It rejects break-glass
-// sessions, because they act on behalf of another user. A non-nil err is returned as is.
+// newPhoneCall returns an api.Call for an operation on the signed-in user's own phone number. It rejects break-glass
+// sessions, because they act on behalf of another user. If the err argument is not nil, it is returned unchanged.
 func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	if err == nil && principal.Kind == directory.SessionBreakGlass {
 		err = directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")

@@ -58,8 +58,8 @@ func (env *appEnv) phoneRequest(b *oidctest.Browser, method, subpath, body strin
 	return env.doJSON(b, method, pathPhone+subpath, body, header...)
 }
 
-// phoneClaims returns the user's phone number as an application receives it, and checks that a reverse proxy receives
-// the same.
+// phoneClaims returns the phone number that an application receives for the user. It also checks that a reverse proxy
+// receives the same number.
 func (env *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified bool) {
 	env.testEnv.t.Helper()
 	access, _ := env.redeemCode(env.obtainCode(b, "scope", "openid phone"))
@@ -80,8 +80,8 @@ func (env *appEnv) phoneClaims(b *oidctest.Browser) (number string, verified boo
 	return claims.Number, claims.Verified
 }
 
-// Applications receive a phone number that the user has chosen only after it is confirmed. When the user deletes it,
-// they receive the identity provider's number again. Neither numbers nor codes appear in the logs.
+// If a user enters their own phone number, applications receive it only after it is confirmed. If the user deletes it,
+// applications receive the identity provider's number again. Neither numbers nor codes appear in the logs.
 func TestPhone_usesChosenNumberAfterConfirmation(t *testing.T) {
 	env := newPhoneEnv(t, directory.PhonePolicy{MayChange: true, MustConfirm: true})
 	b := env.newSignedInBrowser(appUserEmail)

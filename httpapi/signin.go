@@ -25,7 +25,7 @@ const (
 	pathLogout         = "/logout"
 	pathCallback       = "/signin-oidc"
 	regionCookie       = "domicile_region"
-	fieldSwitchAccount = "another" // requests a different account than the one that the identity provider selected
+	fieldSwitchAccount = "another" // asks the identity provider to let the user choose a different account
 	fieldRegion        = "region"
 	maxInputLength     = 500
 	regionMaxAge       = 365 * 24 * time.Hour
@@ -47,12 +47,12 @@ func (ser *server) login(c *gin.Context) error {
 	return ser.render(c, http.StatusOK, ser.newLoginPage(c, notice))
 }
 
-// newLoginPage returns the page that asks for an email address. notice must be one of our own texts, never user input.
+// newLoginPage returns the page that asks for an email address. The notice must be a fixed string, never user input.
 func (ser *server) newLoginPage(c *gin.Context, notice string) ui.Login {
 	return ser.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
 }
 
-// newLoginPageWithReturn is like newLoginPage, but takes the path to return to as an argument.
+// newLoginPageWithReturn is like newLoginPage, but takes the return path as an argument.
 func (ser *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
 		Frame: ser.frame("Sign in"), Regions: ser.regionLinks(c, "", returnTo), Remembered: ser.isRegionRemembered(c), Notice: notice,
@@ -71,7 +71,8 @@ func (ser *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo strin
 	return page
 }
 
-// loginOrganization handles GET /login/:slug, an organization's own sign-in page, which needs no email address.
+// loginOrganization handles GET /login/:slug, an organization's own sign-in page. That page does not ask for an email
+// address.
 func (ser *server) loginOrganization(c *gin.Context) error {
 	slug := c.Param("slug")
 	organization, ok, err := ser.SignIn.Organization(c.Request.Context(), slug)
@@ -137,8 +138,8 @@ func (ser *server) startSignIn(c *gin.Context) error {
 }
 
 // switchRegion redirects the browser to another region. If an application's request is pending at returnTo, the sign-in
-// restarts through that application. Otherwise the browser goes to the region's sign-in page with the email address
-// filled in, since the user would enter it there anyway.
+// restarts through that application. Otherwise the browser goes to that region's sign-in page. The email address is
+// passed along, since the user would enter it there anyway.
 func (ser *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range ser.Regions {
 		if region.ID != id {
@@ -156,8 +157,8 @@ func (ser *server) switchRegion(c *gin.Context, id, input, returnTo string) erro
 	return redirect(c, pathLogin)
 }
 
-// isAlreadySignedIn reports whether the user named in request already has a session in this browser. This happens if
-// the user signed in from another tab after the form was loaded.
+// isAlreadySignedIn reports whether the user who is starting a sign-in already has a session in this browser. This
+// happens if the user signed in from another tab after the form was loaded.
 func (ser *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
 	principal, err := ser.currentUser(c)
 	if err != nil {
@@ -203,14 +204,14 @@ func (ser *server) redirectToProvider(c *gin.Context, request oidc.StartRequest)
 	return nil
 }
 
-// finishSignIn handles the callback from the identity provider: GET and POST /signin-oidc/:connection, and /signin-oidc
-// for connections that share that URL. A POST is cross-site by design (OAuth 2.0 Form Post Response Mode), and is
-// protected by the sign-in's transaction cookie.
+// finishSignIn handles the identity provider's callback, which is a GET or POST to /signin-oidc/:connection.
+// Connections that use the shared redirect URI use /signin-oidc instead. A POST is cross-site by design (OAuth 2.0 Form
+// Post Response Mode), and is protected by the sign-in's transaction cookie.
 func (ser *server) finishSignIn(c *gin.Context) error {
 	switch {
 	case c.Request.Method == http.MethodHead: // a HEAD request must not consume the authorization code
 		return routingError(http.StatusMethodNotAllowed)
-	case isPrefetch(c.Request): // neither must a prefetch; the browser repeats the request when the user navigates
+	case isPrefetch(c.Request): // a prefetch must not consume the code either; the browser repeats the request on navigation
 		return &httpError{
 			status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "this page cannot be prefetched",
 		}
@@ -250,21 +251,22 @@ func isPrefetch(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Sec-Purpose"), "prefetch")
 }
 
-// shouldRetryAsGet reports whether a form that the identity provider posted lacks the transaction cookie and can be
-// repeated as a GET request.
+// shouldRetryAsGet reports whether a POST callback should be repeated as a GET request because it lacks the transaction
+// cookie.
 //
-// Browsers send only SameSite=None cookies with a cross-site POST, and such cookies cannot be set over plain HTTP in
-// development mode. The cookie is also missing if the form is posted a second time. The GET then includes the other
-// cookies, which show whether the user is already signed in. Forms that contain tokens are excluded, so that tokens
-// never appear in URLs.
+// The cookie can be missing for two reasons. First, a cross-site POST includes only SameSite=None cookies, and
+// development mode cannot set those over plain HTTP. Second, the form may have been posted twice. In that case the GET
+// includes the other cookies, which show whether the user is already signed in.
+//
+// Forms that contain tokens are never repeated, so that tokens do not appear in URLs.
 func (ser *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
 	return !hasCookie(r, ser.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
-// retryFailedSignIn responds to a failed callback. If the sign-in state was merely lost or the callback is a duplicate,
-// the user continues with the existing session, or with a new attempt that the identity provider completes without
-// interaction. Other failures show an error page.
+// retryFailedSignIn responds to a failed callback. It recovers from a duplicate callback and from lost sign-in state.
+// In those cases, the user either keeps an existing session or starts a new sign-in, which the identity provider
+// completes without interaction. Other failures show an error page.
 func (ser *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
@@ -284,9 +286,11 @@ func (ser *server) retryFailedSignIn(c *gin.Context, err error, connection direc
 	return ser.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
 }
 
-// recordCallbackFailure deletes the transaction cookie of a sign-in that can no longer succeed, and counts the failure
-// against the client's rate limit unless the region was unavailable. If the region was unavailable and the code is
-// still unused, it keeps the cookie so that the callback can be retried.
+// recordCallbackFailure deletes the transaction cookie of a failed sign-in, and counts the failure against the client's
+// rate limit.
+//
+// If the region was unavailable, the failure is not counted. If the authorization code is also still unused, the cookie
+// is kept so that the callback can be retried.
 func (ser *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable
@@ -301,7 +305,7 @@ func (ser *server) recordCallbackFailure(c *gin.Context, err error, values url.V
 	}
 }
 
-// isSignedIn reports whether the request has a session that this node can confirm is valid.
+// isSignedIn reports whether the request has a valid session. It returns false if this node cannot check the session.
 func (ser *server) isSignedIn(c *gin.Context) bool {
 	token := ser.sessionToken(c.Request)
 	if token == "" {
@@ -311,8 +315,8 @@ func (ser *server) isSignedIn(c *gin.Context) bool {
 	return err == nil
 }
 
-// renderSignInRefusal renders the page for a refused sign-in. The page shows a fixed text for the class of the refusal,
-// and a reference.
+// renderSignInRefusal renders the page for a refused sign-in. The page shows a reference ID and a fixed message that
+// depends on the class of the refusal.
 func (ser *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {

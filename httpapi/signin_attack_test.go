@@ -164,8 +164,7 @@ func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 	}
 }
 
-// A callback for a sign-in that this browser did not start is refused, and the code is not sent to the identity
-// provider.
+// A callback is refused if this browser did not start the sign-in. The code is not sent to the identity provider.
 func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -388,8 +387,7 @@ func TestAttack22_transactionCookie(t *testing.T) {
 	}
 }
 
-// foreignTransaction returns a transaction cookie that was created by a node of another region with the same encryption
-// keys.
+// foreignTransaction returns a transaction cookie from another region that uses the same encryption keys.
 func (e *testEnv) foreignTransaction(ten *tenant) string {
 	e.t.Helper()
 	service := oidc.New(oidc.Deps{
@@ -467,10 +465,10 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 			authURL, _ := e.startSignIn(b, url.Values{"organization": {"corp"}})
 			e.wantRefusal(b, e.get(b, e.authenticateAtIdP(b, authURL, "login@x.example")), oidc.ReasonNotProvisioned)
 			if address == "b@corp.example\x00" {
-				return // a form may trim it
+				return // the sign-in form may trim the NUL byte
 			}
-			// If a user types the address into the sign-in form, it may be normalized to the address it resembles. The
-			// login hint must then be the normalized address.
+			// The sign-in form may normalize a lookalike address to the real address that it resembles. In that case,
+			// the login hint must be the normalized address.
 			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {address}})
 			if authURL != "" && mustURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)

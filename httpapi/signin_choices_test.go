@@ -109,8 +109,7 @@ func (e *testEnv) initiate(b *oidctest.Browser, method, target string, form url.
 	return e.do(b, method, target, form, "Sec-Fetch-Site", "cross-site", "Origin", "https://idp.example")
 }
 
-// An unknown issuer, an unknown connection, or an issuer that several connections share leads to the generic sign-in
-// page.
+// The generic sign-in page is shown if the issuer or connection is unknown, or if several connections share the issuer.
 func TestAttack53_initiated(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -173,7 +172,7 @@ func TestSignIn_supportsSharedRedirectURI(t *testing.T) {
 	e.wantRefusal(b,
 		e.get(b, strings.Replace(callback, "/signin-oidc?", "/signin-oidc/"+string(acme.connection)+"?", 1)),
 		oidc.ReasonOtherConnection)
-	// The error page offers a retry with the same connection, even though the callback URL does not identify it.
+	// The error page offers a retry with the same connection, even though the callback URL contains no connection ID.
 	acme.configureIdP("", oidctest.NonceOther)
 	page := e.get(b, e.signInUntilCallback(b, "alice@acme.example", "/"))
 	if !strings.Contains(page.body, `name="connection" value="`+string(acme.connection)+`"`) {
@@ -296,7 +295,7 @@ func TestSessions_userListsAndEndsOwnSessions(t *testing.T) {
 	}
 }
 
-// If the identity provider rejects the client secret, the page explains the problem in our own words.
+// If the identity provider rejects the client secret, the page shows our own explanation of the problem.
 func TestSignIn_explainsRejectedClientSecret(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

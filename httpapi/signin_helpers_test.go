@@ -173,8 +173,8 @@ func (e *testEnv) get(b *oidctest.Browser, target string) reply {
 	return e.do(b, http.MethodGet, target, nil)
 }
 
-// startSignIn submits the sign-in form. It returns the URL of the redirect to the identity provider, or "" if there is
-// no redirect, and the response.
+// startSignIn submits the sign-in form. It returns the identity provider's authorization URL and the response. The URL
+// is "" if the response is not a redirect.
 func (e *testEnv) startSignIn(b *oidctest.Browser, form url.Values) (string, reply) {
 	e.t.Helper()
 	page := e.do(b, http.MethodPost, "/login/start", form)
@@ -236,7 +236,7 @@ func (e *testEnv) session(b *oidctest.Browser) (int, map[string]any) {
 }
 
 // wantRefusal checks that a callback was refused for the given reason and opened no session. The response must either
-// start a new attempt at the identity provider or show the reference of the log entry.
+// start a new attempt at the identity provider or show the same reference ID as the log entry.
 func (e *testEnv) wantRefusal(b *oidctest.Browser, a reply, want oidc.Reason) {
 	e.t.Helper()
 	line := e.logs.last("sign-in refused")
@@ -265,7 +265,7 @@ func (e *testEnv) serverURL() *url.URL {
 	return u
 }
 
-// cookies returns the browser's cookies whose name contains part.
+// cookies returns the browser's cookies whose names contain the given substring.
 func (e *testEnv) cookies(b *oidctest.Browser, part string) []*http.Cookie {
 	return slices.DeleteFunc(b.Cookies(e.serverURL()), func(c *http.Cookie) bool { return !strings.Contains(c.Name, part) })
 }

@@ -17,12 +17,12 @@ const (
 	hostRedirectMaxAge = 5 * time.Second
 )
 
-// requireLoginHost wraps the handler of a page that starts a sign-in. It redirects requests for any of our other host
-// names to the host of the sign-in page, because identity providers redirect back to that host, passkeys work only
-// there, and cookies are bound to the host that set them.
+// requireLoginHost wraps the handler of a page that starts a sign-in. If a request arrives at another of our host
+// names, the wrapper redirects it to the sign-in host. Sign-in works only on that host: identity providers redirect
+// back to it, and passkeys and cookies are bound to it.
 //
-// A proxy that rewrites the Host header would cause a redirect loop, so a browser that returns immediately is served
-// without another redirect.
+// A proxy that rewrites the Host header would cause a redirect loop. To prevent this, a browser that was just
+// redirected is not redirected again.
 func (ser *server) requireLoginHost(next handler) handler {
 	return func(c *gin.Context) error {
 		if !ser.isOtherHost(c.Request) || hasCookie(c.Request, ser.cookieName(hostRedirectCookie)) {
@@ -33,22 +33,22 @@ func (ser *server) requireLoginHost(next handler) handler {
 	}
 }
 
-// isOtherHost reports whether r is for a host other than that of the sign-in page. It ignores the port, as cookies do.
+// isOtherHost reports whether the host of r differs from the sign-in host. It ignores the port, as cookies do.
 func (ser *server) isOtherHost(r *http.Request) bool {
 	page, err := url.Parse(ser.Region.LoginURL)
 	host := (&url.URL{Host: r.Host}).Hostname()
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())
 }
 
-// redirectToParent handles a GET request for a URL that only accepts forms, which happens when a user opens the URL
-// from the address bar. It redirects to the parent path, which shows the form.
+// redirectToParent handles a GET request for a URL that accepts only form submissions. Such requests occur when a user
+// opens the URL from the address bar. It redirects to the parent path, which shows the form.
 func (ser *server) redirectToParent(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
 }
 
-// safeQuery encodes query, including the leading "?", for a link to one of our pages. It removes return_to if that
-// points to another site or to the home page.
+// safeQuery encodes a query string, including the leading "?", for a link to one of our pages. It omits a return_to
+// parameter that points to another site or to the home page.
 func safeQuery(query url.Values) string {
 	if oidc.SanitizeReturnTo(query.Get("return_to")) == "/" {
 		query.Del("return_to")

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A sign-in request to any other of our host names is redirected to the host of the sign-in page, with its path and
-// safe query parameters.
+// A sign-in request that arrives at another of our host names is redirected to the sign-in host. The redirect keeps the
+// path and any safe query parameters.
 func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	env := newLocalEnv(t)
 	for path, want := range map[string]string{
@@ -42,7 +42,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 	env.wantPage(env.doWithForgedHeaders(b, http.MethodGet, "/login", nil, headers), http.StatusOK, "Work email")
 }
 
-// A GET request to the target URL of a form redirects to the page that contains the form.
+// A GET request for a form's action URL redirects to the page that contains the form.
 func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
 	env := newLocalEnv(t)
 	for path, want := range map[string]string{
@@ -62,8 +62,8 @@ func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
 	}
 }
 
-// A user who signs in at the identity provider with an account that has no access yet can try another account. The
-// application's request remains pending.
+// If a user signs in with an IdP account that has no access yet, the user can try another account. The application's
+// request remains pending.
 func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("eve", "eve@acme.example", nil)

@@ -11,16 +11,16 @@ import (
 	"domicile/oidc"
 )
 
-// Parameters of a sign-in that the identity provider initiates (OpenID Connect Core §4).
+// Parameters of an IdP-initiated sign-in (OpenID Connect Core §4).
 const (
 	fieldIssuer = "iss"
 	fieldHint   = "login_hint"
 	fieldTarget = "target_link_uri"
 )
 
-// initiateSignIn handles GET and POST for /login/initiate/:connection and /login, where an identity provider initiates
-// a sign-in, for example from its application dashboard. The request is cross-site by design. It starts a normal
-// sign-in in this browser, so unsolicited authorization responses are never accepted.
+// initiateSignIn handles an IdP-initiated sign-in, which is a GET or POST to /login/initiate/:connection or /login. For
+// example, the user may have clicked a tile on the identity provider's dashboard. The request is cross-site by design.
+// It only starts a normal sign-in in this browser, so unsolicited authorization responses are never accepted.
 func (ser *server) initiateSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")

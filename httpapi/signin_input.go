@@ -18,9 +18,9 @@ func normalizeEmail(input string) string {
 	return trimInput(input)
 }
 
-// resolveSlug returns the slug of the organization that a user identified by its name, slug or sign-in link. If no
-// organization matches, the result is derived from the input alone. If invited is true, organizations without single
-// sign-on also match.
+// resolveSlug returns the slug of the organization that matches the user's input. The input may be a name, a slug or a
+// sign-in link. If no organization matches, the result is derived from the input alone. If invited is true,
+// organizations without single sign-on also match.
 func (ser *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {

@@ -50,7 +50,7 @@ func TestSignInInput_normalizesEmailAndSlug(t *testing.T) {
 	}
 }
 
-// FuzzReadShort checks that a short return URL never parses to requirements that an application could not have
+// FuzzReadShort checks that parsing a short return URL yields only sign-in requirements that an application could have
 // requested.
 func FuzzReadShort(f *testing.F) {
 	for _, seed := range []string{

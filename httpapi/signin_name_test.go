@@ -16,8 +16,8 @@ func (ten *tenant) withName(name string) *tenant {
 	return ten
 }
 
-// Users can enter the organization's name as they know it. An ambiguous name selects no organization and gets the same
-// response as an unknown name.
+// Users can enter the organization's display name. An ambiguous name selects no organization and gets the same response
+// as an unknown name.
 func TestSignIn_findsOrganizationByName(t *testing.T) {
 	e := newTestEnv(t, false)
 	zuse := e.addTenant("zuse-ag", "zuse-ag.example").withName("Zuse Apparatebau")
@@ -51,8 +51,7 @@ func TestSignIn_findsOrganizationByName(t *testing.T) {
 	}
 }
 
-// If the DNS record was created under the wrong name, the domains page shows where it was found and which name to
-// enter.
+// If the DNS record was created under the wrong name, the domains page shows both the wrong name and the correct one.
 func TestDomainsPage_explainsMisplacedRecord(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

@@ -25,7 +25,7 @@ func TestAttacks_discovery(t *testing.T) {
 		{"41 nested", oidctest.DiscoveryNested},
 	} {
 		slug := "tenant" + string(rune('a'+i))
-		e.t = t // keep each provider until the test ends, because a new one on the same port would have the same issuer
+		e.t = t // keep each provider running until the whole test ends, so that no other provider reuses its port and issuer
 		ten := e.addTenant(slug, slug+".example")
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
@@ -48,7 +48,7 @@ func TestAttacks_discovery(t *testing.T) {
 	}
 }
 
-// Tokens with unknown key IDs must not cause a fetch of the key set for each token.
+// The key set must not be fetched again for every token that has an unknown key ID.
 func TestAttack42_unknownKeys(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
@@ -66,7 +66,7 @@ func TestAttack42_unknownKeys(t *testing.T) {
 	}
 }
 
-// Sign-in keeps working after a key rotation, and for a limited time while the keys cannot be fetched.
+// Sign-in keeps working after a key rotation. If the keys cannot be fetched, it keeps working for a limited time.
 func TestAttack43_keysChangeOrFail(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

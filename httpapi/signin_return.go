@@ -16,17 +16,17 @@ import (
 	"domicile/oidc/apps"
 )
 
-// The URL to return to after sign-in, which may include an application's sealed request, is passed in the return_to
-// parameter of our own URLs and forms. A page can therefore stay open for days.
+// The return URL is the page to open after sign-in. It may include an application's sealed request. Our own links and
+// forms carry it in the return_to parameter, so a sign-in page still works after being open for days.
 //
-// A long return URL cannot be passed through the identity provider. It is stored in a cookie that is restricted to a
-// single path, and a short URL with that path is passed instead. Even if the cookie is lost, the short URL still
+// A long return URL cannot be passed through the identity provider, so a short URL is passed instead. The long URL is
+// stored in a cookie that is scoped to the path of the short URL. Even if the cookie is lost, the short URL still
 // identifies the application.
 const (
 	pathBack           = "/login/back/"
 	returnCookie       = "domicile_way"
 	returnCookieMaxAge = 24 * time.Hour
-	maxShortReturnURL  = 120 // maximum length of a return URL that is passed through the identity provider unchanged
+	maxShortReturnURL  = 120 // return URLs up to this length are passed through the identity provider unchanged
 
 	fieldApp = "app"
 )
@@ -34,7 +34,7 @@ const (
 // returnURL is the page to open after sign-in, in the form that is passed through the identity provider.
 type returnURL struct {
 	short string
-	long  string // stored in a cookie for the path of short; empty if short is the complete URL
+	long  string // the full URL, which is stored in a cookie; empty if the URL was not shortened
 }
 
 // shortenReturnURL converts returnTo to a form that is short enough to pass through the identity provider.
@@ -73,8 +73,8 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 }
 
 // pendingApplication returns the application whose authorization request is pending at returnTo, and the request's
-// sign-in requirements. It returns zero values if no request is pending. Tampering with a short return URL gains
-// nothing, because the sign-in is later checked against the sealed request.
+// sign-in requirements. It returns zero values if no request is pending. A short return URL is not authenticated. This
+// is safe because the sign-in is later checked against the sealed request.
 func (ser *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if ser.Apps == nil {
 		return "", oidc.AuthRequirements{}
@@ -103,8 +103,8 @@ func parseShortReturnURL(short string) (directory.ApplicationID, oidc.AuthRequir
 // equivalent to the original.
 var cookieEscaper = strings.NewReplacer(`"`, "%22", ";", "%3B", ",", "%2C")
 
-// setReturnCookie stores the long return URL in a cookie for the path of short. If long is empty, it deletes the
-// cookie.
+// setReturnCookie stores the long return URL in a cookie that is scoped to the path of the short URL. If the long URL
+// is empty, it deletes the cookie.
 func (ser *server) setReturnCookie(c *gin.Context, short, long string) {
 	path, _, _ := strings.Cut(short, "?")
 	cookie := &http.Cookie{
@@ -117,9 +117,9 @@ func (ser *server) setReturnCookie(c *gin.Context, short, long string) {
 	http.SetCookie(c.Writer, cookie)
 }
 
-// returnCookieName returns the name of the return URL cookie. It cannot use the __Host- prefix, which requires the path
-// "/". Another host in the same domain could therefore set the cookie, but would gain nothing that a link to us does
-// not already allow.
+// returnCookieName returns the name of the return URL cookie. The name cannot use the __Host- prefix, which requires
+// the path "/". Another host in the same domain could therefore set the cookie. This is harmless, because that host
+// could achieve the same with an ordinary link to us.
 func (ser *server) returnCookieName() string {
 	if ser.Dev {
 		return returnCookie
@@ -144,8 +144,8 @@ func (ser *server) followReturnURL(c *gin.Context) error {
 	return redirect(c, long)
 }
 
-// abandonURL returns the URL that cancels a sign-in and reports this to the application that requested it. It returns
-// "" if no application requested the sign-in.
+// abandonURL returns a URL that cancels the sign-in and notifies the requesting application. It returns "" if no
+// application requested the sign-in.
 func abandonURL(returnTo string) string {
 	if !strings.HasPrefix(returnTo, resumePath) && !strings.HasPrefix(returnTo, pathBack) {
 		return ""
@@ -192,8 +192,8 @@ func (ser *server) findApplication(c *gin.Context, match func(*apps.Link) bool) 
 	return apps.Link{}, err
 }
 
-// redirectAfterSignIn redirects to returnTo. A user without a destination, such as one who came from the identity
-// provider's dashboard, is sent to the default application.
+// redirectAfterSignIn redirects to returnTo. If there is no destination, it redirects to the default application. This
+// happens, for example, when the user came from the identity provider's dashboard.
 func (ser *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
@@ -204,8 +204,8 @@ func (ser *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	return redirect(c, returnTo)
 }
 
-// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the request pending at returnTo, for
-// example because the user signed in from another tab. It reports whether it redirected the browser.
+// resumeIfSignedIn skips the sign-in if the browser's session already satisfies the request that is pending at
+// returnTo. For example, the user may have signed in from another tab. It reports whether it redirected the browser.
 func (ser *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
 	session := ser.sessionToken(c.Request)
 	if session == "" || ser.Apps == nil {

@@ -15,12 +15,12 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// The tests in this file check that users end up in the application they came from, no matter what expired during the
-// sign-in.
+// The tests in this file check that users return to the application they came from, even if something expires during
+// the sign-in.
 
-// followToExternalURL follows redirects, starting with response a, through our own pages and through the sign-in at the
-// identity provider. It returns the first URL on another site. It also checks that no request has more cookies than
-// nginx accepts.
+// followToExternalURL follows redirects, starting with the given response, and signs in at the identity provider along
+// the way. It returns the first URL that belongs to neither us nor the identity provider. It also checks that the
+// cookies of each request stay within nginx's header size limit.
 func (env *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 	env.testEnv.t.Helper()
 	for range 12 {
@@ -40,7 +40,7 @@ func (env *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 	return nil
 }
 
-// checkCookieSize checks that the Cookie header that the browser would send to target is smaller than 8 KiB.
+// checkCookieSize checks that the browser's Cookie header for the target URL is smaller than 8 KiB.
 func (env *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 	env.testEnv.t.Helper()
 	to := env.serverURL().ResolveReference(mustURL(env.testEnv.t, target))
@@ -102,7 +102,7 @@ func TestReturnToApp_worksAfterTabWasIdleOvernight(t *testing.T) {
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnTo)), "the state")
 }
 
-// setInitiateURI sets the URI at which the application starts a sign-in, and whether it is the default application.
+// setInitiateURI sets the application's initiate_login_uri, and whether the application is the default one.
 func (env *appEnv) setInitiateURI(uri string, isDefault bool) {
 	env.testEnv.t.Helper()
 	old, _ := env.ledger.FSM.View().Application(env.app)
@@ -145,8 +145,8 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	if a := env.get(b, env.signInUntilCallback(b, appUserEmail, "/account/keys")); a.header.Get("Location") != "/account/keys" {
 		t.Errorf("a sign-in for one of our own pages ends at %s", a.header.Get("Location"))
 	}
-	// An old request, which the application has probably forgotten, is restarted at the application. A request with a
-	// prompt is completed instead, because otherwise the user would be prompted twice.
+	// An old request is restarted at the application, which has probably forgotten it. A request with a prompt
+	// parameter is completed instead, so that the user is not prompted twice.
 	returnTo := env.startPendingRequest(env.browser())
 	returnToWithPrompt := env.startPendingRequest(env.browser(), "prompt", "select_account")
 	env.ledger.Advance(14 * time.Hour)
@@ -158,8 +158,8 @@ func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
 	env.wantAppCallback(env.followToExternalURL(b, env.submitSignInForm(b, returnToWithPrompt)), "the state")
 }
 
-// The callback URL still leads to the application if the transaction cookie has expired, was already used, or was lost
-// along with all other cookies.
+// The callback URL still leads to the application if the transaction cookie has expired or was already used, or if all
+// cookies were lost.
 func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	for name, state := range map[string]string{"short state": "the state", "long state": strings.Repeat("s", 1900)} {
 		t.Run(name, func(t *testing.T) {
@@ -169,8 +169,8 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 			env.ledger.Advance(25 * time.Minute) // the user is slow to complete the second factor
 			env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback)), state)
 
-			// The user clicks Back after signing in. The application already has its response, so the page links to the
-			// application to start over.
+			// The user clicks Back after signing in. The application has already received its response, so the page
+			// only offers a link to start over in the application.
 			if a := env.get(b, callback); a.status != http.StatusSeeOther {
 				t.Errorf("back: %d\n%s", a.status, a.body)
 			} else if a = env.get(b, a.header.Get("Location")); !strings.Contains(a.body, `href="https://shop.example/"`) {
@@ -192,8 +192,8 @@ func TestReturnToApp_worksAfterLateCallback(t *testing.T) {
 	}
 }
 
-// Five tabs with long state values wait at the identity provider. The cookies stay small, and each tab returns to the
-// application.
+// Five tabs have pending sign-ins at the identity provider, each with a long state value. The cookies stay small, and
+// each tab returns to the application.
 func TestReturnToApp_keepsCookiesSmall(t *testing.T) {
 	for _, length := range []int{1000, 2000} {
 		env := newAppEnv(t, false)
@@ -238,8 +238,7 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	env.checkRecentAuthTime(end.Query().Get("code"))
 }
 
-// During an upgrade from v0.2, the application's request is stored in a cookie under a short name, which is where v0.2
-// nodes look for it.
+// During an upgrade from v0.2, the application's request is stored in a cookie, because v0.2 nodes expect it there.
 func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	env := newAppEnvIn(newTestEnvWithLedger(t, fsmtest.New(t, testIdentity, command.SecondLevel), false))
 	b := env.browser()
@@ -258,8 +257,8 @@ func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
 	env.wantAppCallback(env.followToExternalURL(b, back), "the state")
 }
 
-// After a recoverable failure, the sign-in is retried once automatically. It ends with a session, without an error page
-// or a click by the user.
+// After a recoverable failure, the sign-in is retried once automatically. The user gets a session without seeing an
+// error page or having to click anything.
 func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("Keycloak's authentication_expired", func(t *testing.T) {
 		env := newAppEnv(t, false)
@@ -360,7 +359,7 @@ func TestRefusalPage_offersAnotherAccount(t *testing.T) {
 		env.get(b, env.authenticateAtIdP(b, a.header.Get("Location"), appUserEmail))), "the state")
 }
 
-// hiddenFieldsOfForm returns the hidden fields of the first form on the page that contains the named field.
+// hiddenFieldsOfForm finds the first form that contains the named field, and returns that form's hidden fields.
 func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
 	t.Helper()
 	for _, form := range strings.Split(page, "<form")[1:] {
@@ -380,7 +379,7 @@ func hiddenFieldsOfForm(t *testing.T, page, field string) url.Values {
 	return nil
 }
 
-// A user who was never provisioned and a deactivated user see the same message, and its wording is true for both.
+// Unprovisioned and deactivated users see the same message, and its wording is accurate for both.
 func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	env := newAppEnv(t, false)
 	env.tenant.addIdPUser("outsider", "outsider@acme.example", nil)
@@ -403,8 +402,8 @@ func TestRefusalPage_isSameForInactiveAndUnknownUsers(t *testing.T) {
 	}
 }
 
-// Every sign-in page carries the return URL, even for a long request, so that users without an identity provider also
-// return to the application.
+// Every sign-in page preserves the return URL, even a long one, so that users without an identity provider also return
+// to the application.
 func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
 	env := newAppEnv(t, false)
 	b := env.browser()

@@ -84,7 +84,7 @@ func TestSignIn_setsSecureCookiesAndHeaders(t *testing.T) {
 		ages[c.Name] = append(ages[c.Name], c.MaxAge)
 	}
 	for name, age := range ages {
-		// a browser deletes a cookie if it is set again with the same name, path and prefix and Max-Age=0
+		// to delete a cookie, the server sets it again with Max-Age=0 and the same name, path and prefix
 		if dropped := len(age) == 2 && age[0] > 0 && age[1] < 0; dropped != strings.Contains(name, "domicile_tx_") {
 			t.Errorf("%s is set with Max-Age %v", name, age)
 		}

@@ -73,8 +73,8 @@ func TestSuspended_blocksEmailCodeSignIn(t *testing.T) {
 	}
 }
 
-// The operator can suspend an organization through the API, or on a page that shows how many users are affected. Owners
-// cannot. Changes that the identity provider sends during the suspension are stored.
+// Only the operator can suspend an organization, either through the API or on a page that shows how many users are
+// affected. Changes from the identity provider are still stored during the suspension.
 func TestSuspended_isControlledByOperator(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")

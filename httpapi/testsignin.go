@@ -13,8 +13,8 @@ import (
 	"domicile/oidc"
 )
 
-// startTestSignIn redirects the browser to the identity provider of a connection or connection request for a test
-// sign-in. The test runs on a temporary ledger in which the connection is active.
+// startTestSignIn starts a test sign-in for a connection or a connection request, and redirects the browser to the
+// identity provider. The test runs on a temporary ledger in which the connection is active.
 func (ser *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
 	req.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: req.URL("/sign-in")}

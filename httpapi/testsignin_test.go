@@ -11,8 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// A user who entered through a console link or a setup link can run a test sign-in, as an owner can. The identity
-// provider sends the browser back to the organization under test, and no session is opened.
+// Like an owner, the holder of a console link or setup link can run a test sign-in. The identity provider redirects the
+// browser back to the organization under test, and no session is opened.
 func TestTestSignIn_worksForLinkHolders(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")

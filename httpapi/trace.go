@@ -23,7 +23,8 @@ type serverSpan struct {
 	attributes []attribute.KeyValue
 }
 
-// newServerSpan returns the span name and attributes for a route. A route without a method represents unmatched paths.
+// newServerSpan returns the span name and attributes for a route. For requests that match no route, r has an empty
+// method.
 func (ser *server) newServerSpan(r route) serverSpan {
 	scheme := "http"
 	if ser.secure {

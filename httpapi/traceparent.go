@@ -11,8 +11,8 @@ import (
 	"domicile/internal/telemetry"
 )
 
-// startSpan starts the span of a request. It continues the trace of a trusted caller. For other callers it only links
-// to their trace, so that they cannot choose trace IDs or force sampling.
+// startSpan starts the span of a request. If the caller is trusted, the span continues the caller's trace. Otherwise
+// the span only links to that trace, so that untrusted callers cannot choose trace IDs or force sampling.
 func (ser *server) startSpan(
 	ctx context.Context, name string, r *http.Request, event *telemetry.Event,
 ) (context.Context, trace.Span) {
@@ -30,8 +30,8 @@ func (ser *server) startSpan(
 }
 
 // trustsTrace reports whether a trusted proxy generated the traceparent header. The operator must enable this
-// explicitly, because most proxies forward the client's header. The client address that a proxy reports is not
-// considered, because the proxy may omit it or forward a forged one.
+// explicitly, because most proxies just forward the client's header. The decision does not use the client address that
+// a proxy reports, because that address may be missing or forged.
 func (ser *server) trustsTrace(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	return err == nil && ser.TrustForwardedTraces &&

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// Every sampling ratio above 0 samples this trace ID, so a caller who could choose the ID could force sampling.
+	// This trace ID is sampled at any ratio above 0, so a caller who could choose the ID could force sampling.
 	callerTrace = "0123456789abcdef0000000000000001"
 	callerSpan  = "0123456789abcdef"
 
@@ -27,7 +27,7 @@ const (
 	strangerPeer = "203.0.113.7:1"
 )
 
-// tracedRequest is a request with a traceparent header, and the configuration of the node that gets it.
+// tracedRequest describes a request with a traceparent header, and the configuration of the node that receives it.
 type tracedRequest struct {
 	peer, client   string
 	unsampled      bool

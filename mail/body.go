@@ -15,8 +15,8 @@ type frame struct {
 	Region string // display name of the region
 }
 
-// Picture returns the logo scaled to its display size, or nil if the email has no logo. Few email clients support SVG,
-// and some ignore sizes that are set in CSS.
+// Picture returns the logo with its display size, or nil if the email has no logo. SVG logos are omitted, because few
+// email clients support them. The size is computed here, because some clients ignore sizes that are set in CSS.
 func (f *frame) Picture() *ui.Logo {
 	const maxHeight, maxWidth = 40, 220 // in pixels
 	logo := f.Logo

@@ -11,13 +11,13 @@ import (
 	"domicile/fsm/directory"
 )
 
-// Errors that Send can return. Any other error from Send is a temporary failure of the mail server that affects all
-// emails.
+// These errors can be returned by Send. Any other error means that the mail server has a temporary failure, which
+// affects all emails.
 var (
 	// ErrRejected means that the mail server permanently rejected this email.
 	ErrRejected error = directory.Errorf(directory.KindInvalid, "", "email rejected")
-	// ErrDenied means that the mail server will reject all emails until the configuration changes on either side, for
-	// example because the password is wrong.
+	// ErrDenied means that the mail server rejects all emails, for example because the password is wrong. This
+	// continues until our configuration or the server's is changed.
 	ErrDenied error = directory.Errorf(directory.KindForbidden, "", "access denied")
 	// ErrDeferred means that the mail server deferred this email, for example because of greylisting or a full mailbox.
 	// Other emails can still be sent.
@@ -27,8 +27,8 @@ var (
 	ErrUnconfirmed = errors.New("the mail server did not confirm that it accepted the email")
 )
 
-// serverError wraps an error that affects all emails rather than one. It keeps only the status codes of the server's
-// response.
+// serverError wraps an error that affects all emails, not just the current one. It keeps the status codes of the
+// server's response and discards the text.
 func serverError(step string, err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
@@ -40,8 +40,8 @@ func serverError(step string, err error) error {
 	return fmt.Errorf("%s: the mail server responded with %s: %w", step, formatCodes(reply), ErrDenied)
 }
 
-// classifyError converts the result of an SMTP command to one of the errors of Send. It returns nil if err is nil, and
-// a serverError if the failure is not specific to this email.
+// classifyError converts the result of an SMTP command to one of the errors that Send returns. If the failure is not
+// specific to this email, it is wrapped with serverError. A nil error stays nil.
 func classifyError(step string, err error) error {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	switch {
@@ -81,9 +81,9 @@ const (
 	subjectPolicy    = 7 // enhanced status code subject (RFC 3463 §3.8)
 )
 
-// isSenderError reports whether a permanent error code refers to the sender or to a quota rather than to the email,
-// which may therefore be accepted later. It covers codes from RFC 3463, and the codes that Google and Microsoft use for
-// an exhausted quota.
+// isSenderError reports whether a permanent error code is about the sender or a quota. In that case, the email itself
+// is fine and may be accepted later. The function recognizes codes from RFC 3463, and the codes that Google and
+// Microsoft use for an exhausted quota.
 func isSenderError(e smtp.EnhancedCode) bool {
 	switch e[1] {
 	case 1:
@@ -100,12 +100,12 @@ func isSenderError(e smtp.EnhancedCode) bool {
 	return false
 }
 
-// isAmbiguousPolicyError reports whether a rejection could refer to either the sender or this recipient. Such an email
-// is deferred without delaying other emails.
+// isAmbiguousPolicyError reports whether a policy rejection is ambiguous: the cause could be the sender or the
+// recipient. The email is then deferred without delaying other emails.
 func isAmbiguousPolicyError(e smtp.EnhancedCode) bool { return e[1] == subjectPolicy && e[2] <= 1 }
 
-// isRecipientPolicyError reports whether a rejection is due to the recipient's policy, such as a list or mailbox that
-// accepts only certain senders or has changed owners.
+// isRecipientPolicyError reports whether a rejection is due to the recipient's policy. For example, a mailing list may
+// accept only certain senders, or a mailbox may have a new owner.
 func isRecipientPolicyError(e smtp.EnhancedCode) bool {
 	return e[2] == 2 || e[2] == 17 || e[2] == 18 || e[2] >= 100 && e[2] < 200
 }

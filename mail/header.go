@@ -30,8 +30,8 @@ func foldHeader(name, value string) string {
 	return field.String() + line + "\r\n"
 }
 
-// encodeText encodes text for use in a header. Text that is not plain is split into encoded-words at character
-// boundaries. Decoders ignore the spaces between these words.
+// encodeText encodes text for use in a header. Unless the text is plain (see isPlain), it is split at character
+// boundaries into RFC 2047 encoded-words. Decoders ignore the spaces between these words.
 func encodeText(text string) string {
 	if isPlain(text) {
 		return text
@@ -52,8 +52,8 @@ func encodeText(text string) string {
 	return strings.Join(words, " ")
 }
 
-// isPlain reports whether text can be used in a header and folded without encoding. User input that looks like an
-// encoded-word must be encoded too.
+// isPlain reports whether text can be used in a header and folded without encoding. Text that looks like an
+// encoded-word is not plain, because the recipient would decode it.
 func isPlain(text string) bool {
 	for word := range strings.SplitSeq(text, " ") {
 		if len(word) > maxWord {

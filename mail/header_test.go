@@ -11,8 +11,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// readHeaders composes an email, and returns the sender name and subject as a recipient would decode them. It also
-// checks that every header line is well formed and within the length limit.
+// readHeaders composes an email and returns its decoded sender name and subject. It also checks that every header line
+// is well formed and within the length limit.
 func readHeaders(t *testing.T, name, subject string) (readName, readSubject string) {
 	t.Helper()
 	l := Message{ID: "a", To: "a@b.example", Subject: subject, Language: ui.New().Languages()[0], Text: []string{"x"}}
@@ -48,7 +48,7 @@ func readHeaders(t *testing.T, name, subject string) (readName, readSubject stri
 	return from[0].Name, text
 }
 
-// Headers are folded, and decode to the original text for any organization name.
+// For any organization name, headers are folded and can be decoded back to the original text.
 func TestMessage_headersAreFolded(t *testing.T) {
 	for name, text := range map[string]string{
 		"short":              "Acme",

@@ -12,9 +12,9 @@ import (
 	"domicile/internal/ui"
 )
 
-// Message is an email to a single recipient. It is sent as both plain text and HTML, with the parts in the order of the
-// fields and empty parts omitted. Every string may contain untrusted input, such as a user's name, and is always
-// rendered on a single line.
+// Message is an email to a single recipient. It is sent as both plain text and HTML. The content appears in the order
+// of the struct fields, and empty fields are omitted. Every string may contain untrusted input, such as a user's name,
+// so each string is rendered on a single line.
 type Message struct {
 	// ID is the part of the Message-ID before the @. A retry must use the same ID, so that email clients show the
 	// message only once. It may contain only letters, digits, '.' and '-'.
@@ -40,11 +40,11 @@ type Fact struct{ Title, Text string }
 // Button is a link to a web page.
 type Button struct{ Title, URL string }
 
-// maxSubject is the maximum length of a subject, in characters. It leaves room for a sentence around the longest
-// organization name.
+// maxSubject is the maximum length of a subject, in characters. It is long enough for a sentence that contains the
+// longest allowed organization name.
 const maxSubject = 400
 
-// compose formats the message according to RFC 5322. The caller must have validated the address to.
+// compose formats the message according to RFC 5322. The caller must have validated the recipient's address.
 func (m *Message) compose(from *mail.Address, to string, date time.Time, f *frame) ([]byte, error) {
 	if m.ID == "" || strings.Trim(m.ID, idCharacters) != "" {
 		return nil, fmt.Errorf("%q is not valid in a Message-ID", m.ID)

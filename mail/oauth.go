@@ -31,7 +31,7 @@ type OAuth struct {
 // renewBefore is how long before its expiration a token is renewed.
 const renewBefore = 5 * time.Minute
 
-// accessToken returns the cached token, or fetches a new one if it is about to expire.
+// accessToken returns the cached token. If that token is about to expire, it fetches a new one.
 func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -44,7 +44,7 @@ func (o *OAuth) accessToken(ctx context.Context, now time.Time) (string, error) 
 	}
 	token, err := credentials.Token(context.WithValue(ctx, oauth2.HTTPClient, o.HTTP))
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](err); ok && tokenErr.Response != nil {
-		// the error's message would quote the response
+		// Do not wrap err, because its message quotes the response.
 		return "", fmt.Errorf("get a token for the mail server: the token endpoint responded with %d %q",
 			tokenErr.Response.StatusCode, tokenErr.ErrorCode)
 	} else if err != nil {

@@ -18,7 +18,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// relay is a mail server that rejects clients that identify themselves as localhost, as Google's relay does.
+// relay is a mail server that, like Google's relay, rejects clients that identify themselves as localhost.
 type relay struct {
 	smtp.Backend
 	mu    sync.Mutex
@@ -56,7 +56,7 @@ func TestSend_usesSenderDomainInEHLO(t *testing.T) {
 	}
 }
 
-// An error about the sender or a quota does not permanently reject the email, but an error about the recipient does.
+// An error about the recipient is a permanent rejection. An error about the sender or a quota is not.
 func TestSend_classifiesEnhancedStatusCodes(t *testing.T) {
 	for _, c := range []struct {
 		code     int
@@ -162,7 +162,7 @@ func TestSend_cachesAndRenewsOAuthTokens(t *testing.T) {
 	}
 }
 
-// A server that rejects the declared size of one email still accepts other emails.
+// If the server rejects an email because of its declared size, other emails are not affected.
 func TestSend_sizeLimitRejectsOnlyThatEmail(t *testing.T) {
 	server := new(mailtest.Sink).Server()
 	server.MaxMessageBytes = 100

@@ -36,7 +36,8 @@ func (s Security) Valid() bool { return s == StartTLS || s == Implicit || s == N
 type Config struct {
 	Server   string // host:port
 	Security Security
-	// such as "Domicile <no-reply@example.com>"; the name defaults to the brand's, and an organization's own brand overrides it
+	// From is the sender, such as "Domicile <no-reply@example.com>". The display name defaults to the brand's name. If
+	// an organization has its own brand, that brand's name is always used.
 	From     string
 	Region   string // display name of the region; optional
 	Username string // empty to skip authentication
@@ -45,8 +46,8 @@ type Config struct {
 	RootCAs  *x509.CertPool // nil to use the system roots
 	Now      func() time.Time
 
-	// Brand returns an organization's current brand, or the region's brand if organization is empty. If Brand is nil,
-	// ui.Domicile is used.
+	// Brand returns an organization's current brand, or the region's brand if no organization is given. If Brand is
+	// nil, ui.Domicile is used.
 	Brand func(ctx context.Context, organization string) *ui.Brand
 }
 
@@ -54,9 +55,9 @@ type Config struct {
 // 365, for example, allows three.
 const MaxConnections = 2
 
-// Timeouts for the steps that the SMTP client's defaults do not cover. The defaults are five minutes for a response,
-// and twelve for the response to the complete message (RFC 5321 §4.5.3.2). Shorter timeouts could cause accepted emails
-// to be sent twice.
+// These timeouts apply to the steps for which the SMTP client has no default. By default, the client waits five minutes
+// for a response, and twelve minutes after sending the complete message (RFC 5321 §4.5.3.2). Shorter timeouts could
+// cause accepted emails to be sent twice.
 const (
 	dialTimeout     = 30 * time.Second
 	greetingTimeout = 5 * time.Minute
@@ -101,9 +102,9 @@ func New(config Config) (*Sender, error) {
 	}, nil
 }
 
-// Send sends one email. It waits for a free connection and then for the mail server, which may take many minutes; ctx
-// limits both. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They include only the status
-// codes of the server's responses.
+// Send sends one email. It waits for a free connection and then for the mail server, which may take many minutes.
+// Canceling ctx ends either wait. Errors may wrap ErrRejected, ErrDenied, ErrDeferred or ErrUnconfirmed. They include
+// the server's status codes, but never the text of its responses.
 func (s *Sender) Send(ctx context.Context, m Message) error {
 	to, err := ParseAddress(m.To)
 	if err != nil {

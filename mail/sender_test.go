@@ -119,7 +119,7 @@ func TestSend_deliversInEachSecurityMode(t *testing.T) {
 	}
 }
 
-// No content can add a message, a recipient or a header. Every string is escaped and stays on one line.
+// Email content cannot inject another message, recipient or header. Every string is escaped and stays on one line.
 func TestSend_preventsInjection(t *testing.T) {
 	sink := &mailtest.Sink{}
 	s := newSender(t, mail.Config{Security: mail.None, Server: serve(t, sink.Server(), false)})

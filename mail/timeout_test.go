@@ -14,8 +14,8 @@ import (
 	"domicile/internal/ui"
 )
 
-// serveSlowly runs a mail server on conn that delays each response. The keys of delays are SMTP commands, "greeting",
-// and "message" for the response to the message data.
+// serveSlowly runs a mail server on conn that delays each response. The delays are keyed by SMTP command. There are two
+// special keys: "greeting" for the greeting, and "message" for the response to the message data.
 func serveSlowly(conn net.Conn, delays map[string]time.Duration) {
 	defer conn.Close()
 	lines := bufio.NewScanner(conn)

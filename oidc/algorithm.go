@@ -10,19 +10,19 @@ import (
 	"domicile/oidc/provider"
 )
 
-// signingInfo holds a token's signing algorithm and the algorithms that the identity provider advertised when the token
-// was verified.
+// signingInfo holds a token's signing algorithm. It also holds the algorithms that the identity provider advertised at
+// the time of verification.
 type signingInfo struct {
 	algorithm  string
 	advertised []string
 }
 
-// metadataForToken returns the discovery document to verify a token against. If meta does not list the token's
-// algorithm, or the connection is pinned to a different one, it tries to fetch a newer document. That way an algorithm
-// change takes effect as soon as the identity provider advertises it, not a day later.
+// metadataForToken returns the discovery document to verify a token against. It tries to fetch a newer document if the
+// given one does not list the token's algorithm, or if the connection is pinned to a different algorithm. An algorithm
+// change therefore takes effect as soon as the identity provider advertises it, not a day later.
 //
-// The token's header has not been verified yet. It influences nothing else, and triggers at most one request every 30
-// seconds.
+// The token's header has not been verified yet. It is used only to decide whether to fetch, and can trigger at most one
+// request every 30 seconds.
 func metadataForToken(
 	ctx context.Context, p *provider.Provider, connection *directory.Connection, meta *provider.Metadata, raw string,
 ) *provider.Metadata {
@@ -47,9 +47,9 @@ func tokenAlgorithm(raw string) string {
 	return alg
 }
 
-// violatesPin reports whether an otherwise valid token is signed with an algorithm other than the one pinned at the
-// connection's first sign-in. Without the pin, an attacker who gets the identity provider to re-enable an old key type,
-// or to add a new one, could use its weakest algorithm.
+// violatesPin reports whether an otherwise valid token uses a different algorithm than the connection's pinned one. The
+// algorithm is pinned at the first sign-in. Without the pin, an attacker could get the identity provider to enable an
+// old or new key type, and then use its weakest algorithm.
 //
 // If the identity provider no longer advertises the pinned algorithm, it has switched deliberately. That is not a
 // violation, and the next sign-in updates the pin.

@@ -25,8 +25,8 @@ func (f *flow) storedConnection() *directory.Connection {
 	return conn
 }
 
-// setAlgorithms sets the algorithm that the IdP signs with and the algorithms that it advertises. By default it
-// advertises only the signing algorithm.
+// setAlgorithms sets the IdP's signing algorithm and the algorithms that the IdP advertises. By default, only the
+// signing algorithm is advertised.
 func (f *flow) setAlgorithms(alg jose.SignatureAlgorithm, advertised ...jose.SignatureAlgorithm) {
 	f.t.Helper()
 	if err := f.provider.SetAlgorithm(alg); err != nil {
@@ -55,7 +55,7 @@ func (f *flow) countNotifications(detail string) (n int) {
 	return n
 }
 
-// A connection stays pinned to the algorithm of its first sign-in for as long as the IdP advertises that algorithm.
+// The first sign-in pins the connection's algorithm. The pin remains for as long as the IdP advertises that algorithm.
 func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -100,7 +100,8 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	}
 }
 
-// Every supported algorithm can be pinned, and a token signed with a different one is refused and recorded as an offer.
+// Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and its algorithm is
+// recorded as offered.
 func TestAlgorithm_pinsEverySupportedAlgorithm(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -185,7 +186,8 @@ func TestAlgorithm_refusesWhenOfferCannotBeRecorded(t *testing.T) {
 	f.wantPinned("RS256", "ES256")
 }
 
-// Logout tokens must use the pinned algorithm too, but never create an offer.
+// Logout tokens must also use the pinned algorithm. Unlike with ID tokens, a different algorithm is not recorded as
+// offered.
 func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -214,7 +216,8 @@ func TestAlgorithm_pinAppliesToLogoutTokens(t *testing.T) {
 	}
 }
 
-// When two first sign-ins finish concurrently, one of them pins the algorithm and the other is checked against it.
+// If a connection's first two sign-ins finish concurrently, one pins the algorithm. The other is checked against the
+// pinned algorithm.
 func TestAlgorithm_concurrentFirstSignInsPinOnce(t *testing.T) {
 	for name, second := range map[string]jose.SignatureAlgorithm{
 		"same algorithm": jose.RS256, "different algorithms": jose.ES256,

@@ -25,9 +25,9 @@ import (
 
 const assertionLifetime = time.Minute
 
-// NewSigningKey generates a signing key for the given use and returns the command that stores it in the ledger, with
-// the private key sealed. The key ID is the thumbprint of the public key (RFC 7638). The expect argument is the ID of
-// the newest key for this use that the caller has seen.
+// NewSigningKey generates a signing key for the given use, and returns the command that stores it in the ledger. The
+// private key in the command is sealed. The key ID is the thumbprint of the public key (RFC 7638). The expect argument
+// is the ID of the newest existing key for this use, as far as the caller knows.
 func NewSigningKey(
 	keyring *seal.Keyring, identity state.Identity, now time.Time, use directory.KeyUse, expect string,
 ) (command.PutSigningKey, error) {
@@ -84,8 +84,7 @@ func SigningKeyScope(identity state.Identity, id string) seal.Scope {
 }
 
 // ClientKeys returns the JSON Web Key Set that identity providers use to verify our client assertions. The set is
-// public and identical on every node. If the node cannot serve reads, the error is a *directory.Error of
-// KindUnavailable.
+// public and identical on every node. ClientKeys returns a KindUnavailable error if the node cannot serve reads.
 func (s *Service) ClientKeys(ctx context.Context) ([]byte, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -103,9 +102,9 @@ func (s *Service) ClientKeys(ctx context.Context) ([]byte, error) {
 // errNoKey means that the leader has not generated a signing key yet.
 var errNoKey = errors.New("the region has no signing key yet")
 
-// ClientCertificate returns the PEM-encoded certificate that owners upload to an identity provider that does not accept
-// a key set. The certificate is public and identical on every node. The error is of KindNotFound if the region has no
-// certificate yet, or of KindUnavailable if the node cannot serve reads.
+// ClientCertificate returns the PEM-encoded client certificate. Owners upload it to identity providers that do not
+// accept a key set. The certificate is public and identical on every node. ClientCertificate returns a KindNotFound
+// error if the region has no certificate yet, and a KindUnavailable error if the node cannot serve reads.
 func (s *Service) ClientCertificate(ctx context.Context) ([]byte, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -134,14 +133,15 @@ func parseCertifiedKey(key *directory.SigningKey) (*jose.JSONWebKey, error) {
 	return &public, nil
 }
 
-// assertionCredentials returns the client assertions for private_key_jwt authentication (Core §9, RFC 7523 §3).
+// assertionCredentials returns the client assertions for private_key_jwt authentication (OpenID Connect Core §9, RFC
+// 7523 §3).
 //
 // If the identity provider fetches our key set, there is a single assertion. Its audience is the issuer, as a single
 // string, so that no other identity provider accepts it.
 //
 // If a certificate was uploaded instead, there is one assertion per valid certificate. The audience is then the token
-// endpoint, as documented by Entra ID, whose version 1.0 issuer is on a different host. The endpoint is discovered from
-// Microsoft's own host, so an attacker cannot choose it.
+// endpoint, as the Entra ID documentation specifies. (Entra ID's version 1.0 issuer is on a different host.) An
+// attacker cannot choose the endpoint, because it is discovered from Microsoft's own host.
 func (s *Service) assertionCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {

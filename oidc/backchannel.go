@@ -25,14 +25,14 @@ const (
 	maxSessionID = 255
 )
 
-// BackchannelLogout ends the sessions that an identity provider's logout token identifies (OpenID Connect Back-Channel
+// BackchannelLogout ends the sessions identified by an identity provider's logout token (OpenID Connect Back-Channel
 // Logout 1.0 §2.6). It matches sessions by the token's sid claim if present, and otherwise by its subject. Only
 // sessions opened through this connection are affected. It succeeds even if no session matches.
 //
-// Each token is applied once per region. If the identity provider resends a token because the response was lost, the
-// call succeeds unless the user has signed in again since.
+// Each token is applied once per region. An identity provider may resend a token if the response was lost. The repeated
+// call succeeds, unless the user has signed in again in the meantime.
 //
-// The error is a *Refusal. Its class is ClassUnavailable if the identity provider may retry with the same token. Its
+// Any error is a *Refusal. Its class is ClassUnavailable if the identity provider may retry with the same token. Its
 // reason is ReasonProviderDown or ReasonProviderUnreadable if the identity provider's keys could not be loaded.
 func (s *Service) BackchannelLogout(ctx context.Context, id directory.ConnectionID, token string) error {
 	return s.reportLogout(ctx, logoutBackchannel, id, s.backchannelLogout(ctx, id, token))
@@ -51,7 +51,7 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	if reason != "" {
 		return refuse(reason, nil)
 	}
-	if signed.violatesPin(connection) { // not recorded as an offer: an owner might pin an algorithm that sign-ins do not use
+	if signed.violatesPin(connection) { // do not record an offer, or an owner might pin an algorithm that sign-ins do not use
 		return refuse(ReasonAlgorithmChanged, nil)
 	}
 	refusal = s.endSessions(ctx, connection, &command.EndSessions{
@@ -64,8 +64,8 @@ func (s *Service) backchannelLogout(ctx context.Context, id directory.Connection
 	})
 }
 
-// allowRetry returns nil instead of a replay refusal if done reports that the effect of the original request still
-// holds. Identity providers retry a request when its response is lost.
+// allowRetry lets an identity provider repeat a request whose response was lost. It turns a replay refusal into success
+// if the done callback reports that the original request is still in effect. Other refusals are returned unchanged.
 func (s *Service) allowRetry(
 	ctx context.Context, id directory.ConnectionID, refusal *Refusal, done func(*state.Organization) bool,
 ) *Refusal {
@@ -98,14 +98,14 @@ func (s *Service) enabledConnection(
 	return o, connection, nil
 }
 
-// verifyProviderJWT verifies a JWT from an identity provider other than an ID token. It checks the format and signature
-// as it would for an ID token. The caller must check the claims and the connection's pinned algorithm.
+// verifyProviderJWT verifies an identity provider's JWT that is not an ID token. It checks the format and signature in
+// the same way as for an ID token. The caller must check the claims and the connection's pinned algorithm.
 func (s *Service) verifyProviderJWT(
 	ctx context.Context, connection *directory.Connection, raw, typ string,
 ) (claimSet, signingInfo, *Refusal) {
 	var signed signingInfo
 	if len(raw) > maxProviderJWTSize || strings.Count(raw, ".") != 2 {
-		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // before any request to the identity provider
+		return nil, signed, refuse(ReasonTokenForm, &tokenError{size: len(raw)}) // fail before contacting the identity provider
 	}
 	meta, refusal := s.metadata(ctx, connection.Issuer)
 	if refusal != nil {
@@ -241,8 +241,8 @@ func replayKey(kind string, id directory.ConnectionID, token string) directory.H
 	return seal.HashToken(kind + "\x00" + string(id) + "\x00" + token)
 }
 
-// replayKeyExpiry returns when the ledger may forget a used token that expires at end. By then no node accepts the
-// token, even with clock skew.
+// replayKeyExpiry returns when the ledger may forget a used token, given the token's expiration time. By the returned
+// time, no node accepts the token, even with clock skew.
 func replayKeyExpiry(end time.Time) directory.Time {
 	return directory.Time(end.Add(clockDrift + replayMargin).UnixMicro())
 }

@@ -49,7 +49,8 @@ func (f *flow) downloadCertificate() *x509.Certificate {
 	return certificate
 }
 
-// Every node serves the same certificate, and client assertions identify it in the way that Entra ID documents.
+// Every node serves the same certificate. Client assertions identify the certificate as specified in the Entra ID
+// documentation.
 func TestClientCertificate(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	entra, meta := f.entraConnection()
@@ -110,7 +111,7 @@ func TestClientCertificate(t *testing.T) {
 	}
 }
 
-// During certificate rotation, the code exchange succeeds whichever of the two certificates the IdP has.
+// During certificate rotation, the code exchange succeeds whether the IdP has the old certificate or the new one.
 func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
@@ -145,7 +146,7 @@ func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
 	}
 	exchangeCode("", 1) // the connection predates the new certificate, so the old one is tried first
 	f.restart()
-	exchangeCode("", 1) // the same holds after a restart
+	exchangeCode("", 1) // the old one is still tried first after a restart
 	if n := f.counterValue("domicile_oidc_previous_secret_total"); n != 0 || f.counterValue(older) != 1 {
 		t.Errorf("previous secret count = %v, older certificate count = %v; want 0, 1", n, f.counterValue(older))
 	}

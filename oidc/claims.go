@@ -17,7 +17,8 @@ var errClaims = errors.New("claims must be a single well-formed JSON object")
 // encoding/json matches "SUB" and "ſub" to "sub", and lets the last duplicate win.
 type claimSet map[string]json.RawMessage
 
-// protectedNames returns the claim and header names whose case variants parseClaims rejects.
+// protectedNames returns the claim and header names that must be spelled exactly. parseClaims rejects variants that
+// differ only by case.
 func protectedNames() []string {
 	return []string{
 		"iss", "sub", "aud", "exp", "nbf", "iat", "jti", "azp", "nonce", "acr", "amr", "auth_time", "at_hash", "c_hash",
@@ -27,8 +28,8 @@ func protectedNames() []string {
 	}
 }
 
-// parseClaims parses a single JSON object. It rejects duplicate members, names that differ from a protected name only
-// by case (under Unicode case folding), invalid UTF-8, and trailing data.
+// parseClaims parses a single JSON object. It rejects duplicate members, invalid UTF-8 and trailing data. It also
+// rejects names that differ from a protected name only by case (under Unicode case folding).
 func parseClaims(text []byte) (claimSet, error) {
 	if !utf8.Valid(text) {
 		return nil, errClaims

@@ -22,7 +22,7 @@ type clientCredential struct {
 }
 
 // clientCredentials returns the connection's client credentials, starting with the one most likely to be accepted.
-// There are two while a secret or certificate is being rotated, and one otherwise.
+// Normally there is one credential. There are two while a secret or certificate is being rotated.
 func (s *Service) clientCredentials(
 	ctx context.Context, connection *directory.Connection, meta *provider.Metadata,
 ) ([]clientCredential, *Refusal) {
@@ -47,8 +47,9 @@ func (s *Service) clientCredentials(
 const credentialCheckTimeout = 5 * time.Second
 
 // RejectsSecrets reports whether a connection's identity provider rejects the newest client credential, and whether it
-// rejects all of them. It exchanges a random code, relying on identity providers to report a client authentication
-// failure before an invalid code (RFC 6749 §5.2). Both results are false if the identity provider does not respond.
+// rejects all credentials. It tests them by trying to redeem a random authorization code. This works because identity
+// providers check client authentication before they check the code (RFC 6749 §5.2). Both results are false if the
+// identity provider does not respond.
 func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Connection) (newest, all bool) {
 	ctx, cancel := context.WithTimeout(ctx, credentialCheckTimeout)
 	defer cancel()
@@ -90,8 +91,9 @@ func ClientSecretScope(identity state.Identity, organization directory.Organizat
 // maxCredentialOrders is the maximum number of connections that a credentialOrder remembers.
 const maxCredentialOrders = 1000
 
-// credentialOrder remembers which credential each connection's identity provider accepted after rejecting the first
-// one. If an identity provider invalidates the code on a failed attempt, only one sign-in fails instead of all of them.
+// credentialOrder remembers, for each connection, which credential worked after the first one was rejected. That
+// credential is tried first from then on. Some identity providers invalidate the authorization code after a failed
+// attempt, so without this every sign-in would fail instead of only the first.
 type credentialOrder struct {
 	mu       sync.Mutex
 	accepted map[directory.ConnectionID]acceptedCredential // guarded by mu
@@ -102,8 +104,8 @@ type acceptedCredential struct {
 	previous    bool
 }
 
-// credentialFingerprint returns a hash of a connection's credentials. Unlike the connection's version, it does not
-// change when unrelated settings do.
+// credentialFingerprint returns a hash of a connection's credentials. Unlike the connection's version, the hash is not
+// affected by changes to other settings.
 func credentialFingerprint(c *directory.Connection) directory.Hash {
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %q %x %x %d", c.Issuer, c.ClientID, c.AuthMethod, []byte(c.ClientSecret),
 		[]byte(c.PreviousSecret), c.SecretExpires))
@@ -113,8 +115,7 @@ func newCredentialOrder() *credentialOrder {
 	return &credentialOrder{accepted: make(map[directory.ConnectionID]acceptedCredential)}
 }
 
-// reorder moves the credential that the identity provider last accepted to the front of credentials, and returns the
-// slice.
+// reorder moves the most recently accepted credential to the front of the slice, and returns the slice.
 func (o *credentialOrder) reorder(connection *directory.Connection, credentials []clientCredential) []clientCredential {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -1,7 +1,7 @@
 // Package oidc implements sign-in as an OpenID Connect relying party. It redirects the browser to the organization's
-// identity provider (authorization code flow with PKCE), verifies the response, links the account to a user, and
-// validates the session on every later request.
+// identity provider (authorization code flow with PKCE) and verifies the response. It then links the account to a user,
+// and validates the session on every later request.
 //
-// It never creates users unless the organization allows it, never trusts an email address over an existing link, and
-// never stores an identity provider's tokens on the server.
+// The package creates users only if the organization allows it. An existing link always takes precedence over an email
+// address. An identity provider's tokens are never stored on the server.
 package oidc

@@ -22,8 +22,8 @@ const (
 
 var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryFails, oidctest.KeysFail}}
 
-// A freshly started node can sign users in while the IdP's discovery and JWKS endpoints are down. It uses the documents
-// that another node stored in the ledger, until they are too old.
+// A freshly started node can sign in users while the IdP's discovery and JWKS endpoints are down. It uses the documents
+// that another node stored in the ledger, as long as they are recent enough.
 func TestAttack43_coldNodeUsesStoredDocuments(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

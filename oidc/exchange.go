@@ -21,7 +21,7 @@ func (s *Service) metadata(ctx context.Context, issuer string) (*provider.Metada
 	return meta, nil
 }
 
-// providerErrorReason maps an error from a request to an identity provider to a refusal reason.
+// providerErrorReason returns the refusal reason for a failed request to an identity provider.
 func providerErrorReason(err error) Reason {
 	providerErr, ok := errors.AsType[*provider.Error](err)
 	switch {
@@ -76,8 +76,8 @@ func (s *Service) exchange(
 	return provider.Tokens{}, first
 }
 
-// recordAcceptedCredential records which client credential the identity provider accepted. It logs a message if that is
-// not the newest one, but a client secret that the owner has since replaced or the certificate that expires first.
+// recordAcceptedCredential records which client credential the identity provider accepted. It logs a message if that
+// was an older credential: either the previous client secret, or the certificate that expires first.
 func (s *Service) recordAcceptedCredential(
 	ctx context.Context, connection *directory.Connection, credential clientCredential, attempt int,
 ) {

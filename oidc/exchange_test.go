@@ -84,12 +84,13 @@ func TestFlow_remembersWorkingSecretAfterCodeIsInvalidated(t *testing.T) {
 		t.Error("the user is not prompted to start again")
 	}
 	f.mustSignIn("alice@acme.example")
-	f.restart() // each node has to learn the order separately
+	f.restart() // a restarted node does not know which secret to try first
 	f.wantSignInRefused("alice@acme.example", ReasonCodeSpent)
 	f.mustSignIn("alice@acme.example")
 }
 
-// The previous secret is tried only if the IdP rejects the current one, not if the IdP is down or rejects the code.
+// The previous secret is tried only if the IdP rejects the current secret. It is not tried if the IdP is down or
+// rejects the code.
 func TestFlow_triesPreviousSecretOnlyAfterRejection(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

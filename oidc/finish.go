@@ -18,7 +18,7 @@ import (
 
 const (
 	maxCallback     = 8 << 10 // total size of the callback parameters, in bytes
-	maxOpenAttempts = 3       // attempts to open a session while its connection is being updated
+	maxOpenAttempts = 3       // number of tries if the connection is updated concurrently
 )
 
 // Callback holds the authentication response that a browser delivers to the redirect URI.
@@ -43,8 +43,8 @@ type SignedIn struct {
 }
 
 // Finish completes a sign-in. It validates the callback, exchanges the code, verifies the ID token, finds the user and
-// opens a session. Nothing is sent to the identity provider until the callback is known to belong to a sign-in that
-// this browser started. The browser's previous session is closed only on success. The error is a *Refusal.
+// opens a session. Before it contacts the identity provider, it checks that this browser started the sign-in. The
+// browser's previous session is closed only on success. Any error is a *Refusal.
 func (s *Service) Finish(ctx context.Context, callback Callback) (SignedIn, error) {
 	result, refusal := s.finish(ctx, callback)
 	s.deps.Metrics.signins.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -143,8 +143,9 @@ func (s *Service) signInIdentity(
 	return SignedIn{}, refuse(ReasonConnectionChanged, nil)
 }
 
-// isWellFormedCallback reports whether the callback parameters could come from a legitimate identity provider. They
-// must include state, and must not be oversized, repeat a parameter, or carry tokens in the front channel.
+// isWellFormedCallback reports whether the callback parameters could come from a legitimate identity provider. The
+// state parameter is required. Oversized or repeated parameters are rejected, and so are tokens sent through the
+// browser.
 func isWellFormedCallback(values url.Values) bool {
 	size := 0
 	for name, list := range values {
@@ -192,7 +193,8 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	if subtle.ConstantTimeCompare([]byte(t.State), []byte(stateParam)) != 1 {
 		return nil, refuse(ReasonTransactionInvalid, nil).withConnection(t.Connection)
 	}
-	// The callback must arrive at the requested redirect URI, whether it is the connection's own or the shared one.
+	// The callback must arrive at the redirect URI that the sign-in requested. That is either the connection's own URI
+	// or the shared URI.
 	redirectURI := s.deps.Region.SharedRedirectURI()
 	if callback.Connection != "" {
 		redirectURI = s.deps.Region.OwnRedirectURI(callback.Connection)
@@ -217,8 +219,8 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 		return nil, refuse(ReasonReplayed, nil)
 	}
 	connection, ok := view.Connection(t.Connection)
-	// A test sign-in recreates its connection for the callback, so the connection always differs from the one it
-	// started with.
+	// Skip the settings comparison for a test sign-in. Its connection is recreated for the callback, so the comparison
+	// would always fail.
 	if !ok || !connection.Enabled || s.test == nil && !t.matchesConnection(connection) || connection.Issuer != t.Issuer ||
 		t.RedirectURI != s.deps.Region.RedirectURI(connection) {
 		return nil, refuse(ReasonConnectionChanged, nil)

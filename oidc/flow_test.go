@@ -376,7 +376,8 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 	}
 }
 
-// A connection accepts callbacks only at the redirect URI that it is configured for, either the shared one or its own.
+// A connection is configured to use either the shared redirect URI or its own. It accepts callbacks only at the
+// configured URI.
 func TestFlow_acceptsCallbackOnlyAtConfiguredRedirectURI(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

@@ -25,8 +25,8 @@ func FuzzOpenTransaction(f *testing.F) {
 	f.Add(good[:len(good)-2])
 	f.Add("")
 	f.Fuzz(func(t *testing.T, value string) {
-		// Different base64 strings can decode to the same bytes, so other inputs may decrypt, but never to different
-		// content.
+		// Different base64 strings can decode to the same bytes, so a modified input may still decrypt. If it does, the
+		// content must be unchanged.
 		if got, err := s.openTransaction("name", value); err == nil && *got != *want {
 			t.Errorf("%q gave %v", value, got)
 		}

@@ -19,13 +19,13 @@ type identity struct {
 	usernames       []string
 	name            string // display name, if any
 	email           string
-	emailVerified   bool   // the IdP reports the address as verified, or is authoritative for addresses
+	emailVerified   bool   // the IdP reports the address as verified, or is trusted for all addresses it sends
 	emailDenied     bool   // the IdP explicitly reports the address as unverified
-	domain          string // the account's organization domain; set only if shared is true
+	domain          string // domain of the organization that owns the account; set only if shared is true
 	shared          bool   // the issuer is shared by all customers of the IdP
 	token           string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
 	signed          signingInfo
-	measures        string           // see directory.SignIn
+	measures        string           // numeric diagnostics for the sign-in log; see directory.SignIn
 	userinfo        *userinfoRequest // source of additional claims; nil if unavailable or already fetched
 
 	authentication
@@ -51,13 +51,13 @@ type authentication struct {
 	methods       []string // amr
 	context       string   // acr
 	authTime      int64    // auth_time in Unix seconds; 0 if absent
-	sessionExpiry int64    // session_expiry (latest end of the IdP session) in Unix seconds; 0 if absent
+	sessionExpiry int64    // session_expiry in Unix seconds; the IdP session ends by then; 0 if absent
 }
 
 func authenticationFromClaims(claims claimSet) authentication {
 	var a authentication
 	if sid, ok := claims.stringClaim("sid"); ok && len(sid) <= directory.MaxSessionText {
-		a.sid = sid // a longer sid would be truncated and match no session
+		a.sid = sid // an overlong sid is ignored, because a truncated one would match no session
 	}
 	a.methods = claims.stringList("amr")
 	a.context, _ = claims.stringClaim("acr")
@@ -111,8 +111,9 @@ func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
 // needed.
 func (id *identity) isComplete() bool { return id.email != "" && len(id.usernames) > 0 }
 
-// fetchUserinfo fills in the claims that the ID token omitted from the UserInfo endpoint (Core §5.3). It runs at most
-// once per identity. The response must have the same subject, and never overrides existing values.
+// fetchUserinfo calls the UserInfo endpoint (Core §5.3) to fill in claims that are missing from the ID token. It runs
+// at most once per identity. The response must have the same subject as the ID token, and never overrides existing
+// values.
 func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	req := id.userinfo
 	id.userinfo = nil
@@ -142,8 +143,9 @@ func (s *Service) fetchUserinfo(ctx context.Context, id *identity) *Refusal {
 	return nil
 }
 
-// emailDomain returns the case-folded domain of an email address. It returns "" if the address is too long or changes
-// under Unicode normalization, which rules out look-alikes of @ and of ordinary characters.
+// emailDomain returns the case-folded domain of an email address. It returns "" if the address is too long or if
+// Unicode normalization would change it. The second check rejects characters that only look like @ or like ordinary
+// letters.
 func emailDomain(address string) string {
 	address = strings.TrimSpace(address)
 	if len(address) > maxHint || !norm.NFKC.IsNormalString(address) {

@@ -58,8 +58,8 @@ func TestJIT_requiresEmailButNotUsername(t *testing.T) {
 	f.mustSignIn("carol@acme.example")
 }
 
-// If the connection is marked as authoritative, an address without an email_verified claim is trusted. An explicit
-// false is still honored.
+// If the connection is marked as authoritative, an address without an email_verified claim is trusted. The address is
+// not trusted if the claim is explicitly false.
 func TestFlow_authoritativeConnectionImpliesVerifiedEmail(t *testing.T) {
 	f := newFlow(t, command.ThirdLevel)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
@@ -192,8 +192,8 @@ func TestStart_distinguishesMalformedResponseFromOutage(t *testing.T) {
 	f.wantLogged(`"status":500`)
 }
 
-// When an account is recreated at the IdP, the same email address gets a new subject. The user regains access if the
-// SCIM externalId matches the new subject, or after an owner deletes the old link.
+// When an account is recreated at the IdP, it keeps its email address but gets a new subject. The user regains access
+// if the SCIM externalId matches the new subject, or if an owner deletes the old link.
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
 	t.Run("externalId matches", func(t *testing.T) {
@@ -226,8 +226,8 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 	})
 }
 
-// If SCIM assigns an external ID to a different user, sign-in follows it, unless the linked user is active and has no
-// external ID.
+// If SCIM assigns an external ID to a different user, the identity signs in as that user. The exception is when the
+// previously linked user is active and has no external ID.
 func TestLink_followsReassignedExternalID(t *testing.T) {
 	for name, test := range map[string]struct {
 		external string // external ID of the currently linked user

@@ -15,7 +15,7 @@ import (
 
 const (
 	maxDisplayName     = 200
-	maxResolveAttempts = 3 // attempts to find or create a user when concurrent sign-ins race to create it
+	maxResolveAttempts = 3 // number of tries if concurrent sign-ins race to create the same user
 )
 
 // resolvedUser holds the user that an identity belongs to, along with the organization's current sign-in policy.
@@ -71,8 +71,8 @@ func (s *Service) findOrCreateUser(
 }
 
 // findUser returns the user that an identity belongs to. It calls the UserInfo endpoint only if the ID token's claims
-// match no user. If that call fails, the sign-in continues as long as the ID token has the email address needed for
-// just-in-time provisioning.
+// match no user. If that call fails, the sign-in can still continue with just-in-time provisioning, provided that the
+// ID token has an email address.
 func (s *Service) findUser(
 	ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity,
 ) (*directory.User, *Refusal) {
@@ -87,7 +87,8 @@ func (s *Service) findUser(
 	return matchUser(o, connection, id)
 }
 
-// deleteLinks deletes links that contradict the directory, which also ends the sessions that were opened through them.
+// deleteLinks deletes links that conflict with the directory's user records. Deleting a link also ends the sessions
+// that were opened through it.
 func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connection, links []*directory.Link) *Refusal {
 	for _, link := range links {
 		_, err := propose(ctx, s.deps.Proposer, command.Command{
@@ -102,11 +103,11 @@ func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connect
 	return nil
 }
 
-// jitUserFields returns the fields of the user to create just in time for an unknown identity.
+// jitUserFields returns the fields of a new just-in-time user for an unknown identity.
 //
-// The email address must be verified and in a domain for which the connection is authoritative. It must not be the root
-// user's address or a break-glass address. No user is created if the external ID, username or email address belongs to
-// an existing or deleted user, so that a user whose access was removed cannot regain it by signing in.
+// The email address must be verified, and the connection must be authoritative for its domain. The address must not be
+// the root user's address or a break-glass address. The external ID, username and email address must not belong to an
+// existing or deleted user. Otherwise, a user whose access was removed could regain it by signing in.
 func jitUserFields(o *state.Organization, connection *directory.Connection, id *identity) (command.UserFields, *Refusal) {
 	org := o.Record()
 	address := strings.TrimSpace(id.email)
@@ -175,9 +176,9 @@ func sanitizeDisplayName(name string) string {
 	return directory.Truncate(strings.TrimSpace(visible), maxDisplayName)
 }
 
-// findConflictingUser looks for an existing or deleted user with the given external ID, or with a username or email
-// address in keys, which must be case-folded. It returns the reason to refuse a new user and the ID of the conflicting
-// user. Both are empty if there is no conflict.
+// findConflictingUser looks for an existing or deleted user who has the given external ID, or whose username or email
+// address is one of the given keys. The keys must be case-folded. It returns a refusal reason and the ID of the
+// conflicting user. Both are empty if there is no conflict.
 func findConflictingUser(o *state.Organization, external string, keys []string) (Reason, directory.ResourceID) {
 	var live []*directory.User
 	if external != "" {

@@ -11,10 +11,10 @@ import (
 
 // matchUser returns the provisioned user that an identity belongs to.
 //
-// If the issuer is shared by all customers, the account must be in one of the organization's domains. An existing link
-// takes precedence unless the directory contradicts it. Without a link, the first match by external ID, username or
-// email address wins. Users that the identity cannot claim are skipped. If such a user is linked to another identity,
-// the refusal names that user so that an owner can investigate.
+// If the identity provider uses one issuer for all its customers, the account must be in one of the organization's
+// domains. An existing link takes precedence unless it is stale (see isStaleLink). Without a link, matchUser tries the
+// external ID, the username and the email address, in that order. It skips users that the identity cannot claim. If a
+// user is skipped because of a link to another identity, the refusal names that user so that an owner can investigate.
 func matchUser(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, *Refusal) {
 	org := o.Record()
 	if id.shared && !isOrganizationDomain(org, id.domain) {
@@ -47,17 +47,17 @@ func matchUser(o *state.Organization, connection *directory.Connection, id *iden
 	return nil, refusal
 }
 
-// isStaleLink reports whether a link should be ignored in favor of byID, the user whose external ID matches the
-// identity. That is the case if the link points to a different user who is deleted, is inactive, or has another
+// isStaleLink reports whether a link should be ignored in favor of the user whose external ID matches the identity
+// (byID). A link is stale if it points to a different user, and that user is deleted, is inactive or has another
 // external ID.
 func isStaleLink(o *state.Organization, link *directory.Link, byID *directory.User) bool {
 	user, ok := o.User(link.User)
 	return link.User != byID.ID && (!ok || !user.Active || user.ExternalID != "")
 }
 
-// conflictingLinks returns the links that must be removed before the identity can be linked to user. It returns nil
-// unless user was matched by external ID. Conflicts arise when the account is recreated at the identity provider or
-// reassigned to another user.
+// conflictingLinks returns the links that must be removed before the identity can be linked to the given user. It
+// returns nil unless the user was matched by external ID. Conflicts arise when an account at the identity provider is
+// recreated or is reassigned to another user.
 func conflictingLinks(
 	o *state.Organization, connection *directory.Connection, id *identity, user *directory.User,
 ) []*directory.Link {
@@ -82,8 +82,8 @@ func isOrganizationDomain(org *directory.Organization, domain string) bool {
 	return directory.IsASCII(domain) && slices.Contains(org.Domains, strings.ToLower(domain))
 }
 
-// belongsToOtherConnection reports whether an email address is in one of the organization's domains for which
-// connection is not authoritative.
+// belongsToOtherConnection reports whether the organization owns the domain of an email address, but the given
+// connection is not authoritative for that domain.
 func belongsToOtherConnection(o *state.Organization, connection *directory.Connection, address string) bool {
 	domain := emailDomain(address)
 	return slices.Contains(o.Record().Domains, domain) && !o.IsAuthoritative(connection, domain)
@@ -109,8 +109,10 @@ func findByExternalID(o *state.Organization, external string) (*directory.User, 
 // excluded because their userName is an email address, which proves nothing unless the identity provider has verified
 // it.
 //
-// It skips a username that is an email address known to be unverified, an address in a domain that belongs to another
-// of the organization's connections, or the root user's address.
+// A username is skipped if it is:
+//   - an email address that is known to be unverified
+//   - an address whose domain belongs to another of the organization's connections
+//   - the root user's address
 func findByUserName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	for _, name := range id.usernames {
 		key := directory.Fold(name)
@@ -122,7 +124,8 @@ func findByUserName(o *state.Organization, connection *directory.Connection, id 
 		if ok && user.EmailUnverified && key == user.Email() {
 			continue
 		}
-		// Only ASCII names match case-insensitively. Other names must be identical, or "ſ" would match "s".
+		// Only ASCII names match case-insensitively. Other names must be identical, because otherwise "ſ" would match
+		// "s".
 		if ok && user.Source == directory.SourceSCIM &&
 			(directory.IsASCII(name) && directory.IsASCII(user.UserName) || name == user.UserName) {
 			return user, true
@@ -131,9 +134,9 @@ func findByUserName(o *state.Organization, connection *directory.Connection, id 
 	return nil, false
 }
 
-// findByEmail matches the identity's email address against the organization's users. The address must be verified and
-// in a domain for which the connection is authoritative. It must be either a user's userName or the email address of
-// exactly one user.
+// findByEmail finds a user by the identity's email address. The address must be verified, and the connection must be
+// authoritative for its domain. The address must match either a user's userName or the email address of exactly one
+// user.
 func findByEmail(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	address := directory.Fold(strings.TrimSpace(id.email))
 	if !id.emailVerified || address == o.Record().RootEmail || !o.IsAuthoritative(connection, emailDomain(id.email)) {
@@ -145,8 +148,9 @@ func findByEmail(o *state.Organization, connection *directory.Connection, id *id
 	return findUnique(o.UsersByEmail(address), isClaimable)
 }
 
-// isClaimable reports whether an identity may be linked to user based on a matching username or email address. This
-// excludes the root user, who signs in by other means, and users whose address was imported as unverified.
+// isClaimable reports whether a matching username or email address is enough to link an identity to the user. It
+// returns false for the root user, who signs in by other means. It also returns false if the user's address was
+// imported as unverified.
 func isClaimable(user *directory.User) bool {
 	switch user.Source {
 	case directory.SourceSCIM, directory.SourceInvited, directory.SourceJIT:
@@ -157,7 +161,7 @@ func isClaimable(user *directory.User) bool {
 }
 
 // hasLinkOnConnection reports whether the user is already linked to an identity on this connection. If so, a matching
-// username is not enough to link a second identity, because the user may be a previous holder of that username.
+// username is not enough to link a second identity, because the username may have been reassigned to someone else.
 func hasLinkOnConnection(o *state.Organization, connection *directory.Connection, user *directory.User) bool {
 	for link := range o.LinksOf(user.ID) {
 		if link.Connection == connection.ID {
@@ -168,8 +172,8 @@ func hasLinkOnConnection(o *state.Organization, connection *directory.Connection
 }
 
 // hasAnyLink reports whether the user is already linked to an identity on any connection. If so, a matching email
-// address is not enough to link a second identity, because one identity provider must not be able to take over
-// another's users.
+// address is not enough to link a second identity. This prevents one identity provider from taking over the users of
+// another.
 func hasAnyLink(o *state.Organization, user *directory.User) bool {
 	for range o.LinksOf(user.ID) {
 		return true

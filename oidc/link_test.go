@@ -129,8 +129,8 @@ func TestMatchUser(t *testing.T) {
 	}
 }
 
-// An IdP is trusted only for its connection's domains, and cannot use an email address to take over a user who is
-// linked to another IdP.
+// An IdP is trusted only for its connection's domains. It cannot use an email address to take over a user who is linked
+// to another IdP.
 func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})
@@ -193,8 +193,8 @@ func TestMatchUser_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	}
 }
 
-// The domain of the email address selects among an organization's connections, unless the request names a connection
-// explicitly.
+// If an organization has several connections, the domain of the email address selects one, unless the request names a
+// connection.
 func TestFindConnection(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply(&command.RaiseLevel{Level: command.SecondLevel})

@@ -9,9 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It does not prove that this browser
-// started the sign-in; only the transaction cookie does. It preserves the user's destination in case that cookie is
-// lost.
+// loginState is the encrypted content of the state parameter (RFC 6749 §4.1.1). It preserves the user's destination in
+// case the transaction cookie is lost. Unlike that cookie, it does not prove that this browser started the sign-in.
 type loginState struct {
 	Connection    directory.ConnectionID `json:"c"`
 	ReturnTo      string                 `json:"to,omitempty"` // a short path on this origin
@@ -21,8 +20,8 @@ type loginState struct {
 }
 
 const (
-	// maxRetries is the number of times a sign-in is retried automatically. If one retry does not help, more will not
-	// either.
+	// maxRetries is the number of times a sign-in is retried automatically. If one retry fails, further retries would
+	// fail too.
 	maxRetries = 1
 	// maxState is the maximum size of a state parameter, in bytes.
 	maxState = 1 << 10
@@ -44,8 +43,8 @@ func (s *Service) openState(text string) (state loginState, ok bool) {
 	return state, err == nil
 }
 
-// addRetryInfo copies the user's destination from the callback's state parameter to refusal. If a retry is likely to
-// succeed, it also sets refusal.Retry.
+// addRetryInfo reads the user's destination from the callback's state parameter and stores it in the refusal. If a
+// retry is likely to succeed, it also sets refusal.Retry.
 func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	login, ok := s.openState(callback.Values.Get("state"))
 	if !ok || callback.Connection != "" && callback.Connection != login.Connection {
@@ -62,7 +61,8 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 		retries:      1,
 	}
 	if s.deps.Now().Sub(time.Unix(login.Started, 0)) < transactionLifetime {
-		// an older state comes from a bookmark or the browser history
+		// Continue the retry count only for a recent sign-in. An older state parameter comes from a bookmark or the
+		// browser history.
 		retry.retries = login.Retries + 1
 	}
 	switch {
@@ -73,8 +73,8 @@ func (s *Service) addRetryInfo(callback Callback, refusal *Refusal) {
 	}
 }
 
-// isRetryable reports whether a retry is likely to succeed, because the sign-in was lost or submitted twice rather than
-// denied.
+// isRetryable reports whether a retry is likely to succeed. That is the case if the sign-in was lost or submitted
+// twice, but not if it was denied.
 func isRetryable(refusal *Refusal) bool {
 	if tokenErr, ok := errors.AsType[*oauth2.RetrieveError](refusal.Err); ok && refusal.Reason == ReasonExchange {
 		return tokenErr.ErrorCode == "invalid_grant" // the code has expired or was already used, possibly by another node

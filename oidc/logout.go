@@ -38,9 +38,9 @@ func (s *Service) LogoutStateCookie() string { return s.cookieName("domicile_log
 // HintCookie returns the name of the cookie that holds SignedIn.LogoutHint.
 func (s *Service) HintCookie() string { return s.cookieName("domicile_hint") }
 
-// SignOut ends the session like Close, and returns the redirect that ends the session at the identity provider (OpenID
-// Connect RP-Initiated Logout 1.0 §2). The hint is the value of HintCookie, or "" if the browser has none. An error is
-// a *directory.Error of KindUnavailable and means that the session may still be open.
+// SignOut ends the session like Close. It also returns a redirect that ends the session at the identity provider
+// (OpenID Connect RP-Initiated Logout 1.0 §2). The hint argument is the value of HintCookie, or "" if the browser has
+// no such cookie. Any error is a *directory.Error with KindUnavailable, and means that the session may still be open.
 func (s *Service) SignOut(ctx context.Context, cookieValue, hint string) (LogoutRedirect, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err == nil {
@@ -92,9 +92,9 @@ func (s *Service) buildLogoutRedirect(
 	return LogoutRedirect{URL: meta.EndSessionEndpoint + separator + query.Encode(), State: state}
 }
 
-// RecordLogoutReturn counts a browser's return from the identity provider's logout page. It reports whether the
-// returned state parameter conflicts with the value of LogoutStateCookie. The result does not affect the session, which
-// ended before the redirect.
+// RecordLogoutReturn updates the metrics when a browser returns from the identity provider's logout page. It reports
+// whether the returned state parameter conflicts with the value of LogoutStateCookie. A mismatch does not affect the
+// session, because the session ended before the redirect.
 func (s *Service) RecordLogoutReturn(stateParam, cookieValue string) (mismatch bool) {
 	switch {
 	case stateParam == "" || cookieValue == "":
@@ -133,11 +133,12 @@ func (s *Service) hintAAD(session directory.SessionID, issuer string) []byte {
 	return []byte(s.HintCookie() + "\x00" + string(session) + "\x00" + issuer)
 }
 
-// FrontchannelLogout ends the sessions that belong to one session at the identity provider, which loads the logout URI
-// in an iframe (OpenID Connect Front-Channel Logout 1.0 §2). The request is not authenticated, but the caller must know
-// the identity provider's session ID.
+// FrontchannelLogout ends the local sessions that belong to one identity provider session. The identity provider
+// triggers it by loading the logout URI in an iframe (OpenID Connect Front-Channel Logout 1.0 §2). The request is not
+// authenticated, but the caller must know the identity provider's session ID.
 //
-// It returns the origin that may frame the response, whether or not a session matched. The error is a *Refusal.
+// FrontchannelLogout returns the origin that is allowed to embed the response in a frame, whether or not a session
+// matched. Any error is a *Refusal.
 func (s *Service) FrontchannelLogout(ctx context.Context, id directory.ConnectionID, query url.Values) (string, error) {
 	origin, refusal := s.frontchannelLogout(ctx, id, query)
 	return origin, s.reportLogout(ctx, logoutFrontchannel, id, refusal)
@@ -167,7 +168,7 @@ func (s *Service) frontchannelLogout(ctx context.Context, id directory.Connectio
 	})
 }
 
-// logoutMethod identifies, in metrics and logs, how a session was ended before its expiry.
+// logoutMethod describes how a session was ended before it expired. It is used in metrics and logs.
 type logoutMethod string
 
 const (
@@ -221,8 +222,8 @@ func (s *Service) countLogout(method logoutMethod, outcome string) {
 	s.deps.Metrics.logouts.WithLabelValues(string(method), outcome).Inc()
 }
 
-// reportLogout counts and logs a logout that an identity provider requested. It returns refusal as an error, or nil if
-// refusal is nil.
+// reportLogout counts and logs a logout that an identity provider requested. It returns the refusal as an error, or nil
+// if there is no refusal.
 func (s *Service) reportLogout(ctx context.Context, method logoutMethod, id directory.ConnectionID, refusal *Refusal) error {
 	s.countLogout(method, outcomeLabel(refusal))
 	if refusal != nil {

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// replayMargin is how long the ledger remembers a used transaction after it expires, so that clock skew cannot make it
-// usable again.
+// replayMargin is how long the ledger remembers a used transaction after the transaction expires. The margin prevents
+// replays caused by clock skew.
 const replayMargin = 5 * time.Minute
 
 // sessionParams holds the inputs for opening a session.

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Organization returns the organization with the slug of a sign-in link. It returns false if the organization does not
-// exist or has no single sign-on. The error is a *directory.Error of KindUnavailable.
+// Organization looks up an organization by the slug from a sign-in link. It returns false if the organization does not
+// exist or does not use single sign-on. Any error is a *directory.Error with KindUnavailable.
 func (s *Service) Organization(ctx context.Context, slug string) (*directory.Organization, bool, error) {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -29,12 +29,13 @@ func hasSingleSignOn(view *state.View, o *state.Organization) bool {
 	return ok && planAllowsSignIn(view, connection)
 }
 
-// ResolveSlug resolves name, which may be an organization's name, one of its domains or an email address in such a
-// domain, to the organization's slug. An exact name takes precedence over one that matches only when accents, spaces
-// and punctuation are ignored. If includeLocal is true, organizations without single sign-on also match.
+// ResolveSlug returns the slug of the organization that the user entered. The name argument can be an organization's
+// name, one of its domains, or an email address in one of those domains. Exact name matches take precedence over
+// matches that ignore accents, spaces and punctuation. If includeLocal is true, organizations without single sign-on
+// also match.
 //
-// The slug argument is the same input formatted as a slug. It is returned if no organization matches or several do, so
-// that outsiders cannot tell these cases apart.
+// The slug argument is the user's input formatted as a slug. If there is no unique match, ResolveSlug returns that
+// argument, so outsiders cannot tell whether no organization matched or several did.
 func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLocal bool) string {
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -69,7 +70,8 @@ func (s *Service) ResolveSlug(ctx context.Context, slug, name string, includeLoc
 	return slug
 }
 
-// nameMatches reports whether any spelling of name, reduced to its alphanumeric characters, equals normalized.
+// nameMatches reports whether any spelling of the name equals the normalized input, ignoring all non-alphanumeric
+// characters.
 func nameMatches(name, normalized string) bool {
 	for spelling := range strings.SplitSeq(directory.Spellings(directory.Fold(name)), "\t") {
 		if keepAlphanumeric(spelling) == normalized {

@@ -11,8 +11,8 @@ import (
 // causeSelf is the cause recorded in the audit log when users end one of their own sessions.
 const causeSelf = "person"
 
-// Sessions returns the signed-in user's sessions, oldest first, including the current one. The error is a
-// *directory.Error of KindForbidden for a break-glass session, or of KindUnavailable.
+// Sessions returns the signed-in user's sessions, oldest first, including the current one. Any error is a
+// *directory.Error with KindForbidden (for a break-glass session) or KindUnavailable.
 func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directory.Session, error) {
 	if principal.Kind == directory.SessionBreakGlass {
 		return nil, directory.Errorf(directory.KindForbidden, "", "a break-glass session can only manage connection settings")
@@ -34,9 +34,9 @@ func (s *Service) Sessions(ctx context.Context, principal Principal) ([]*directo
 	return sessions, nil
 }
 
-// EndSession ends one of the signed-in user's sessions. It takes effect on each node as soon as that node applies the
-// command. The error is a *directory.Error of KindNotFound if the user has no such session. For other errors, see
-// Sessions.
+// EndSession ends one of the signed-in user's sessions. The change takes effect on each node as soon as the node
+// applies the command. If the user has no such session, EndSession returns a *directory.Error with KindNotFound. For
+// other errors, see Sessions.
 func (s *Service) EndSession(ctx context.Context, principal Principal, id directory.SessionID) error {
 	sessions, err := s.Sessions(ctx, principal)
 	if err != nil {

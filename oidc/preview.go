@@ -9,8 +9,8 @@ import (
 	"domicile/oidc/local"
 )
 
-// LocksOut reports whether a user can sign in before a change but not after it. It simulates the same sign-in attempts
-// against both views, using the real sign-in logic rather than rules of its own.
+// LocksOut reports whether a change would prevent a user from signing in who could sign in before. It runs the real
+// sign-in logic on the same simulated attempts in both views.
 func LocksOut(before, after *state.View, organization directory.OrganizationID, user *directory.User, now directory.Time) bool {
 	o, ok := before.Organization(organization)
 	if !ok {
@@ -27,10 +27,10 @@ type simulatedSignIn struct {
 	identity   identity
 }
 
-// possibleSignIns returns a simulated sign-in for each account that the user has, or presumably has, at an identity
-// provider. These are the linked accounts, plus one at each identity provider that is authoritative for the user's
-// email address. Callers use the view from before the change, because changing settings here does not give a user an
-// account at another identity provider.
+// possibleSignIns returns a simulated sign-in for each of the user's identity provider accounts. It includes the linked
+// accounts. It also assumes an account at each identity provider that is authoritative for the user's email address.
+// Callers pass the view from before the change, because changing Domicile's settings does not create an account at an
+// identity provider.
 func possibleSignIns(view *state.View, o *state.Organization, user *directory.User) []simulatedSignIn {
 	address := cmp.Or(user.Email(), user.UserName)
 	start := StartRequest{OrganizationSlug: o.Record().Slug, Email: address}
@@ -51,8 +51,8 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 		attempts = append(attempts, a)
 	}
 	for connection := range o.Connections() {
-		// An address is routed to a connection even if none is authoritative for it. Assume that the user has an
-		// account there, unless the user is already linked through an enabled connection.
+		// An address is routed to a fallback connection if no connection is authoritative for it. Assume that the user
+		// has an account on the fallback connection, unless the user is already linked through an enabled connection.
 		fallback := routed != nil && routed.ID == connection.ID && !usable
 		if connection.Enabled && (fallback || o.IsAuthoritative(connection, emailDomain(address))) &&
 			!hasLinkOnConnection(o, connection, user) {
@@ -62,8 +62,8 @@ func possibleSignIns(view *state.View, o *state.Organization, user *directory.Us
 	return attempts
 }
 
-// presumedIdentity returns the identity that the identity provider would assert for user if its data matched the
-// directory.
+// presumedIdentity returns the identity that the identity provider would send for the user, assuming that the
+// provider's data matches the directory.
 func presumedIdentity(o *state.Organization, connection *directory.Connection, user *directory.User) identity {
 	id := identity{
 		issuer: connection.Issuer, external: user.ExternalID, usernames: []string{user.UserName},

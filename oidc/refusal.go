@@ -176,16 +176,17 @@ type Refusal struct {
 	Provider  string // OAuth error code that the IdP returned, if any; from a fixed list
 	Err       error  // underlying cause, for errors.Is; never displayed or logged
 
-	// CodeUsed reports whether the code was sent to the identity provider, in which case this sign-in can no longer be
-	// completed.
+	// CodeUsed reports whether the authorization code was sent to the identity provider. If so, this sign-in can no
+	// longer be completed.
 	CodeUsed bool
-	// Connection is the connection that the sign-in used, for a retry. It is empty if unknown.
+	// Connection is the connection to use when retrying the sign-in. It is empty if unknown.
 	Connection directory.ConnectionID
-	// ReturnTo is the destination of the sign-in, for a retry.
+	// ReturnTo is the destination to use when retrying the sign-in.
 	ReturnTo string
 	// SelectAccount reports whether the identity provider was asked to prompt for account selection.
 	SelectAccount bool
-	// Retry, if non-nil, is a new sign-in that is likely to succeed and should be started without prompting the user.
+	// Retry, if non-nil, describes a new sign-in that is likely to succeed. The caller should start it without
+	// prompting the user.
 	Retry *StartRequest
 
 	logConnection directory.ConnectionID // connection for the sign-in log, if known for certain
@@ -262,7 +263,7 @@ func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refus
 	s.deps.Logger.LogAttrs(ctx, slog.LevelWarn, message, attrs...)
 }
 
-// isID reports whether s has the format of an ID, which makes it safe to log even if it comes from a URL path.
+// isID reports whether s has the format of an ID. Such a string is safe to log, even if it comes from a URL path.
 func isID(s string) bool {
 	if s == "" || len(s) > 64 {
 		return false

@@ -17,13 +17,13 @@ import (
 
 const (
 	refusalFlushInterval = 5 * time.Second // interval between flushes of buffered refusals
-	maxUnmergedRefusals  = 20              // rows per log and flush before similar refusals are merged
+	maxUnmergedRefusals  = 20              // rows that one log buffers between flushes before similar refusals are merged
 	maxBufferedRefusals  = 5000            // maximum number of rows buffered on this node
 )
 
-// refusalBuffer buffers refused sign-ins for the organizations' sign-in logs, so that an anonymous request neither
-// triggers a write nor waits for one. Above the limits, similar refusals are merged into one row, so that every reason
-// still appears. The buffer is lost if the process exits, but each refusal is also in the node's own log.
+// refusalBuffer buffers refused sign-ins for the organizations' sign-in logs, so that anonymous requests never trigger
+// or wait for a write. When the limits are reached, similar refusals are merged into one row, so every reason still
+// appears in the log. The buffer is lost if the process exits, but each refusal is also written to the node's own log.
 type refusalBuffer struct {
 	mu   sync.Mutex
 	logs map[logKey]*refusalLog // guarded by mu
@@ -33,7 +33,7 @@ type refusalBuffer struct {
 	unsent  []command.Command // guarded by writing
 }
 
-// logKey identifies a sign-in log, either by its organization or by one of that organization's connections.
+// logKey identifies an organization's sign-in log. It holds either the organization ID or a connection ID.
 type logKey struct {
 	organization directory.OrganizationID
 	connection   directory.ConnectionID
@@ -45,7 +45,7 @@ type refusalLog struct {
 	first map[mergeKey]int // index in rows of the first row with each key
 }
 
-// mergeKey holds the fields that refusals must share to be merged into one row.
+// mergeKey groups similar refusals. Refusals with the same key can be merged into one row.
 type mergeKey struct {
 	method directory.SignInMethod
 	reason string
@@ -107,8 +107,8 @@ func (r *refusalBuffer) release(rows int) {
 	r.rows -= rows
 }
 
-// Record queues a refused sign-in for an organization's sign-in log, to be written within a few seconds. The caller
-// fills in the fields of row that apply to a refusal. Record sets the timestamp.
+// Record queues a refused sign-in for an organization's sign-in log. The row is written within a few seconds. The
+// caller fills in the details of the refusal, and Record sets the timestamp.
 func (s *Service) Record(organization directory.OrganizationID, row directory.SignIn) {
 	s.bufferRefusal(logKey{organization: organization}, row)
 }
@@ -120,9 +120,9 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 	}
 }
 
-// recordRefusal adds a refusal to its organization's sign-in log. If the refusal does not identify a connection, the
-// one named in the request is used. If that connection does not exist, the refusal appears only in the node's log and
-// metrics.
+// recordRefusal adds a refusal to its organization's sign-in log. If the refusal has no connection, the requested
+// connection determines the organization. If that connection does not exist, the refusal appears only in the node's log
+// and metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
 	row.Reason = string(refusal.Reason)
 	row.Reference = refusal.Reference
@@ -135,7 +135,7 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested
 	view, err := s.deps.Viewer.View(ctx, state.Local())
 	if err == nil {
 		if connection, known := view.Connection(row.Connection); known {
-			// resolve now, since the connection may be deleted before the flush
+			// Look up the organization now, because the connection may be deleted before the flush.
 			key = logKey{organization: connection.Organization}
 		}
 	}
@@ -146,8 +146,8 @@ func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested
 }
 
 // flushRefusals writes the buffered rows to the ledger, batched by organization. Run calls it every five seconds. While
-// this node is partitioned, the rows stay buffered. A failed command is retried with the same request ID before any
-// newer one, because it may already have been applied.
+// this node is partitioned, the rows stay buffered. A failed command is retried before any newer command is sent. The
+// retry uses the same request ID, because the command may already have been applied.
 func (s *Service) flushRefusals(ctx context.Context) {
 	s.refusals.writing.Lock()
 	defer s.refusals.writing.Unlock()

@@ -22,15 +22,15 @@ func (f *flow) flushAndListRefusals() []*directory.SignIn {
 	return rows
 }
 
-// unsolicitedCallback returns a callback for acme's connection whose state belongs to no sign-in.
+// unsolicitedCallback returns a callback for acme's connection. Its state parameter does not belong to any sign-in.
 func unsolicitedCallback() Callback {
 	return Callback{
 		Connection: connection, Values: url.Values{"state": {"x"}, "code": {"y"}}, UserAgent: flowAgent, Address: "192.0.2.7",
 	}
 }
 
-// Each refusal appears in the organization's sign-in log under the reference from the error page, with only the details
-// that are known.
+// Each refusal appears in the organization's sign-in log, with the same reference as on the error page. The entry
+// contains only the details that are known.
 func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAccount("sub-nobody", "nobody@acme.example", nil)
@@ -127,8 +127,8 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 	}
 }
 
-// A failed write is retried without creating duplicates, even if it was applied and only the response was lost.
-// Refusals that arrive in the meantime are written afterward.
+// A failed write is retried. The retry creates no duplicates, even if the first write was applied and only its response
+// was lost. Refusals that arrive in the meantime are written afterward.
 func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
@@ -148,7 +148,8 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 	}
 }
 
-// A partitioned node keeps its refusals buffered. They are dropped if the ledger rejects the write or is at level 1.
+// A partitioned node keeps its refusals buffered. The refusals are dropped if the ledger rejects the write or if the
+// ledger is still at level 1.
 func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.Stop(time.Now())
@@ -187,7 +188,7 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	}
 }
 
-// A node's buffer has a size limit, and rows above it are reported as dropped.
+// A node's buffer has a size limit. Rows that do not fit are reported as dropped.
 func TestRefusalBuffer_dropsRowsAboveLimit(t *testing.T) {
 	buffer := newRefusalBuffer()
 	add := func(log, reason int) string {

@@ -10,17 +10,17 @@ const (
 	promptSelect = "select_account"
 )
 
-// AuthRequirements holds an application's requirements for a sign-in, which apply in addition to the connection's
-// settings (Core §3.1.2.1). They are passed on to the identity provider. The caller must verify that the resulting
-// session meets them.
+// AuthRequirements holds an application's requirements for a sign-in (Core §3.1.2.1). They apply in addition to the
+// connection's settings, and are passed on to the identity provider. The caller must verify that the resulting session
+// meets the requirements.
 type AuthRequirements struct {
 	Login  bool  // the user must reauthenticate
 	Select bool  // the user must select an account
 	MaxAge int64 // maximum authentication age in seconds; 0 means no limit
 }
 
-// promptParam returns the prompt parameter for the authentication request. It picks the single strictest value that the
-// identity provider supports, because not all of them accept a list.
+// promptParam returns the prompt parameter for the authentication request. Some identity providers do not accept a
+// list, so it returns only the strictest value that the provider supports.
 func promptParam(connection *directory.Connection, required AuthRequirements) string {
 	login := required.Login || connection.Prompt == promptLogin
 	switch {
@@ -32,7 +32,8 @@ func promptParam(connection *directory.Connection, required AuthRequirements) st
 	return connection.Prompt
 }
 
-// maxAgeParam returns the smaller of the connection's and the application's max_age, or 0 if neither sets one.
+// maxAgeParam returns the max_age of the connection or of the application, whichever is smaller. It returns 0 if
+// neither sets max_age.
 func maxAgeParam(connection *directory.Connection, required AuthRequirements) int64 {
 	if connection.MaxAge == 0 || required.MaxAge > 0 && required.MaxAge < connection.MaxAge {
 		return required.MaxAge

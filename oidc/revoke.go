@@ -13,17 +13,18 @@ import (
 // This file implements Global Token Revocation (draft-parecki-oauth-global-token-revocation) as used by Okta's
 // Universal Logout. It is based on documentation and has not been verified against a live tenant.
 //
-// According to Okta, the caller authenticates with a JWT of type global-token-revocation+jwt that is signed with the
-// same key as its ID tokens. The claims are jti, iss (as in ID tokens), sub (our client ID), aud (the URL of this
-// endpoint), exp (5 minutes ahead), nbf (5 minutes ago) and iat. Subjects use the email (default) or iss_sub format.
-// The draft calls the subject member sub_id, while its early versions and Okta's examples call it subject, so both
-// names are accepted.
+// According to Okta, the caller authenticates with a JWT of type global-token-revocation+jwt. The JWT is signed with
+// the same key as Okta's ID tokens. The claims are jti, iss (as in ID tokens), sub (our client ID), aud (the URL of
+// this endpoint), exp (5 minutes ahead), nbf (5 minutes ago) and iat. Subjects use the email (default) or iss_sub
+// format. The draft puts the subject in a JSON member named "sub_id". Early drafts and Okta's examples use "subject",
+// so both names are accepted.
 //
-// Okta does not document whether a retry carries a new JWT. We apply each JWT only once. It also does not document
-// which issuer iss_sub names for an application provisioned by SCIM. We accept only the connection's issuer.
+// Okta does not document whether a retry carries a new JWT, and we apply each JWT only once. Okta also does not
+// document which issuer appears in iss_sub if the application is provisioned by SCIM. We accept only the connection's
+// issuer.
 //
-// For other identity providers we have only the draft, which leaves authentication unspecified, so sub is checked only
-// if present.
+// For other identity providers, the draft is our only source. It leaves authentication unspecified, so the sub claim is
+// checked only if present.
 const (
 	revocationType          = "global-token-revocation+jwt"
 	revocationTokenLifetime = 10 * time.Minute // limit on both the age and the remaining lifetime of the caller's JWT
@@ -120,8 +121,8 @@ func validateRevocationClaims(
 	return id, expires, ""
 }
 
-// parseSubject parses the body of a revocation request. The body must contain one subject identifier that has exactly
-// the members required by its format.
+// parseSubject parses the body of a revocation request. The body must contain one subject identifier. The identifier
+// must have exactly the JSON members that its format requires.
 func parseSubject(body []byte) (subjectID, bool) {
 	request, err := parseClaims(body)
 	if err != nil || request.has("sub_id") == request.has("subject") {
@@ -154,8 +155,8 @@ func parseSubject(body []byte) (subjectID, bool) {
 	return subject, ok && len(members) == wantMembers
 }
 
-// findUser returns the user that s identifies. It considers only users for whom the connection's identity provider is
-// responsible.
+// findUser returns the user that s identifies. It considers only users that the connection's identity provider is
+// responsible for.
 func (s *subjectID) findUser(o *state.Organization, connection *directory.Connection) (*directory.User, Reason) {
 	if s.format == formatEmail {
 		return findSubjectByEmail(o, connection, directory.Fold(strings.TrimSpace(s.value)))
@@ -176,8 +177,8 @@ func (s *subjectID) findUser(o *state.Organization, connection *directory.Connec
 	return nil, ReasonSubjectUnknown
 }
 
-// findSubjectByEmail returns the user whose userName or primary email address is address. It returns
-// ReasonSubjectProtected if several users match or the address is the root user's.
+// findSubjectByEmail returns the user whose userName or primary email equals the given address. It returns
+// ReasonSubjectProtected if several users match, or if the address belongs to the root user.
 func findSubjectByEmail(o *state.Organization, connection *directory.Connection, address string) (*directory.User, Reason) {
 	isManaged := func(user *directory.User) bool {
 		return user.Source == directory.SourceSCIM && !belongsToOtherConnection(o, connection, address) ||

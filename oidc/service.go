@@ -83,8 +83,8 @@ func (s *Service) Run(ctx context.Context) {
 	group.Wait()
 }
 
-// Flush writes the buffered refusals before a node shuts down. Like any write, it waits a few seconds for a leader, or
-// until ctx is done.
+// Flush writes the buffered refusals before a node shuts down. Like any write, it waits up to a few seconds for a
+// leader. It returns early if ctx is done.
 func (s *Service) Flush(ctx context.Context) { s.flushRefusals(ctx) }
 
 // RefreshProviders refreshes the discovery documents and key sets of all enabled connections on behalf of the whole

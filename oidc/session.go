@@ -12,21 +12,21 @@ import (
 
 // Principal identifies the user of a session. The records it points to are shared and must not be modified.
 type Principal struct {
-	// Kind is how the user signed in. A directory.SessionBreakGlass session acts as the root user, but only for
-	// managing connection settings. All other callers must reject it.
+	// Kind is how the user signed in. A directory.SessionBreakGlass session acts as the root user, but may only manage
+	// connection settings. All other operations must reject such a session.
 	Kind         directory.SessionKind
-	Person       *directory.User // for a break-glass session, the user with that email address, if any
+	Person       *directory.User // break-glass sessions only: the user who has the break-glass address, if any
 	User         *directory.User
 	Organization *directory.Organization
 	Session      *directory.Session
 }
 
-// Resolve returns the principal for a session cookie. It reads this node's local view first. It falls back to a
-// confirmed view only for a well-formed cookie that is not found, since another node may have just opened the session.
+// Resolve returns the principal for a session cookie. It reads this node's local view first. If the cookie is well
+// formed but not found, Resolve checks a confirmed view, because another node may have just opened the session.
 //
-// The error is a *directory.Error. KindUnauthenticated means that the session is unknown, expired or ended, or that the
-// user is inactive. KindUnavailable means that this node is partitioned and cannot tell. In that case callers must
-// respond with 503, never 401.
+// Any error is a *directory.Error. KindUnauthenticated means that the session is unknown, expired or ended, or that the
+// user is inactive. KindUnavailable means that this node is partitioned and cannot check the session. In that case,
+// callers must respond with 503, never 401.
 func (s *Service) Resolve(ctx context.Context, cookieValue string) (Principal, error) {
 	principal, ok, err := s.resolveWithFreshness(ctx, cookieValue, state.Local())
 	if err == nil && !ok && strings.HasPrefix(cookieValue, s.SessionPrefix()) {
@@ -84,9 +84,9 @@ func (s *Service) lookupSession(view *state.View, cookieValue string) (Principal
 	return principal, true
 }
 
-// Close ends the session that a cookie refers to. It takes effect on each node as soon as that node applies the
-// command. Closing an unknown session is a no-op. An error is a *directory.Error of KindUnavailable and means that the
-// session may still be open.
+// Close ends the session that a cookie refers to. The change takes effect on each node as soon as the node applies the
+// command. Closing an unknown session is a no-op. Any error is a *directory.Error with KindUnavailable, and means that
+// the session may still be open.
 func (s *Service) Close(ctx context.Context, cookieValue string) error {
 	if cookieValue == "" {
 		return nil

@@ -86,7 +86,7 @@ func TestLedgerReason(t *testing.T) {
 	}
 }
 
-// BenchmarkResolve resolves sessions in random order, like real traffic, so that lookups in a large table miss the CPU
+// BenchmarkResolve resolves sessions in random order. As with real traffic, lookups in a large table then miss the CPU
 // cache.
 func BenchmarkResolve(b *testing.B) {
 	for _, users := range []int{10_000, 100_000} {

@@ -20,15 +20,16 @@ import (
 
 const maxHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
 
-// StartRequest holds the parameters for starting a sign-in. The connection is chosen by the first of Connection,
-// OrganizationSlug, Issuer and Email that is set.
+// StartRequest holds the parameters for starting a sign-in. The first non-empty field selects the connection, in this
+// order: Connection, OrganizationSlug, Issuer, Email.
 type StartRequest struct {
-	Email            string // its domain selects the connection, also within an organization; sent as login_hint
+	Email            string // sent as login_hint; its domain selects the connection, even if OrganizationSlug is set
 	OrganizationSlug string
 	Connection       directory.ConnectionID
-	// for IdP-initiated sign-in (Core §4); on its own, must match exactly one enabled connection
+	// Issuer is set for an IdP-initiated sign-in (Core §4). If it is the only selector, it must match exactly one
+	// enabled connection.
 	Issuer           string
-	LoginHint        string           // supplied by the IdP, and only ever sent back to it
+	LoginHint        string           // supplied by the IdP, and sent only to that IdP
 	ReturnTo         string           // destination after sign-in, or target_link_uri; unsafe values become "/"
 	Requirements     AuthRequirements // requirements of the application that requested the sign-in
 	Cookies          []*http.Cookie   // request cookies, used to limit concurrent sign-ins per browser
@@ -50,8 +51,8 @@ type Redirect struct {
 	Drop        []string // names of older cookies to delete
 }
 
-// Start begins a sign-in. Its result does not reveal whether a user exists, because only the domain of the email
-// address is used. It writes nothing to the ledger, except that a refusal is recorded later. The error is a *Refusal.
+// Start begins a sign-in. It uses only the domain of the email address, so the result does not reveal whether a user
+// exists. Start does not write to the ledger, although a refusal is recorded there later. Any error is a *Refusal.
 func (s *Service) Start(ctx context.Context, req StartRequest) (Redirect, error) {
 	redirect, refusal := s.start(ctx, req)
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
@@ -144,8 +145,8 @@ func planAllowsSignIn(view *state.View, connection *directory.Connection) bool {
 	return ok && view.Settings().Allows(o.Record().Plan).SignIn
 }
 
-// findConnection returns the enabled connection that matches req. If the organization has several, the domain of the
-// email address selects one.
+// findConnection returns the enabled connection that matches req. If the organization has several connections, the
+// domain of the email address determines which one is used.
 func findConnection(view *state.View, req StartRequest) (*directory.Connection, bool) {
 	switch {
 	case req.Connection != "":

@@ -29,8 +29,8 @@ type testSignIn struct {
 type Claim struct{ Name, Value string }
 
 // ForTestSignIn returns a new Service that runs one test sign-in against a temporary ledger. All checks run as usual,
-// but sessions and links are written only to that ledger, and no logs or metrics are recorded. The name distinguishes
-// the test's callback from those of real sign-ins.
+// but sessions and links are written only to the temporary ledger. No logs or metrics are recorded. The name argument
+// distinguishes the test's callback from real callbacks.
 func (s *Service) ForTestSignIn(ledger interface {
 	command.Proposer
 	state.Viewer

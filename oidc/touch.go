@@ -18,7 +18,7 @@ const (
 )
 
 // touchBuffer buffers the time at which each session was last used, so that requests do not trigger writes. The buffer
-// is lost if the process exits, in which case the session's next use is recorded instead.
+// is lost if the process exits. In that case, activity is recorded the next time the session is used.
 type touchBuffer struct {
 	mu   sync.Mutex
 	uses map[directory.Hash]directory.Time // guarded by mu
@@ -56,7 +56,7 @@ func (t *touchBuffer) drain() []command.TouchSessions {
 	return batches
 }
 
-// Touch records activity on a session that an application uses without the session cookie.
+// Touch records activity on a session. It is for requests from applications, which do not carry the session cookie.
 func (s *Service) Touch(session *directory.Session) { s.touch(session, s.now()) }
 
 // touch buffers activity on a session, unless its last recorded use is recent enough.

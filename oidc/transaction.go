@@ -20,11 +20,11 @@ const (
 	maxCookieHeader   = 7 << 10 // total size of all cookies; nginx rejects 8 KiB by default
 )
 
-// transaction is a sign-in in progress. It is stored only in an encrypted cookie, so any node can finish it, but only
-// for the browser that started it.
+// transaction is a sign-in in progress. It is stored only in an encrypted cookie. Any node can therefore finish the
+// sign-in, but only for the browser that started it.
 //
-// Except for Fresh, it omits the optional parameters that were sent to the identity provider. They are derived from the
-// connection, and the sign-in fails if the connection changes. This keeps the format compatible between releases.
+// To keep the format compatible between releases, Fresh is the only optional request parameter that is stored. The
+// others can be derived from the connection, because the sign-in fails if the connection changes.
 type transaction struct {
 	Format            int                    `json:"v"`
 	ID                string                 `json:"id"`
@@ -48,7 +48,7 @@ func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
 
 func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Expires }
 
-// matchesConnection reports whether the connection settings that the sign-in depends on are unchanged since it started.
+// matchesConnection reports whether the connection's relevant settings are the same as when the sign-in started.
 func (t *transaction) matchesConnection(connection *directory.Connection) bool {
 	if t.Trust == "" {
 		return connection.Version == t.ConnectionVersion
@@ -88,9 +88,10 @@ func (s *Service) openTransaction(name, value string) (*transaction, error) {
 	return &t, nil
 }
 
-// CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes.
-// These are the invalid and expired cookies, plus the oldest ones if the count or total size would exceed the limits. A
-// user who returns to a dropped sign-in can still continue, because the state parameter holds the destination.
+// CookiesToDrop returns the names of the transaction cookies to delete before setting a new cookie of newSize bytes. It
+// always includes invalid and expired cookies. It also includes the oldest cookies if the count or total size would
+// exceed the limits. A user who returns to a dropped sign-in can still continue, because the state parameter holds the
+// destination.
 func (s *Service) CookiesToDrop(cookies []*http.Cookie, newSize int) []string {
 	type liveCookie struct {
 		name    string

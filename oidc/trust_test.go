@@ -11,8 +11,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// A connection update while the user is at the IdP fails the sign-in only if it changes a setting that the sign-in
-// depends on.
+// If a connection is updated while the user is at the IdP, the sign-in fails only if a relevant setting changed.
 func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
@@ -64,7 +63,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 	}
 }
 
-// A connection update that races with opening the session also fails the sign-in only if it changes a relevant setting.
+// If a connection is updated while the session is being opened, the sign-in fails only if a relevant setting changed.
 func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
@@ -150,8 +149,8 @@ func jsonKeys(t *testing.T, object []byte) (names []string) {
 	return names
 }
 
-// Each sign-in gets one code exchange, whatever its outcome. A sign-in that failed locally before the code was sent can
-// be retried.
+// Each sign-in gets one code exchange, whether or not the exchange succeeds. A sign-in can be retried if it failed
+// before the code was sent.
 func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)

@@ -8,10 +8,12 @@ import (
 // maxUsedCodes is the maximum number of entries in each generation of a usedCodeSet.
 const maxUsedCodes = 100_000
 
-// usedCodeSet remembers the transactions whose code this node has sent to the identity provider, for as long as they
-// could be replayed. The ledger records only successful sign-ins, because anonymous callers must not be able to write
-// to it. A browser that keeps its transaction cookie after a failure therefore gets at most one exchange per node, and
-// PKCE and the nonce limit it to codes issued for that sign-in.
+// usedCodeSet remembers the transactions for which this node has attempted a code exchange. Each entry is kept for as
+// long as the transaction could be replayed.
+//
+// The set is needed because the ledger records only successful sign-ins: anonymous callers must not be able to write to
+// the ledger. With the set, a browser that keeps its transaction cookie after a failure gets at most one exchange per
+// node. PKCE and the nonce ensure that only codes issued for that sign-in are accepted.
 type usedCodeSet struct {
 	mu       sync.Mutex
 	current  map[string]struct{} // transaction IDs; mu guards this and the following fields

@@ -2,13 +2,14 @@ package oidc
 
 import "strings"
 
-// maxUserAgent is the maximum number of bytes of a User-Agent header that are examined.
+// maxUserAgent limits how many bytes of a User-Agent header are examined.
 const maxUserAgent = 512
 
 // agentPattern maps a substring of a User-Agent header to the name of a browser or operating system.
 type agentPattern struct{ substring, name string }
 
-// Order matters: many browsers also identify themselves as other browsers, so the first match wins.
+// The first match wins. The order matters because many browsers include the names of other browsers in their User-Agent
+// header.
 var (
 	browserPatterns = []agentPattern{
 		{"Edg", "Edge"}, {"OPR/", "Opera"}, {"SamsungBrowser/", "Samsung Internet"}, {"Vivaldi/", "Vivaldi"},

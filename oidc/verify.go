@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	maxTokenSize       = 256 << 10 // large enough for an ID token that lists a thousand groups, which are ignored
+	maxTokenSize       = 256 << 10 // fits an ID token with a thousand groups, although the groups claim is ignored
 	maxProviderJWTSize = 32 << 10  // size limit for logout tokens and revocation JWTs
 	maxSubject         = 255       // Core §2
 
-	// clockDrift is the maximum allowed skew between an identity provider's clock and ours. It can be generous because
-	// the nonce, not the time, binds a token to its sign-in.
+	// clockDrift is the maximum allowed skew between an identity provider's clock and ours. The limit can be generous
+	// because a token is bound to its sign-in by the nonce, not by its timestamps.
 	clockDrift = 5 * time.Minute
 	// clockSlack is the tolerance for comparing two timestamps that come from the same clock.
 	clockSlack = 60 * time.Second
@@ -38,13 +38,13 @@ type tokenExpectations struct {
 	acrValues               []string  // acceptable acr values; if empty, any value is accepted
 }
 
-// verifyToken performs all ID token validation (Core §3.1.3.7). go-oidc checks the signature, issuer and audience. This
-// function repeats those checks and performs all the others, so that each refusal has a precise reason and a change in
-// the library cannot weaken validation. Timestamps are checked only here, allowing for the identity provider's clock
-// skew.
+// verifyToken performs all ID token validation (Core §3.1.3.7). The go-oidc library checks the signature, issuer and
+// audience. This function repeats those checks and performs all the others, so that each refusal has a precise reason
+// and a change in the library cannot weaken validation. Timestamps are checked only here, allowing for the identity
+// provider's clock skew.
 //
-// The pinned algorithm is checked afterward, by checkPinnedAlgorithm, because only an otherwise valid token proves that
-// the identity provider offers a different algorithm.
+// The pinned algorithm is checked afterward, by checkPinnedAlgorithm. The token must pass all other checks first,
+// because only a valid token proves that the identity provider offers a different algorithm.
 func (s *Service) verifyToken(
 	ctx context.Context, p *provider.Provider, raw string, want tokenExpectations,
 ) (claims claimSet, alg string, refusal *Refusal) {
@@ -79,7 +79,7 @@ func (s *Service) verifyToken(
 	return claims, alg, nil
 }
 
-// tokenError describes a rejected token with numeric diagnostics only.
+// tokenError describes a rejected token. It exposes only numeric diagnostics.
 type tokenError struct {
 	size   int      // bytes
 	claims claimSet // nil if the claims were not parsed
@@ -110,7 +110,7 @@ func (e *tokenError) LogAttrs() []slog.Attr {
 }
 
 // checkTokenFormat validates a token's compact serialization, size, algorithm and type before any key is used. It
-// returns the algorithm and the key ID. The typ header must be absent, JWT, or one of types.
+// returns the algorithm and the key ID. If the typ header is present, it must be "JWT" or one of the given types.
 func checkTokenFormat(raw string, algorithms []string, types ...string) (alg, keyID string, refusal *Refusal) {
 	if len(raw) > maxTokenSize || strings.Count(raw, ".") != 2 {
 		return "", "", refuse(ReasonTokenForm, &tokenError{size: len(raw)})
@@ -184,9 +184,9 @@ func issuedBy(claims claimSet, issuer string) bool {
 
 const googleIssuer = "https://accounts.google.com"
 
-// issuedTo reports whether a token was issued to client. A token with additional audiences is accepted only if its azp
-// claim names client (Core §3.1.3.7, steps 3 to 5). A token that another client requested would name that client or
-// have no azp claim.
+// issuedTo reports whether a token was issued to the given client. If the token has additional audiences, its azp claim
+// must name the client (Core §3.1.3.7, steps 3 to 5). This rejects tokens that another client requested, because their
+// azp claim is missing or names that other client.
 func issuedTo(claims claimSet, client string) bool {
 	audience := claims.audience()
 	party, _ := claims.stringClaim("azp")
@@ -258,8 +258,8 @@ func hasValidTimestamps(claims claimSet, now, started time.Time) bool {
 	return ok && from <= now.Unix()+drift
 }
 
-// hashMatches reports whether the at_hash or c_hash claim equals the left half of the hash of value (Core §3.1.3.6). It
-// returns true if the claim is absent.
+// hashMatches reports whether the at_hash or c_hash claim matches the given value. The claim must equal the left half
+// of the value's hash (Core §3.1.3.6). It returns true if the claim is absent.
 func hashMatches(claims claimSet, name, alg, value string) bool {
 	if !claims.has(name) {
 		return true

@@ -27,22 +27,22 @@ type Actor struct {
 	Profile      directory.Profile
 	RequestID    string
 	Client       string // product name from the User-Agent header
-	Rate         int    // requests per second that the organization may send to a node; 0 means unlimited
+	Rate         int    // the organization's limit in requests per second per node; 0 means unlimited
 
-	firstUse bool           // the token has not been used before, as far as this node knows
+	firstUse bool           // whether this is the token's first use, as far as this node knows
 	types    *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
 	level    uint64         // ledger level when the request arrived
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
-// rejected, except that a token issued in another region is pointed to that region, which requires no lookup. If the
-// token is valid but SCIM is unavailable for the organization, the status tells why: 404 if SCIM is not active, 403 if
-// the plan does not include it, and 503 while it is paused. The error is of KindUnavailable if this node cannot serve
+// rejected. The exception is a token from another region: the error names that region, which is known from the token
+// alone. If the token is valid but the organization cannot use SCIM, the status is 404 if SCIM is not active, 403 if
+// the plan does not include SCIM, or 503 while SCIM is paused. The error has KindUnavailable if this node cannot serve
 // requests.
 //
-// Tokens are looked up in the node's local view. Before a token in our own format is rejected, it is looked up again in
-// a confirmed view, because another node may have just created it, and some rejections make identity providers stop
-// provisioning.
+// Tokens are looked up in the node's local view. If a well-formed token is not accepted there, Authenticate checks a
+// confirmed view before rejecting it. Another node may have just created the token, and some identity providers stop
+// provisioning after a rejection.
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
@@ -68,8 +68,8 @@ func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID,
 	return actor, nil
 }
 
-// parseBearer extracts the token from an Authorization header. It tolerates a repeated "Bearer", quotes and angle
-// brackets, because administrators type them into fields that already add the prefix.
+// parseBearer extracts the token from an Authorization header. It tolerates a repeated "Bearer" prefix, quotes and
+// angle brackets. Administrators may enter these by mistake, for example in a field that already adds the prefix.
 func parseBearer(header string) (token string, ok bool) {
 	fields := strings.Fields(header)
 	for len(fields) > 0 && strings.EqualFold(strings.TrimSuffix(fields[0], ":"), "Bearer") {
@@ -136,12 +136,13 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	return nil
 }
 
-// movedRetrySeconds is the Retry-After value while a load balancer has not yet picked up a move.
+// movedRetrySeconds is the Retry-After value for an organization that has moved to another cluster, if the load
+// balancer still routes its requests here.
 const movedRetrySeconds = 30
 
-// movedError returns the error for an organization that has moved to another cluster. It is not a redirect, which would
-// send the token and the data to another region. It is not a 404 or 410 either, which identity providers interpret as a
-// deleted user.
+// movedError returns the error for an organization that has moved to another cluster. The response is not a redirect,
+// because a redirect would send the token and the data to another region. The status is not 404 or 410, because
+// identity providers would conclude that the user was deleted.
 func (e *Engine) movedError(move *directory.Move) error {
 	to := &move.Other.Region
 	if to.URL == e.Region.URL {

@@ -133,8 +133,8 @@ func TestAuthenticate_explainsWhySCIMIsUnavailable(t *testing.T) {
 	}
 }
 
-// TestAuthenticate_recordsTokenUse checks that the time and IP address are recorded for an accepted token, but not for
-// a rejected one, and that the client name is taken from the User-Agent.
+// The time and IP address are recorded for an accepted token, but not for a rejected token. The client name comes from
+// the User-Agent header.
 func TestAuthenticate_recordsTokenUse(t *testing.T) {
 	env := newTestEnv(t)
 	env.Recorder = synclog.NewRecorder(env.ledger, env.Now, nil)

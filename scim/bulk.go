@@ -34,15 +34,17 @@ type bulkOperation struct {
 	version string
 	data    any
 
-	// ID of the resource that a POST creates; assigned up front so that other operations can refer to it
+	// id is the ID of the resource that a POST creates. It is assigned in advance, so that other operations can refer
+	// to it.
 	id         directory.ResourceID
 	references map[string]bool // bulkIds that the operation refers to; computed on first use
-	done       bool            // started or finished
+	done       bool            // whether the operation has been started; it may still be running
 	status     int
 	location   string
 	etag       string
 	failure    *Error
-	// parent is set if this operation adds the deferred members of another one. It then has no result of its own.
+	// parent is set if this operation adds members that were deferred from another operation. Such an operation has no
+	// result of its own.
 	parent *bulkOperation
 }
 
@@ -56,9 +58,9 @@ type bulkJob struct {
 }
 
 // Bulk handles POST /Bulk (RFC 7644 §3.7). Each operation is atomic, but the request as a whole is not. The result is
-// the same as if the operations ran in order, except that an operation waits for any later operation that it refers to.
-// Groups with circular references are first created without the members in the cycle, which are added as soon as they
-// exist.
+// the same as if the operations ran in order. However, an operation that refers to a later operation waits for that
+// operation. If groups refer to each other in a cycle, they are first created without the members in the cycle. Those
+// members are added as soon as they exist.
 func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
 	defer r.finish(&resp, &err)
@@ -145,8 +147,8 @@ func getMember(o schema.Object, name string) any {
 	return nil
 }
 
-// run executes the operations in rounds, and postpones those that refer to a resource that has not been created yet. If
-// a round makes no progress, run breaks the cycle by creating a group without its pending members.
+// run executes the operations in rounds. An operation is postponed if it refers to a resource that has not been created
+// yet. If a round makes no progress, run breaks the cycle by creating a group without its pending members.
 func (j *bulkJob) run(ctx context.Context) {
 	for {
 		progress := false
@@ -239,7 +241,8 @@ func (j *bulkJob) breakCycle(ctx context.Context) bool {
 	return true
 }
 
-// extractPendingMembers removes the members that refer to pending operations from a group's data, and returns them.
+// extractPendingMembers finds the members in a group's data that refer to pending operations. It removes those members
+// from the data and returns them.
 func extractPendingMembers(data schema.Object, pending []*bulkOperation) []any {
 	var deferred []any
 	for key, v := range data {

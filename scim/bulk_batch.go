@@ -12,12 +12,12 @@ import (
 )
 
 // maxConcurrentSteps is the maximum number of bulk operations that run at the same time on a node, across all requests.
-// Concurrent operations share log entries, and the limit leaves capacity for other writes.
+// Running operations concurrently lets them share log entries. The limit leaves capacity for other writes.
 const maxConcurrentSteps = 128
 
-// nextBatch returns the steps for the operation at index start and for the following operations that can run
-// concurrently with it, because their order does not affect the result. These operations have the same method, no
-// bulkId references and no claims in common.
+// nextBatch returns the next steps that can run concurrently, beginning at the given index. Operations can run
+// concurrently if their order does not affect the result. They must use the same method, have no bulkId references, and
+// have no claims in common.
 func (j *bulkJob) nextBatch(ctx context.Context, start int) []*bulkStep {
 	first := j.newStep(ctx, j.operations[start])
 	steps, claimed := []*bulkStep{first}, make(map[string]bool)
@@ -55,8 +55,8 @@ func (j *bulkJob) maxBatchSize() int {
 	return maxConcurrentSteps
 }
 
-// tryClaim adds the step's claims to claimed. It returns false, and adds nothing, if another step already holds one of
-// them.
+// tryClaim adds the step's claims to the given set. If another step already holds one of the claims, tryClaim adds
+// nothing and returns false.
 func (s *bulkStep) tryClaim(claimed map[string]bool) bool {
 	if slices.ContainsFunc(s.claims, func(text string) bool { return claimed[text] }) {
 		return false
@@ -93,7 +93,7 @@ func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 			select {
 			case j.sharedState.bulkSlots <- struct{}{}:
 				defer func() { <-j.sharedState.bulkSlots }()
-			case <-ctx.Done(): // run returns the context's error
+			case <-ctx.Done(): // s.run will return the context's error
 			}
 			s.resp, s.err = s.run(ctx)
 		})
@@ -101,7 +101,7 @@ func (j *bulkJob) runBatch(ctx context.Context, steps []*bulkStep) {
 	wg.Wait()
 	for _, s := range steps {
 		if s.panicValue != nil {
-			panic(s.panicValue) // panic again in the request's goroutine, where only this request fails
+			panic(s.panicValue) // re-panic in the request's goroutine, so that only this request fails
 		}
 		j.quirks.Add(s.quirks)
 		s.recordOutcome(&s.resp, s.err)
@@ -136,7 +136,7 @@ func (j *bulkJob) recordResult(ctx context.Context, operation *bulkOperation, re
 	}
 	target.status, target.location = resp.Status, resp.Location
 	if operation.method == "POST" {
-		// A create may have reactivated an existing user.
+		// Take the ID from the response, because a POST may have reactivated an existing user.
 		operation.id = directory.ResourceID(resp.Location[strings.LastIndexByte(resp.Location, '/')+1:])
 	}
 }

@@ -15,8 +15,7 @@ import (
 	"domicile/scim"
 )
 
-// TestBulk_createsUnrelatedUsersConcurrently checks that unrelated new users are proposed concurrently, and that the
-// first of two users with the same name wins.
+// Unrelated new users are proposed concurrently. If two users have the same name, the first one wins.
 func TestBulk_createsUnrelatedUsersConcurrently(t *testing.T) {
 	env := newTestEnv(t)
 	const users = 20
@@ -114,8 +113,8 @@ func (env *testEnv) createExistingUsers(t *testing.T) map[string]string {
 // operationFunc returns the JSON of a bulk operation, given the IDs of the existing users and the operation's index.
 type operationFunc func(ids map[string]string, number int) string
 
-// randomOperations returns runs of operations with the same method. They affect a small set of users whose names,
-// external IDs and email addresses often collide.
+// randomOperations returns random operations, in sequences that share the same method. The operations affect a small
+// set of users whose names, external IDs and email addresses often collide.
 func randomOperations(rng *rand.Rand) []operationFunc {
 	var operations []operationFunc
 	for len(operations) < 40 {
@@ -153,8 +152,8 @@ func randomOperations(rng *rand.Rand) []operationFunc {
 	return operations
 }
 
-// describeUsers lists the users, without the values that differ between environments, followed by the order in which a
-// lookup by external ID returns them.
+// describeUsers lists the users, omitting values that differ between test environments. It also lists the order in
+// which a lookup by external ID returns the users.
 func (env *testEnv) describeUsers() (list []string) {
 	o := env.currentOrganization()
 	for u := range o.AllUsers() {
@@ -169,8 +168,8 @@ func (env *testEnv) describeUsers() (list []string) {
 	return list
 }
 
-// TestBulk_propagatesPanicToCaller checks that a panic in an operation reaches the request's goroutine, so that it ends
-// the request and does not crash the node.
+// A panic in an operation is passed to the request's goroutine, so the panic ends the request without crashing the
+// node.
 func TestBulk_propagatesPanicToCaller(t *testing.T) {
 	env := newTestEnv(t)
 	env.ledger.BeforeApply(func(command.Command) error { panic("broken") })

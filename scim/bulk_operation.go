@@ -29,7 +29,7 @@ type bulkStep struct {
 	panicValue any // nil unless run panicked
 }
 
-// newStep prepares an operation for execution. The operations that it refers to must have finished, or the step fails.
+// newStep prepares an operation for execution. The step fails unless all operations that it refers to have finished.
 func (j *bulkJob) newStep(ctx context.Context, operation *bulkOperation) *bulkStep {
 	operation.done = true // set before resolving references, because the operation may refer to itself
 	s := &bulkStep{request: j.newRequest(j.Actor, syncMethods[operation.method], opBulk, kinds), operation: operation}
@@ -63,8 +63,8 @@ func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 	return s.selectHandler(ctx, id, Conditions{IfMatch: operation.version})
 }
 
-// selectHandler sets the function that runs the operation, and determines which steps it conflicts with. Group
-// operations always run in order, so that a user who moves from one group to another is never in neither of them.
+// selectHandler sets the function that runs the operation, and determines which other steps conflict with this one.
+// Group operations always run in order. Otherwise, a user who moves between two groups could briefly belong to neither.
 func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) error {
 	s.exclusive, s.claims = s.kind == Groups, []string{id}
 	switch s.operation.method {
@@ -81,7 +81,7 @@ func (s *bulkStep) selectHandler(ctx context.Context, id string, c Conditions) e
 		s.claims = append([]string{user.UserNameKey, user.ExternalID}, user.Emails...)
 		return err
 	case "PUT":
-		s.exclusive = true // it may use a name that an earlier operation releases
+		s.exclusive = true // a PUT may take a name that an earlier operation frees
 		s.run = func(ctx context.Context) (Response, error) { return s.replace(ctx, id, &Query{}, c) }
 	case "PATCH":
 		s.exclusive = s.exclusive || containsName(s.operation.data, "userName")

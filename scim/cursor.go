@@ -17,8 +17,8 @@ type position struct {
 }
 
 // cursor is a position in the results of a query (RFC 9865 §2). The client holds it in sealed form, so the service
-// stores nothing. The token and the query are the additional authenticated data (AAD), so a cursor cannot be used with
-// any others.
+// stores nothing. The token and the query are sealed as additional authenticated data (AAD), so a cursor cannot be used
+// with a different token or query.
 type cursor struct {
 	issued directory.Time
 	count  int
@@ -42,8 +42,8 @@ func (e *Engine) encodeCursor(c cursor, aad []byte) string {
 	return e.Cursors.SealText(plain, aad)
 }
 
-// decodeCursor opens a cursor that encodeCursor returned for the same token and query. It returns the errors of RFC
-// 9865 §2.1. Another client's cursor causes the same error as a malformed one.
+// decodeCursor decrypts a cursor that encodeCursor returned for the same token and query. Its errors are those defined
+// in RFC 9865 §2.1. A cursor from another client causes the same error as a malformed cursor.
 func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error) {
 	invalid := badRequest(schema.InvalidCursor, "the cursor is not valid for this query; start again from the first page")
 	sealed, err := base64.RawURLEncoding.DecodeString(text)

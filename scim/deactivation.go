@@ -8,8 +8,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// userLeftActive returns the active user that a failed request would have deactivated or deleted. A request is rejected
-// as a whole (RFC 7644 §3.5.2), so an unrelated error in it leaves that user with access.
+// userLeftActive returns the user who is still active because a request to deactivate or delete that user failed. A
+// request is rejected as a whole (RFC 7644 §3.5.2), so even an unrelated error leaves the user with access.
 func (r *request) userLeftActive() (*directory.User, bool) {
 	if r.kind != Users || r.lastOrganization == nil {
 		return nil, false
@@ -25,8 +25,8 @@ func (r *request) userLeftActive() (*directory.User, bool) {
 	return current.user, r.note.Method == directory.SyncDelete || isDeactivation(body)
 }
 
-// isDeactivation reports whether the body of a PUT or PATCH sets active to false. It inspects the raw JSON, because an
-// invalid body cannot be compiled, and accepts the forms that any dialect uses.
+// isDeactivation reports whether the body of a PUT or PATCH sets the active attribute to false. It inspects the raw
+// JSON, because an invalid body cannot be compiled. It recognizes the syntax of every dialect.
 func isDeactivation(v any) bool {
 	switch v := v.(type) {
 	case []any:
@@ -50,7 +50,8 @@ func isActivePath(path string) bool {
 	return strings.EqualFold(path, "active") || strings.EqualFold(path, schema.UserURN+":active")
 }
 
-// isFalse reports whether v is false as a boolean or a string, possibly wrapped in a list or an object.
+// isFalse reports whether v is the boolean false or the string "false". The value may be wrapped in a list or an
+// object.
 func isFalse(v any) bool {
 	switch v := v.(type) {
 	case bool:

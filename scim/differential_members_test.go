@@ -14,8 +14,8 @@ import (
 // membershipModel is the reference model of group membership. It maps each group ID to the set of its member IDs.
 type membershipModel map[string]map[string]bool
 
-// TestMembership_matchesModel checks that after random sequences of PATCH, PUT, POST and DELETE, every group has the
-// same members as in the model, and every user has the corresponding groups.
+// TestMembership_matchesModel applies random sequences of PATCH, PUT, POST and DELETE. It then checks each group's
+// members and each user's groups against the model.
 func TestMembership_matchesModel(t *testing.T) {
 	for seed := range uint64(10) {
 		checkMembership(t, seed)
@@ -63,8 +63,8 @@ func (env *randomEnv) memberSet(t testing.TB, group string) map[string]bool {
 	return set
 }
 
-// groupsOf returns the groups that a member belongs to directly, and those that it only belongs to through other
-// groups.
+// groupsOf returns a member's direct groups and indirect groups. An indirect group contains the member only through
+// other groups.
 func (m membershipModel) groupsOf(member string) (direct, indirect map[string]bool) {
 	direct, indirect = map[string]bool{}, map[string]bool{}
 	queue := []string{member}
@@ -158,8 +158,8 @@ func (env *randomEnv) deleteResource(t testing.TB, model membershipModel, users 
 	return "delete " + id
 }
 
-// randomMembersOp applies a random PATCH operation to a set of members, and returns it as JSON in a form that real
-// clients use.
+// randomMembersOp applies a random PATCH operation to a set of members. It returns the operation as JSON, in a form
+// that real clients use.
 func (env *randomEnv) randomMembersOp(members map[string]bool, candidates []string) string {
 	a, b := env.choose(candidates...), env.choose(candidates...)
 	list := fmt.Sprintf(`[{"$ref":null,"value":%q},{"value":%q}]`, a, b)

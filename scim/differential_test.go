@@ -148,7 +148,7 @@ func (env *randomEnv) randomComparison(t testing.TB, kind scim.Kind) string {
 	return name + " " + op + " " + string(schema.AppendString(nil, env.randomOperand(t, name)))
 }
 
-// randomOperand returns a value to compare the attribute with, often one that an existing resource has.
+// randomOperand returns a value to compare the attribute with. The value is often taken from an existing resource.
 func (env *randomEnv) randomOperand(t testing.TB, name string) string {
 	t.Helper()
 	existingValue := func(kind scim.Kind, path string) string {
@@ -365,8 +365,8 @@ func naiveCompare(a, b any) int {
 	return strings.Compare(a.(string), b.(string))
 }
 
-// trickyFragments are strings that case folding, trimming or the alternative spellings in the ledger's search index
-// could mishandle.
+// trickyFragments are strings that the ledger's search index could mishandle when it folds case, trims spaces or adds
+// alternative spellings.
 var trickyFragments = []string{
 	"jo", "JO", " ", "\t", "\u00a0", "a\nb", "Müller", "mueller", "MULLER", "u\u0308", "ß", "SS", "ﬃ", "ſ", "\u212a",
 	"İ", "ı", "´", "\u0301", "Ꭰ", "ꭰ", "각", "\u1100\u1161", "Ǆ", "\"", "\\", "ø", "½",
@@ -380,8 +380,8 @@ func (env *randomEnv) randomTrickyString(minFragments int) string {
 	return text + env.choose("", " ")
 }
 
-// TestList_substringFiltersMatchFullScan checks that substring filters on names and email addresses, which use the
-// ledger's search index, give the same results as examining every resource.
+// Substring filters on names and email addresses use the ledger's search index. They must give the same results as a
+// full scan.
 func TestList_substringFiltersMatchFullScan(t *testing.T) {
 	env := newRandomEnv(t, 1, 0, 0)
 	for i := range 200 {

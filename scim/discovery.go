@@ -59,8 +59,8 @@ type serviceProviderConfig struct {
 	Meta                  schema.DocumentMeta    `json:"meta"`
 }
 
-// ServiceProviderConfig returns the features that the service supports (RFC 7644 §4). It needs no Actor because it
-// reveals nothing about an organization, not even whether it exists.
+// ServiceProviderConfig returns the features that the service supports (RFC 7644 §4). It needs no Actor, because the
+// response does not reveal anything about an organization, including whether the organization exists.
 func (e *Engine) ServiceProviderConfig(org directory.OrganizationID, q Query) (Response, error) {
 	return discoveryResponse(q, serviceProviderConfig{
 		Schemas: []string{ConfigURN},
@@ -96,7 +96,8 @@ func (e *Engine) ResourceTypes(ctx context.Context, org directory.OrganizationID
 	return discoveryResponse(q, newDocumentList(docs))
 }
 
-// ResourceType returns the resource type with the given name, from those that ResourceTypes lists for the actor.
+// ResourceType returns the resource type with the given name. It finds only the types that ResourceTypes lists for the
+// actor.
 func (e *Engine) ResourceType(
 	ctx context.Context, org directory.OrganizationID, a Actor, name string, q Query,
 ) (Response, error) {
@@ -121,7 +122,7 @@ func (e *Engine) Schemas(ctx context.Context, org directory.OrganizationID, a Ac
 	return discoveryResponse(q, newDocumentList(docs))
 }
 
-// Schema returns the schema with the given URN, from those that Schemas lists for the actor.
+// Schema returns the schema with the given URN. It finds only the schemas that Schemas lists for the actor.
 func (e *Engine) Schema(ctx context.Context, org directory.OrganizationID, a Actor, urn string, q Query) (Response, error) {
 	docs, err := e.schemaDocs(ctx, org, a)
 	if err != nil {

@@ -22,9 +22,9 @@ func (e *Engine) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.DryRunScim, e.DryRun), api.Bind(api.Do.ReplaySyncRow, e.Replay)}
 }
 
-// DryRun returns what a request from the organization's identity provider would do now, using the same code and
-// validation as a real request. It writes nothing, and sends no events or emails. A rejected request is reported in the
-// result, not as an error. The error is of KindNotFound if the organization does not exist, and of KindUnavailable if
+// DryRun simulates a request from the organization's identity provider and returns its effects. It uses the same code
+// and validation as a real request, but writes nothing and sends no events or emails. A rejected request is reported in
+// the result, not as an error. The error has KindNotFound if the organization does not exist, or KindUnavailable if
 // this node cannot serve requests.
 func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (api.ScimRehearsal, error) {
 	if e.Try == nil {
@@ -67,8 +67,8 @@ func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (ap
 	return out, nil
 }
 
-// loadOrganization returns a confirmed view and the organization that the call refers to. It returns an error of
-// KindNotFound or KindUnavailable.
+// loadOrganization returns a confirmed view and the organization that the call refers to. Any error has KindNotFound or
+// KindUnavailable.
 func (e *Engine) loadOrganization(ctx context.Context, call api.Call) (*state.View, *state.Organization, error) {
 	v, err := e.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -122,9 +122,9 @@ func (e *Engine) dispatch(ctx context.Context, a Actor, t api.ScimTrial) (Respon
 // bulkPath is the path of the bulk endpoint, relative to the base URL.
 const bulkPath = "Bulk"
 
-// Replay performs a dry run of a request from the sync log, to show what it would do now. A PATCH is replayed with its
-// normalized operations. In addition to the errors of DryRun, Replay returns KindNotFound if the row does not exist,
-// and KindInvalid if the row is not a request or no longer contains the whole request.
+// Replay performs a dry run of a request from the sync log, to show what the request would do now. A PATCH is replayed
+// with its normalized operations. Replay returns the same errors as DryRun. It also fails with KindNotFound if the row
+// does not exist, or with KindInvalid if the row does not contain a complete request.
 func (e *Engine) Replay(ctx context.Context, call api.Call, _ api.None) (api.ScimRehearsal, error) {
 	_, o, err := e.loadOrganization(ctx, call)
 	if err != nil {
@@ -267,8 +267,8 @@ func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) strin
 	return ""
 }
 
-// filterByMembership returns the IDs that are members of the group if isMember is true, and the IDs that are not
-// members otherwise.
+// filterByMembership filters the IDs by membership in the group. It keeps the members if isMember is true, and the
+// non-members otherwise.
 func filterByMembership(o *state.Organization, group directory.ResourceID, ids []directory.ResourceID, isMember bool) []string {
 	g, ok := o.Group(group)
 	if !ok {

@@ -31,7 +31,7 @@ type Deps struct {
 type Engine struct {
 	Deps
 	*sharedState
-	isDryRun bool // bulk operations of a dry run run one at a time, so that effects are reported in order
+	isDryRun bool // in a dry run, bulk operations run sequentially so that effects are reported in order
 }
 
 // sharedState is the state that an Engine shares with its dry runs.
@@ -62,7 +62,7 @@ type Kind uint8
 const (
 	Users Kind = iota
 	Groups
-	kinds // the number of resource types; as a Kind, it means no specific type
+	kinds // the number of resource types; also used as a Kind that means "no specific type"
 )
 
 var kindNames = [kinds + 1]string{"User", "Group", ""}

@@ -36,8 +36,8 @@ const (
 	statusUnavailable        = 503
 )
 
-// Error is a SCIM error response (RFC 7644 §3.12). The engine also returns it directly for errors that are specific to
-// SCIM.
+// Error is a SCIM error response (RFC 7644 §3.12). The engine returns an *Error directly for failures that are specific
+// to SCIM.
 type Error struct {
 	Status     int
 	ScimType   string // keyword from RFC 7644 Table 9; may be empty
@@ -71,8 +71,8 @@ type errorMapping struct {
 	scimType string
 }
 
-// errorMappings maps ledger errors to SCIM errors. KindStale only gets here after repeated conflicts with other
-// writers, so it is reported as a temporary failure and not as a client error.
+// errorMappings maps ledger errors to SCIM errors. A KindStale error reaches this table only after repeated conflicts
+// with other writers, so it is reported as a temporary failure rather than a client error.
 var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindInvalid:         {statusBadRequest, schema.InvalidValue},
 	directory.KindNotFound:        {statusNotFound, ""},
@@ -83,7 +83,7 @@ var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindTooLarge:        {statusTooLarge, ""},
 	directory.KindUnavailable:     {statusUnavailable, ""},
 	directory.KindExpired:         {statusUnavailable, ""},
-	directory.KindMoved:           {statusUnavailable, ""}, // moved during this request; the next request gets the new location
+	directory.KindMoved:           {statusUnavailable, ""}, // the organization moved during this request; a retry gets the new location
 }
 
 const (

@@ -9,7 +9,8 @@ import (
 )
 
 // recordFailure adds a rejected or failed request to the sync log. It skips errors that are unrelated to the request's
-// content (401, 429 and 503), and a 404 for a GET, which identity providers use to check whether a resource exists.
+// content (401, 429 and 503). It also skips a 404 for a GET, because identity providers use GET to check whether a
+// resource exists.
 func (r *request) recordFailure(err error) {
 	if r.Recorder == nil {
 		return
@@ -63,7 +64,7 @@ func (r *request) failureRow(scimErr *Error) directory.SyncRow {
 	return row
 }
 
-// redactDetail removes the quoted values from an error detail that mentions a secret attribute.
+// redactDetail removes all quoted values from an error detail if the detail mentions a secret attribute.
 func (t *resourceTypes) redactDetail(text string) string {
 	first := strings.IndexByte(text, '"')
 	last := strings.LastIndexByte(text, '"')
@@ -105,11 +106,11 @@ func (t *resourceTypes) redactedJSON(v any) string {
 	return string(text)
 }
 
-// redactedValue replaces the value of a secret attribute.
+// redactedValue is the placeholder for the value of a secret attribute.
 const redactedValue = "(not kept)"
 
-// redact returns a copy of a JSON value with the values of secret attributes replaced. It finds them under any key that
-// names the attribute, in the value of a PATCH operation on the attribute, and in strings that contain JSON.
+// redact returns a copy of a JSON value in which the values of secret attributes are replaced. It looks for secrets
+// under keys that name a secret attribute, in PATCH operations on such an attribute, and in strings that contain JSON.
 func (t *resourceTypes) redact(v any) any {
 	switch v := v.(type) {
 	case schema.Object:
@@ -137,8 +138,8 @@ func (t *resourceTypes) redact(v any) any {
 	return v
 }
 
-// RecordRejection adds a request to the sync log that the HTTP layer rejected before it reached an operation, and
-// returns err unchanged. The path is relative to the base URL, such as /Users/1.
+// RecordRejection records in the sync log that the HTTP layer rejected a request before calling the engine. It returns
+// err unchanged. The path is relative to the base URL, such as /Users/1.
 func (e *Engine) RecordRejection(a Actor, method, path string, err error) error {
 	m, ok := directory.ParseSyncMethod(method)
 	if !ok {

@@ -12,8 +12,7 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// requireClientError fails the test unless err is a well-formed SCIM error with a 4xx status, which a client can
-// understand and act on.
+// requireClientError fails the test unless err is a well-formed SCIM error with a 4xx status.
 func requireClientError(t *testing.T, input string, err error) *scim.Error {
 	t.Helper()
 	scimErr := scim.ToError(err)
@@ -172,9 +171,9 @@ type bulkDocument struct {
 	Operations   []json.RawMessage // any JSON value, because invalid operations get a result too
 }
 
-// FuzzBulk checks that a bulk request is either rejected as a whole without any effect, or returns one result for each
-// operation. Each result must be a success or a well-formed SCIM error. Results may only be missing because of
-// failOnErrors.
+// FuzzBulk checks that a bulk request has one of two outcomes. Either the whole request is rejected and has no effect,
+// or each operation has one result. Each result must be a success or a well-formed SCIM error. A result may be missing
+// only because of failOnErrors.
 func FuzzBulk(f *testing.F) {
 	for _, body := range append(scimtest.Corpus(f).Bulks, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))

@@ -13,9 +13,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// maxMembersInResponse is the size of the largest group that is returned in the response to a PATCH. Larger groups get
-// a 204, which RFC 7644 §3.5.2 also allows, because clients time out on large responses and already know what they
-// sent.
+// maxMembersInResponse is the maximum size of a group that is returned in the response to a PATCH. Larger groups get a
+// 204, which RFC 7644 §3.5.2 allows. Clients time out on large responses, and they already know what they sent.
 const maxMembersInResponse = 200
 
 // maxUnknownListed is the maximum number of unknown members that an error message lists.
@@ -35,12 +34,12 @@ func (t *resourceTypes) groupFields(o schema.Object) (command.GroupFields, error
 	}, nil
 }
 
-// findMembers looks up the members that a client sent, and returns them in creation order. If the dialect allows it,
-// members that do not exist or are not visible are skipped, so that one outdated ID does not block the other changes.
-// This requires at least one valid member, either in members or, if hasOtherMembers is true, elsewhere in the request.
+// findMembers looks up the members that a client sent, and returns them in creation order. Some dialects skip members
+// that do not exist or are not visible, so that one outdated ID does not block the other changes. Members are skipped
+// only if the request has at least one valid member. Set hasOtherMembers if another part of the request has one.
 func (r *request) findMembers(o *state.Organization, members []schema.Member, hasOtherMembers bool) ([]record, error) {
 	found := make([]record, 0, len(members))
-	var unknown []string // at most one more than an error message lists
+	var unknown []string // holds at most maxUnknownListed+1 IDs
 	for _, m := range members {
 		if r, ok := findMember(o, m); ok {
 			found = append(found, r)
@@ -74,8 +73,8 @@ func unknownMembersError(quoted []string) error {
 		strings.Join(quoted, ", "), more)
 }
 
-// retryIfMemberDeleted converts the error for a member that was deleted after the view was loaded to KindStale. This
-// triggers a retry on a fresh view, where the member is treated as unknown.
+// retryIfMemberDeleted converts err to KindStale if a member was deleted after the view was loaded. The write is then
+// retried on a fresh view, where the member is treated as unknown.
 func retryIfMemberDeleted(err error) error {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if ok && ledgerErr.Kind == directory.KindInvalid && ledgerErr.Field == "members" {
@@ -128,8 +127,8 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	return r.resourceResponse(&v, &created, v.types.compileSelection(q), statusCreated)
 }
 
-// checkGroupName returns a conflict error if a large change uses a name that is taken. This only avoids staging members
-// for a command that will fail; the ledger makes the final check.
+// checkGroupName returns a conflict error if the group's name is taken. It checks only large changes, to avoid staging
+// members for a command that will fail. The ledger makes the final check.
 func (v *view) checkGroupName(fields *command.GroupFields, id directory.ResourceID, members int) error {
 	if !needsStaging(members) {
 		return nil
@@ -176,7 +175,7 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 }
 
 // diffMembers compares the desired members with the current ones, and fills in update.Add and update.Remove. The result
-// depends on the view, so the update must expect the group's version in that view.
+// depends on the view, so the update must be conditional on the group's version in that view.
 func (v *view) diffMembers(current record, members []record, update *command.UpdateGroup) {
 	want := make(map[directory.Number]bool, len(members))
 	for _, m := range members {
@@ -193,7 +192,8 @@ func (v *view) diffMembers(current record, members []record, update *command.Upd
 }
 
 // updateGroup proposes one command that changes both attributes and members. It proposes nothing if the update is
-// empty. An update whose members were computed from the view must expect the group's version in that view.
+// empty. If the member changes were computed from the view, the update must be conditional on the group's version in
+// that view.
 func (r *request) updateGroup(
 	ctx context.Context, v *view, u command.UpdateGroup,
 ) (result command.Result, changed bool, err error) {

@@ -10,8 +10,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// ReadUser parses a user exported from another service as if it were the body of a POST, using the organization's
-// schemas. leftOut lists the attributes that no schema defines. An invalid resource causes an error of KindInvalid.
+// ReadUser parses a user that was exported from another service. It treats the resource like the body of a POST, and
+// uses the organization's schemas. It also returns the attributes that were ignored because no schema defines them. The
+// error has KindInvalid if the resource is invalid.
 func (e *Engine) ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error) {
 	t, user, ignored, err := e.parseImported(o, Users, resource)
 	if err != nil {
@@ -52,9 +53,9 @@ func (e *Engine) parseImported(
 	return t, parsed, leftOut, nil
 }
 
-// OrganizationAt returns the organization for a request to the base path of its previous SCIM service. The organization
-// is identified by the token, so all organizations can share one path. OrganizationAt does not authenticate the
-// request.
+// OrganizationAt returns the organization for a request that uses the base path of the organization's previous SCIM
+// service. The token identifies the organization, so all organizations can share one path. OrganizationAt does not
+// authenticate the request.
 func (e *Engine) OrganizationAt(ctx context.Context, path, authorization string) (directory.OrganizationID, bool) {
 	view, err := e.Viewer.View(ctx, state.Local())
 	if err != nil {

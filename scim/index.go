@@ -8,7 +8,7 @@ import (
 	"domicile/scim/filter"
 )
 
-// index finds exactly the resources that match the comparison "path op value", without a scan.
+// index finds the resources that match a comparison of the form "path op value", without a scan. The result is exact.
 type index struct {
 	path   string // in canonical form, as in filter.Compare
 	op     filter.Op
@@ -61,8 +61,8 @@ var indexedAttributes = [kinds]string{
 	Groups: "id, displayName, externalId, members.value",
 }
 
-// indexFor returns the index for a comparison and its rank, or nil and -1 if there is none. No index is used for an
-// empty value, because empty values are never stored.
+// indexFor returns the index that can evaluate a comparison, along with the rank of that index. It returns nil and -1
+// if no index applies. No index is used for an empty value, because empty values are never stored.
 func indexFor(kind Kind, path string, op filter.Op, value string) (x *index, rank int) {
 	for i := range indexes[kind] {
 		if x := &indexes[kind][i]; value != "" && x.path == path && x.op == op {

@@ -21,7 +21,7 @@ const (
 	defaultPage = 100
 	// maxScan is the maximum number of resources and members that a filter or sort may examine without an index.
 	maxScan = 200_000
-	// maxResponseBytes limits the size of a page, which can be large if it contains large groups with their members.
+	// maxResponseBytes limits the size of a page. Pages can be large if they include the members of large groups.
 	maxResponseBytes = 64 << 20
 )
 
@@ -93,7 +93,8 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 // bothKinds lists the resource types of a query on the server root, in response order.
 var bothKinds = [kinds]Kind{Users, Groups}
 
-// expand returns the resource types that k stands for: k itself, or both types if k is not a specific type.
+// expand returns the resource types that k represents. The result is k itself, or both types if k is not a specific
+// type.
 func (k Kind) expand() []Kind {
 	if k == kinds {
 		return bothKinds[:]
@@ -159,8 +160,8 @@ func (r *request) compileFilter(t *resourceTypes, params *Query, q *compiledQuer
 	return nil
 }
 
-// compileSort parses the sort order for each resource type. In a query on the server root, an attribute that one type
-// lacks is treated as a missing value for that type.
+// compileSort parses the sort order for each resource type. In a query on the server root, one type might lack the sort
+// attribute. Resources of that type are then treated as having no value.
 func compileSort(t *resourceTypes, queried []Kind, params *Query, q *compiledQuery) error {
 	var lastErr error
 	for _, kind := range queried {

@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// isSortedByName reports whether the query lists all resources of one type sorted by their unique name, which is an
-// order that the ledger maintains. It is false for cursor pagination.
+// isSortedByName reports whether the query lists all resources of one type, sorted by their unique name. The ledger
+// already maintains that order. The result is false for cursor pagination.
 func (q *compiledQuery) isSortedByName() bool {
 	if len(q.plans) != 1 || q.plans[0].hasFilter() || q.useCursor {
 		return false
@@ -19,7 +19,7 @@ func (q *compiledQuery) isDescendingByName() bool {
 	return q.sortText == nameAttribute(q.plans[0].kind)+" descending"
 }
 
-// nameAttribute returns the attribute of a resource type that is unique within an organization.
+// nameAttribute returns the name attribute of a resource type. Its value is unique within an organization.
 func nameAttribute(kind Kind) string { return [kinds]string{"userName", "displayName"}[kind] }
 
 // listByName returns a page of all resources in name order, without decoding or sorting them. For descending order, it

@@ -9,8 +9,8 @@ import (
 	"domicile/scim"
 )
 
-// TestOwnership_protectsUnprovisionedUsers checks that the identity provider cannot see, change or take over a user
-// that it did not provision. It only learns that the name is taken.
+// The identity provider cannot see, change or take over a user that it did not provision. The provider learns only that
+// the name is taken.
 func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	for _, source := range []directory.Source{directory.SourceInvited, directory.SourceRoot} {
 		env := newTestEnv(t)
@@ -69,8 +69,8 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 	}
 }
 
-// TestOwnership_replacesPendingInvitation checks that a provisioned user automatically replaces an invited user who
-// never accepted, and inherits that user's teams.
+// If an invited user never accepted the invitation, a provisioned user automatically replaces the invited user and
+// inherits their teams.
 func TestOwnership_replacesPendingInvitation(t *testing.T) {
 	env := newTestEnv(t)
 	hidden := env.createHiddenUser(t, directory.SourceInvited, "ann@example.com")

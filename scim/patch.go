@@ -77,8 +77,8 @@ func (r *request) patchUser(
 }
 
 // patchGroup applies a change to a group with one command. A change that only adds or removes members by ID does not
-// depend on the current members, so it expects no version. This lets many clients change the same group concurrently
-// (invariant 5).
+// depend on the current members, so it needs no version check. This lets many clients change the same group
+// concurrently (invariant 5).
 func (r *request) patchGroup(
 	ctx context.Context, v *view, current record, change *patch.Change, opts responseOptions, c Conditions,
 ) (Response, error) {
@@ -116,7 +116,7 @@ func (r *request) patchGroup(
 	return response, err
 }
 
-// patchMembers adds a membership change to update. It adds nothing if the change would have no effect.
+// patchMembers adds a membership change to the update command. It adds nothing if the change would have no effect.
 func (r *request) patchMembers(v *view, current record, m patch.MembersChange, update *command.UpdateGroup) error {
 	if m.Mode == patch.None {
 		return nil
@@ -168,9 +168,9 @@ func (v *view) matchingMembers(current record, n filter.Node, add []record) []re
 	return found
 }
 
-// groupPatchResponse returns the response to a PATCH of a group. By default, a small group is returned in the body, and
-// a large one gets a 204. The view from before the write is enough to recognize a large group, so only a response with
-// members has to wait for a newer view.
+// groupPatchResponse returns the response to a group PATCH. By default, a small group is returned in the body, and a
+// large group gets a 204. It waits for a view that includes the write only if the response lists members. The earlier
+// view is enough to tell that a group is large.
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {

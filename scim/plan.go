@@ -12,15 +12,15 @@ import (
 	"domicile/scim/schema"
 )
 
-// plan describes how to find the resources of one type that match a filter. A plan with only kind set finds all
-// resources.
+// plan describes how to find the resources of one type that match a filter. If only the kind field is set, the plan
+// finds all resources of that type.
 type plan struct {
 	kind Kind
-	// index is used to look up the candidates for value. If it is nil, every resource is a candidate.
+	// index finds the candidates that match the value field. If index is nil, every resource is a candidate.
 	index *index
 	value string
-	// members lists IDs that must all be members of a candidate. It evaluates members.value eq "id" without loading the
-	// members.
+	// members lists IDs that must all be members of a candidate. The list lets the plan evaluate the filter
+	// `members.value eq "id"` without loading the members.
 	members []directory.ResourceID
 	// substring is a case-folded string that must occur in a name or email address of each candidate. It only narrows
 	// the candidates; the filter is still evaluated.
@@ -37,9 +37,9 @@ func (p *plan) hasFilter() bool {
 	return p.index != nil || len(p.members) > 0 || len(p.stringFilters) > 0 || p.rest != nil
 }
 
-// quickPlan is a fast path for attribute eq "text", the most common filter that identity providers send. It skips the
-// parser, and only handles an indexed attribute and a value without escapes. For any other filter, valid or not, ok is
-// false.
+// quickPlan is a fast path for filters of the form `attribute eq "text"`, which identity providers send most often. It
+// bypasses the parser. The attribute must be indexed, and the value must not contain escapes. For any other filter,
+// valid or not, quickPlan returns false.
 func quickPlan(kind Kind, text string) (p plan, ok bool) {
 	name, rest, ok := strings.Cut(text, " ")
 	if !ok || len(text) > filter.MaxLength || !utf8.ValidString(text) || len(rest) < len(`eq "x"`) ||
@@ -61,8 +61,8 @@ func quickPlan(kind Kind, text string) (p plan, ok bool) {
 	return plan{}, false
 }
 
-// newPlan chooses the best index for the terms of a filter that are joined by "and". Terms that the index or the
-// membership check covers are not evaluated again for each candidate.
+// newPlan splits a filter at "and" and chooses the best index for the resulting terms. If the index or the membership
+// check covers a term, that term is not evaluated again for each candidate.
 func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
 	var rest []filter.Node
@@ -118,8 +118,8 @@ func newPlan(kind Kind, n filter.Node) plan {
 // searchableAttributes are the attributes that the ledger's search index covers.
 var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 
-// searchSubstring returns the case-folded substring that a comparison requires in a name or email address, or "" if the
-// search index does not apply. Surrounding spaces are trimmed, as they are in the index.
+// searchSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
+// It returns "" if the search index does not apply. Surrounding spaces are trimmed, as they are in the index.
 func searchSubstring(kind Kind, compare *filter.Compare, value string) string {
 	if kind != Users || value == "" || !compare.Op.IsSubstring() ||
 		!slices.Contains(searchableAttributes, compare.Ref.String()) {
@@ -161,8 +161,8 @@ func asStringComparison(n filter.Node) (filter.Compare, string) {
 	return compare, value
 }
 
-// candidates returns the records that the plan must examine, and whether finding them is a scan rather than an index
-// lookup.
+// candidates returns the records that the plan must examine. It also reports whether they come from a scan rather than
+// an index lookup.
 func (p *plan) candidates(o *state.Organization) (seq iter.Seq[record], scan bool) {
 	if p.index != nil {
 		return p.index.lookup(o, p.value), false
@@ -198,11 +198,11 @@ func (p *plan) matchesStringFilters(user *directory.User) bool {
 	return true
 }
 
-// neededAttributes lists the attributes of a resource that a filter and a sort order use.
+// neededAttributes lists the attributes that are needed to filter and sort a resource.
 type neededAttributes struct {
 	separate []string // attributes that the ledger stores outside the document
 	stored   []string // attributes that are read from the stored document
-	schemas  bool     // whether schemas is needed, which is derived from the stored extensions
+	schemas  bool     // whether the "schemas" attribute is needed; it is derived from the stored extensions
 }
 
 func collectNeededAttributes(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sort) neededAttributes {

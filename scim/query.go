@@ -35,7 +35,7 @@ type Query struct {
 const maxQueryBytes = 16 << 10
 
 // ParseQuery parses a raw URL query string. Parameter names are case-insensitive, and unknown or empty parameters are
-// ignored. A + means a space, unless the same value contains %20. The error is a *schema.Error.
+// ignored. A plus sign is decoded as a space, unless the same value contains %20. Any error is a *schema.Error.
 func ParseQuery(raw string) (Query, error) {
 	var q Query
 	if len(raw) > maxQueryBytes {
@@ -65,7 +65,7 @@ func (q *Query) setParameter(name, value string) error {
 			name = strings.ToLower(plain)
 		}
 	}
-	if strings.Contains(value, "%20") { // a client that encodes spaces as %20 means + literally (RFC 3986 §3.4)
+	if strings.Contains(value, "%20") { // if a client encodes spaces as %20, "+" is a literal plus sign (RFC 3986 §3.4)
 		value = strings.ReplaceAll(value, "+", "%2B")
 	}
 	text, err := url.QueryUnescape(value)
@@ -98,8 +98,8 @@ func (q *Query) setParameter(name, value string) error {
 	return err
 }
 
-// maxNumber is the value to which pagination parameters are clamped. It is larger than any directory, and small enough
-// to rule out overflow.
+// maxNumber is the upper limit for pagination parameters. Larger values are clamped. The limit exceeds the size of any
+// directory, but is small enough to rule out overflow.
 const maxNumber = 1 << 30
 
 func parseInteger(name, text string) (int, error) {
@@ -141,7 +141,8 @@ func (r *request) parseSearch(body []byte) (Query, error) {
 	return q, nil
 }
 
-// parseMessage parses a SCIM protocol message, which is a JSON object whose schemas attribute contains urn.
+// parseMessage parses a SCIM protocol message. The message must be a JSON object whose schemas attribute contains the
+// given URN.
 func (r *request) parseMessage(body []byte, urn string) (schema.Object, error) {
 	v, err := schema.DecodeJSON(body)
 	if err != nil {

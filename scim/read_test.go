@@ -90,8 +90,7 @@ func resourceIDs(page responseBody) (list []string) {
 	return list
 }
 
-// TestUnprovisionedUsers_areHidden checks that users who were not provisioned are not listed, counted or accessible,
-// regardless of their position among the other users.
+// Users who were not provisioned are not listed, counted or accessible, wherever they fall in the list order.
 func TestUnprovisionedUsers_areHidden(t *testing.T) {
 	env := newTestEnv(t)
 	root := env.createHiddenUser(t, directory.SourceRoot, "root")

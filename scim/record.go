@@ -24,8 +24,8 @@ type record struct {
 	group      *directory.Group
 	// decoded caches the decoded attributes if the request has already parsed them. It must not be modified.
 	decoded schema.Object
-	// links holds the members of a group that was just written, because the view from before the write does not contain
-	// them.
+	// links holds the members of a group that was just written. They are stored here because the view predates the
+	// write.
 	links []record
 }
 
@@ -55,7 +55,7 @@ func (r record) decode(rt *schema.ResourceType) (schema.Object, error) {
 	return schema.Decode(rt, []byte(r.storedJSON()))
 }
 
-// afterWrite returns the record as it is after a write, without waiting for this node to apply the write.
+// afterWrite returns the record with a write applied. It does not wait for this node to apply the write.
 func (r record) afterWrite(attributes string, result command.Result) record {
 	r.attributes = attributes
 	r.created = result.Created
@@ -68,7 +68,8 @@ func (r record) afterWrite(attributes string, result command.Result) record {
 // group.
 func (r record) isNew() bool { return r.number == 0 }
 
-// isVisible reports whether the identity provider can see the record. It only sees the resources that it provisioned.
+// isVisible reports whether the identity provider can see the record. An identity provider sees only the resources that
+// it provisioned.
 func (r record) isVisible() bool { return r.source == directory.SourceSCIM }
 
 // display returns the value of the display sub-attribute in references to the record.
@@ -97,7 +98,8 @@ func (r record) externalID() string {
 	return r.user.ExternalID
 }
 
-// findRecord returns a visible record by its ID, or by the ID that it had in the service it was imported from.
+// findRecord returns the visible record with the given ID. An imported record is also found by its ID in the previous
+// service.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	if localID, ok := o.BySCIMID(kind == Groups, id); ok {
 		id = string(localID)

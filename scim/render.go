@@ -10,15 +10,15 @@ import (
 	"domicile/scim/schema"
 )
 
-// view is an organization at one point in time, together with the base URL and the resource types that are needed to
-// render its resources.
+// view is a snapshot of an organization. It also holds the base URL and the resource types, which are needed to render
+// resources.
 type view struct {
 	base  string
 	types *resourceTypes
 	*state.Organization
 }
 
-// scimID returns the ID under which the identity provider knows a record.
+// scimID returns the ID that the identity provider uses for a record.
 func (v *view) scimID(r *record) string {
 	if r.isNew() {
 		return string(r.id)
@@ -39,8 +39,8 @@ type selection struct {
 // selectAll returns the selection that includes all attributes.
 func selectAll() selection { return selection{spliced: true, members: true} }
 
-// compileSelection compiles the attributes and excludedAttributes parameters. Excluding only the members, as Entra ID
-// does in every lookup, needs no decoding.
+// compileSelection compiles the attributes and excludedAttributes parameters. If only the members are excluded,
+// resources can be rendered without decoding. Entra ID excludes the members in every lookup.
 func (t *resourceTypes) compileSelection(q *Query) selection {
 	if t.returnsAll && !q.hasProjection() {
 		return selectAll()
@@ -75,8 +75,8 @@ func (s *selection) appendResource(out []byte, v *view, r *record) ([]byte, erro
 // typicalLinkSize is the approximate size in bytes of one element of members, excluding the base URL.
 const typicalLinkSize = 160
 
-// splice appends a resource without decoding it. It writes id, meta, and groups or members, followed by the stored
-// document without its opening brace. IDs need no JSON escaping (see directory.ValidateSCIMID).
+// splice appends a resource without decoding it. It first writes id, meta, and either groups or members. It then
+// appends the stored document without the opening brace. IDs need no JSON escaping (see directory.ValidateSCIMID).
 func (v *view) splice(out []byte, r *record, members bool) []byte {
 	id := v.scimID(r)
 	out = append(out, `{"id":"`...)
@@ -154,8 +154,8 @@ func resolveNumbers(
 	}
 }
 
-// appendLinks appends the elements of the members or groups attribute (RFC 7643 §4.1.2, §4.2). The type sub-attribute
-// is label, or the record's resource type if label is empty.
+// appendLinks appends the elements of the members or groups attribute (RFC 7643 §4.1.2, §4.2). Each element's type
+// sub-attribute is set to the given label. If the label is empty, the record's resource type is used.
 func (v *view) appendLinks(out []byte, records iter.Seq[record], label string) []byte {
 	first := true
 	for r := range records {
@@ -226,8 +226,8 @@ func indirectGroups(o *state.Organization, direct []directory.Number) []record {
 	return found
 }
 
-// toObject decodes a resource and adds the attributes that are stored separately: id always, and meta, groups and
-// members if wants returns true for them.
+// toObject decodes a resource and adds the attributes that are stored separately. It always adds id. It adds meta,
+// groups and members only if the callback returns true for them.
 func (v *view) toObject(r *record, wants func(attribute string) bool) (schema.Object, error) {
 	o, err := schema.Decode(v.types.byKind[r.kind], []byte(r.storedJSON()))
 	if err != nil {

@@ -44,8 +44,8 @@ func (r *request) finish(resp *Response, err *error) {
 	r.recordOutcome(resp, *err)
 }
 
-// recordOutcome adds outcomes to the sync log that no command records: failures, and requests that changed nothing
-// while part of their input was ignored.
+// recordOutcome adds a sync log entry for a request that no command recorded. That applies to failed requests, and to
+// requests that changed nothing but had some of their input ignored.
 func (r *request) recordOutcome(resp *Response, err error) {
 	r.copyQuirksToNote()
 	switch {
@@ -56,16 +56,15 @@ func (r *request) recordOutcome(resp *Response, err error) {
 	}
 }
 
-// hasIgnoredInput reports whether the request contained input that was ignored and might have changed the resource.
-// List elements without a value only count for a PATCH, which names what it wants to change. A PUT routinely contains
-// such elements.
+// hasIgnoredInput reports whether any ignored input might have changed the resource. List elements without a value
+// count only in a PATCH, because a PATCH contains only intended changes. A PUT routinely contains such elements.
 func (r *request) hasIgnoredInput() bool {
 	return len(r.note.Ignored) > 0 ||
 		r.note.Method == directory.SyncPatch && slices.Contains(r.note.Quirks, schema.LabelsOnly.Name())
 }
 
-// copyQuirksToNote copies the tolerated quirks, and the attributes that were ignored because of them, to the sync log
-// note.
+// copyQuirksToNote adds the tolerated quirks to the sync log note. It also adds the attributes that were ignored
+// because of those quirks.
 func (r *request) copyQuirksToNote() {
 	r.note.Quirks, r.note.Ignored = nil, nil
 	for _, u := range r.quirks {
@@ -76,8 +75,8 @@ func (r *request) copyQuirksToNote() {
 	}
 }
 
-// tolerate reports whether the dialect allows a quirk that the engine implements itself. If so, it records that the
-// quirk was used.
+// tolerate reports whether the dialect allows a quirk, and if so records that the quirk was used. It is for quirks that
+// the engine handles itself.
 func (r *request) tolerate(quirk schema.Quirk, path string) bool {
 	if !r.dialect.Allows(quirk) {
 		return false
@@ -104,7 +103,7 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	return view{r.Base(r.Organization), t, o}, err
 }
 
-// actorName returns the name under which the ledger records the actor.
+// actorName returns the actor's name as recorded in the ledger.
 func (r *request) actorName() string { return "token:" + string(r.Token) }
 
 // propose proposes a write together with its sync log note.
@@ -137,7 +136,8 @@ func appendUnique(list []string, name string) []string {
 	return append(list, name)
 }
 
-// requestBody is the body of a write. It is either raw, or already decoded if it is part of a bulk request.
+// requestBody is the body of a write. It normally holds raw bytes. For an operation in a bulk request, it holds the
+// decoded value.
 type requestBody struct {
 	raw     []byte
 	value   any

@@ -18,7 +18,7 @@ type resourceTypes struct {
 	byKind  [kinds]*schema.ResourceType
 	// returnsAll is true if every stored attribute is returned by default.
 	returnsAll bool
-	// secrets is the small set of case-folded names of attributes that are never returned.
+	// secrets holds the case-folded names of the attributes that are never returned. The set is small.
 	secrets map[string]bool
 }
 

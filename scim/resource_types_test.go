@@ -43,8 +43,8 @@ const (
 	siteAttributes = `{"name":"city","type":"string","multiValued":false,"description":"d"}`
 )
 
-// TestCustomSchemas_omitEmptyExtension checks that an extension whose attributes were all cleared disappears from the
-// stored document and the response, for every way of clearing them.
+// Once all attributes of an extension are cleared, the extension disappears from the stored document and from the
+// response. The test covers every way to clear an attribute.
 func TestCustomSchemas_omitEmptyExtension(t *testing.T) {
 	env := newTestEnv(t)
 	env.defineSchema(t, env.org, "User", deskURN,
@@ -178,8 +178,7 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	wantError(t, err, 400, "invalidFilter")
 }
 
-// TestCustomSchemas_requireTokenForDiscovery checks that the discovery endpoints only show an organization's schemas to
-// callers with one of its tokens.
+// The discovery endpoints show an organization's schemas only to callers that have a token for that organization.
 func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
 	env := newTestEnv(t)
 	env.defineSchema(t, env.org, "User", badgeURN, badgeAttributes)
@@ -266,8 +265,7 @@ func TestCustomSchemas_reparseBodyAfterChange(t *testing.T) {
 	}
 }
 
-// TestCustomSchemas_supportConcurrentOrganizations checks that each organization gets its own resource types when many
-// are used concurrently.
+// Each organization gets its own resource types, even if many organizations send requests concurrently.
 func TestCustomSchemas_supportConcurrentOrganizations(t *testing.T) {
 	env := newTestEnv(t)
 	var wg sync.WaitGroup

@@ -66,8 +66,8 @@ func (b *buffer) free() {
 // setBody makes b the response body. The response takes ownership of b.
 func (r *Response) setBody(b *buffer) { r.buffer, r.Body = b, b.bytes }
 
-// etag returns the entity tag for a version (RFC 7644 §3.14). The tag is weak because the bytes of a version depend on
-// the selected attributes.
+// etag returns the entity tag for a version (RFC 7644 §3.14). The tag is weak because responses for the same version
+// differ depending on the selected attributes.
 func etag(version uint64) string { return string(appendETag(make([]byte, 0, 24), version)) }
 
 func appendETag(out []byte, version uint64) []byte {

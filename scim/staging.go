@@ -15,9 +15,9 @@ import (
 // needsStaging reports whether a change of this many members is too large for one command.
 func needsStaging(members int) bool { return members > directory.MaxStagedIDs }
 
-// proposeWithMembers calls propose to change members atomically. A large change is first staged in the ledger in parts,
-// and the command then refers to the staged change instead of listing the members. If the staged change has expired by
-// then, it is staged once more.
+// proposeWithMembers changes members atomically, using the given function to propose the command. A large change is
+// first staged in the ledger in several parts. The command then refers to the staged change instead of listing the
+// members. If the staged change expires before the command is applied, the change is staged once more.
 func (r *request) proposeWithMembers(ctx context.Context, add, remove []directory.ResourceID,
 	propose func(add, remove []directory.ResourceID, staged directory.ChangeID) (command.Result, error)) (command.Result, error) {
 	if !needsStaging(len(add) + len(remove)) {
@@ -38,7 +38,7 @@ func (r *request) proposeWithMembers(ctx context.Context, add, remove []director
 // maxConcurrentParts is the number of parts of a change that are proposed concurrently. Their order does not matter.
 const maxConcurrentParts = 8
 
-// stage stores a membership change in the ledger. It has no effect until a command refers to the returned ID.
+// stage stores a membership change in the ledger. The change has no effect until a command refers to the returned ID.
 func (r *request) stage(ctx context.Context, add, remove []directory.ResourceID) (directory.ChangeID, error) {
 	change := directory.ChangeID(seal.NewRequestID())
 	total := len(add) + len(remove)
@@ -59,8 +59,8 @@ func isStagingExpired(err error) bool {
 	return ok && ledgerErr.Kind == directory.KindStale && ledgerErr.Field == "members"
 }
 
-// retryIfStagingFull converts err to a temporary error if the change only failed to fit because other changes are
-// staged. It returns any other error unchanged.
+// retryIfStagingFull converts err to a temporary error if other staged changes are using the space that this change
+// needs. It returns any other error unchanged.
 func retryIfStagingFull(err error, members int) error {
 	if directory.KindOf(err) == directory.KindTooLarge && members <= directory.MaxStagedNumbers {
 		return directory.Unavailable(time.Duration(directory.StagedTTL)*time.Microsecond/4, err,

@@ -44,11 +44,11 @@ func memberValuesJSON(ids []string) string {
 	return `[{"value":"` + strings.Join(ids, `"},{"value":"`) + `"}]`
 }
 
-// largeChange is a number of members that does not fit in one command.
+// largeChange is a member count that is too large for one command.
 const largeChange = 2*directory.MaxStagedIDs + 1
 
-// allowGroupSizes fails the test if any group has a size other than the allowed ones before a command, which would mean
-// that a change was partially applied.
+// allowGroupSizes checks the size of every group before each command. It fails the test if a size is not in the allowed
+// list, which would mean that a change was partially applied.
 func (env *testEnv) allowGroupSizes(t testing.TB, allowed ...int) {
 	env.ledger.BeforeApply(func(command.Command) error {
 		for g := range env.currentOrganization().AllGroups() {
@@ -106,8 +106,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	}
 }
 
-// TestStaging_retriesExpiredChange checks that a staged change that the ledger has dropped is staged again, and that no
-// group is created if this keeps failing.
+// If the ledger drops a staged change, the change is staged again. If that keeps happening, no group is created.
 func TestStaging_retriesExpiredChange(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.populate(t, largeChange)
@@ -138,8 +137,8 @@ func TestStaging_retriesExpiredChange(t *testing.T) {
 	}
 }
 
-// TestStaging_rejectsConflictsAndFullQueue checks that a large change with a duplicate name stages nothing, and that
-// the client is told to retry if too many changes are staged.
+// A large change with a duplicate name stages nothing. If too many changes are already staged, the client is told to
+// retry.
 func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	env := newTestEnv(t)
 	users := env.populate(t, largeChange)
@@ -168,8 +167,8 @@ func TestStaging_rejectsConflictsAndFullQueue(t *testing.T) {
 	env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":`+memberValuesJSON(users[:directory.MaxStagedIDs])+`}`)
 }
 
-// BenchmarkLargeGroup creates, patches, replaces and deletes a group as large as the largest ones of identity
-// providers, with a single request for each step.
+// BenchmarkLargeGroup creates, patches, replaces and deletes a group, using one request for each step. The group is as
+// large as the largest groups that identity providers support.
 func BenchmarkLargeGroup(b *testing.B) {
 	const size = 100_000
 	env := newTestEnv(b)

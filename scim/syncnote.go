@@ -29,8 +29,8 @@ func changedAttributes(rt *schema.ResourceType, current record, next schema.Obje
 	return names, nil
 }
 
-// diffKeys returns the sorted keys whose values differ between a and b, each with prefix prepended. It skips keys for
-// which include returns false.
+// diffKeys returns the keys whose values differ between two objects. The keys are sorted, and each has the given prefix
+// added. Keys that the include function rejects are skipped.
 func diffKeys(prefix string, a, b schema.Object, include func(name string) bool) []string {
 	var names []string
 	for name, v := range a {

@@ -16,8 +16,8 @@ const (
 )
 
 // appendTime appends t in RFC 3339 format, in UTC and with milliseconds: 2026-01-31T12:00:00.000Z. It avoids
-// time.Format for speed, because a list contains two timestamps for each resource. Days are counted in eras of 400
-// years, and years start on March 1.
+// time.Format for speed, because a list contains two timestamps for each resource. The date calculation uses 400-year
+// eras and years that start on March 1.
 func appendTime(out []byte, t directory.Time) []byte {
 	const dayMillis = 24 * 60 * 60 * 1000
 	millis := int64(min(max(t, 0), maxTime)) / 1000

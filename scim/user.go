@@ -30,8 +30,8 @@ func (t *resourceTypes) userFields(o schema.Object) (command.UserFields, error) 
 	}, nil
 }
 
-// displayName returns the first non-empty value among displayName, name.formatted, the given and family names, and
-// userName.
+// displayName returns the first of these values that is not empty: displayName, name.formatted, the given and family
+// names combined, or userName.
 func displayName(o schema.Object) string {
 	full := strings.TrimSpace(schema.String(o, "name.givenName") + " " + schema.String(o, "name.familyName"))
 	for _, name := range []string{schema.String(o, "displayName"), schema.String(o, "name.formatted"), full} {
@@ -95,9 +95,9 @@ func (r *request) addUser(ctx context.Context, id directory.ResourceID, user par
 	return r.resourceResponse(&v, &created, user.types.compileSelection(q), statusCreated)
 }
 
-// parseUserBody parses the body with the schemas that this node knows. If the body uses an unknown schema, it tries
-// again with a confirmed view, because another node may have just added the schema, and unknown attributes would be
-// lost.
+// parseUserBody parses the body with the schemas that this node knows. If the body uses an unknown schema,
+// parseUserBody tries again with a confirmed view, because another node may have just added the schema. Without the
+// retry, the attributes of that schema would be lost.
 func (r *request) parseUserBody(ctx context.Context) (*resourceTypes, schema.Object, error) {
 	t := r.Actor.types
 	if t == nil {
@@ -122,7 +122,7 @@ func (r *request) parseUserBody(ctx context.Context) (*resourceTypes, schema.Obj
 	return t, o, err
 }
 
-// usesUnknownSchema reports whether the result of parsing a body shows that it uses an unknown schema.
+// usesUnknownSchema reports whether the quirks or the error from parsing a body indicate an unknown schema.
 func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	if schemaErr, ok := err.(*schema.Error); ok {
 		return schemaErr.Path == "schemas"
@@ -133,9 +133,10 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	})
 }
 
-// resolveCreateConflict handles a new user that conflicts with an existing one. If the existing user was imported, the
-// identity provider adopts it. If it is inactive and has the same externalId, it is treated as the same person
-// returning and is reactivated, provided that the dialect allows this. In all other cases the conflict is returned.
+// resolveCreateConflict handles a new user that conflicts with an existing user. If the existing user was imported, the
+// identity provider takes over that user. If the existing user is inactive and has the same externalId, the same person
+// is assumed to be returning. The user is then reactivated if the dialect allows it. In all other cases, the conflict
+// error is returned.
 func (r *request) resolveCreateConflict(
 	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
 ) (Response, error) {
@@ -165,7 +166,7 @@ func (r *request) resolveCreateConflict(
 	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
 }
 
-// putUser replaces the user's document with o, unless they are equal. The active attribute cannot be unassigned, so it
+// putUser replaces the user's document with o, unless they are equal. The "active" attribute cannot be removed, so it
 // keeps its value if o omits it.
 func (r *request) putUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	if _, ok := schema.Active(o); !ok {

@@ -15,10 +15,10 @@ import (
 // maxTries is the maximum number of attempts for a write that conflicts with concurrent writes.
 const maxTries = 5
 
-// writerLocks serializes writes to the same resource on this node after they have had a conflict.
+// writerLocks serializes this node's retries of conflicting writes to the same resource.
 type writerLocks [256]sync.Mutex
 
-// lockFor returns the lock for a resource. FNV-1a distributes well enough because we generate the IDs.
+// lockFor returns the lock for a resource. FNV-1a is a good enough hash, because we generate the IDs ourselves.
 func (w *writerLocks) lockFor(id string) *sync.Mutex {
 	hash := uint32(2166136261)
 	for i := range len(id) {
@@ -30,7 +30,7 @@ func (w *writerLocks) lockFor(id string) *sync.Mutex {
 // mutation is a write to an existing resource. It may be attempted several times.
 type mutation struct {
 	// parse validates the body against the organization's schemas before the resource is looked up. It is nil if the
-	// request has no body, and is only called again if the schemas have changed.
+	// request has no body. A retry calls it again only if the schemas have changed.
 	parse func(t *resourceTypes) error
 	// try compiles and proposes the write, given a confirmed view of the resource. An error of KindStale causes a
 	// retry.
@@ -93,7 +93,7 @@ func translateNotFound(err error, kind Kind, id string) error {
 }
 
 // Delete handles DELETE on a single resource (RFC 7644 §3.6). The organization's policy determines what happens to a
-// deleted user, but the identity provider can no longer see it in any case.
+// deleted user. Under every policy, the identity provider can no longer see the user.
 func (e *Engine) Delete(ctx context.Context, a Actor, kind Kind, id string, c Conditions) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncDelete, opDelete, kind)
 	defer r.finish(&resp, &err)
@@ -164,9 +164,11 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	})
 }
 
-// preserveOmitted copies the values that a PUT cannot remove by omission from the current resource to o. These are
-// immutable attributes, the labels of a multi-valued attribute that was sent as a plain string, and externalId if the
-// dialect preserves it.
+// preserveOmitted copies values from the current resource to o if a PUT omits them but must not remove them. It
+// preserves:
+//   - immutable attributes
+//   - the labels of a multi-valued attribute that was sent as a plain string
+//   - externalId, if the dialect preserves it
 func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o schema.Object) error {
 	externalID := current.externalID()
 	if _, ok := o["externalId"]; !ok && externalID != "" && r.tolerate(schema.KeepExternalID, "externalId") {
@@ -189,8 +191,8 @@ func (r *request) preserveOmitted(rt *schema.ResourceType, current record, o sch
 	return schema.CheckImmutable(rt, before, o)
 }
 
-// explainConflict adds a helpful detail to a uniqueness conflict on attribute, and returns other errors unchanged. If
-// the resource that has the value is not visible through SCIM, the detail does not identify it.
+// explainConflict adds an explanation to err if it is a uniqueness conflict on the given attribute. Other errors are
+// returned unchanged. The explanation does not identify a conflicting resource that is not visible through SCIM.
 func explainConflict(o *state.Organization, kind Kind, attribute, value string, err error) error {
 	ledgerErr, ok := errors.AsType[*directory.Error](err)
 	if !ok || ledgerErr.Kind != directory.KindConflict || ledgerErr.Field != attribute {
@@ -206,8 +208,7 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }
 
-// findByUniqueName returns the user with the given userName or the group with the given displayName, even if it is not
-// visible.
+// findByUniqueName looks up a user by userName or a group by displayName. It also finds resources that are not visible.
 func findByUniqueName(o *state.Organization, kind Kind, value string) (record, bool) {
 	if kind == Users {
 		if u, ok := o.UserByName(directory.Fold(value)); ok {

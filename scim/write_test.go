@@ -32,7 +32,8 @@ func (env *testEnv) replace(kind scim.Kind, id, body string, c scim.Conditions) 
 	return env.Replace(context.Background(), env.actor, kind, id, []byte(body), scim.Query{}, c)
 }
 
-// injectConcurrentWrite runs change once, after the engine has loaded its view and before its next command is applied.
+// injectConcurrentWrite runs the given function once, after the engine has loaded its view and before the engine's next
+// command is applied.
 func (env *testEnv) injectConcurrentWrite(change func()) {
 	env.ledger.BeforeApply(func(command.Command) error {
 		env.ledger.BeforeApply(nil)
@@ -77,8 +78,7 @@ func TestWrite_retriesAfterConflict(t *testing.T) {
 	}
 }
 
-// TestMembers_changesByIDDoNotConflict checks that changing members by ID takes one command without an expected
-// version, so that concurrent changes do not conflict.
+// Changing members by ID takes one command and needs no version check, so concurrent changes do not conflict.
 func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	env := newTestEnv(t)
 	a := env.create(t, scim.Users, userJSON("a"))
@@ -150,7 +150,7 @@ func TestMembers_concurrent(t *testing.T) {
 					}
 				}
 			}
-			// A concurrent rename expects a version. It must either succeed or fail with a retryable error.
+			// A concurrent rename does need a version check. It must either succeed or fail with a retryable error.
 			if _, err := env.tryPatch(scim.Groups, g,
 				fmt.Sprintf(`{"op":"replace","path":"displayName","value":"g%d"}`, i), scim.Conditions{}); err != nil &&
 				scim.ToError(err).Status != 503 {
@@ -192,8 +192,8 @@ func TestWrite_rejectsDuplicateNamesAndUnknownIDs(t *testing.T) {
 	wantError(t, err, 404, "") // a user ID does not identify a group
 }
 
-// TestCreateUser_reactivatesInactiveUser checks that creating a user with the userName and externalId of an inactive
-// user reactivates that user under the same ID. Any other use of the name is a conflict.
+// A POST with the userName and externalId of an inactive user reactivates that user under the same ID. Any other use of
+// the name is a conflict.
 func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	env := newTestEnv(t)
 	body := func(external string, active bool) string {
@@ -217,8 +217,8 @@ func TestCreateUser_reactivatesInactiveUser(t *testing.T) {
 	}
 }
 
-// TestReplaceUser_keepsOmittedActiveAndExternalID checks that a PUT keeps active if the body omits it, and also keeps
-// externalId unless the dialect is strict.
+// If the body of a PUT omits the "active" attribute, the current value is kept. The same applies to externalId, unless
+// the dialect is strict.
 func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	env := newTestEnv(t)
 	id := env.create(t, scim.Users,
@@ -247,8 +247,8 @@ func TestReplaceUser_keepsOmittedActiveAndExternalID(t *testing.T) {
 	}
 }
 
-// TestPatch_responseDependsOnSizeAndPrefer checks that a PATCH returns small groups in full and large groups without a
-// body, unless the client prefers otherwise.
+// A PATCH response contains a small group in full, and has no body for a large group. The Prefer header overrides this
+// default.
 func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 	env := newTestEnv(t)
 	var users []string

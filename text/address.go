@@ -10,7 +10,8 @@ import (
 	"domicile/internal/message"
 )
 
-// maxHost is the maximum length of a domain as entered, in bytes. Its ASCII form is limited to 253 bytes.
+// maxHost is the maximum length in bytes of a domain as the user entered it. After conversion to ASCII, the limit is
+// 253 bytes.
 const maxHost = 1000
 
 // ParseDomain parses a domain name and returns its ASCII form. It also accepts a URL, an email address, a domain with a
@@ -38,7 +39,7 @@ func ParseDomain(text string) (string, error) {
 }
 
 // toASCII returns the ASCII form (IDNA) of an internationalized domain, such as bücher.example. Full-width letters are
-// converted to ASCII, and other characters that only look like ASCII are rejected.
+// converted to ASCII. Other characters that merely look like ASCII are rejected.
 func toASCII(name string) (string, bool) {
 	if len(name) > maxHost {
 		return "", false
@@ -104,8 +105,8 @@ func splitAddresses(text string) []string {
 	return append(all, pending)
 }
 
-// splitOnSpaces splits email addresses that are separated only by spaces. It does not split a single address that has
-// spaces around its @.
+// splitOnSpaces splits a list of email addresses that are separated only by spaces. A single address with spaces around
+// its @ is left intact.
 func splitOnSpaces(text string) []string {
 	fields := strings.FieldsFunc(text, IsBlank)
 	for _, field := range fields {
@@ -116,8 +117,8 @@ func splitOnSpaces(text string) []string {
 	return fields
 }
 
-// ParseURL parses a URL that is used for requests rather than compared. It converts the scheme to lower case, and
-// assumes https if there is no scheme.
+// ParseURL parses a URL that requests will be sent to. It converts the scheme to lower case, and assumes https if there
+// is no scheme. Use ParseURI for URLs that must match exactly.
 func ParseURL(text string) (string, error) {
 	address, err := ParseURI(text)
 	if address == "" || err != nil {
@@ -152,7 +153,8 @@ func ParseURI(text string) (string, error) {
 	return address, nil
 }
 
-// ParseContact parses a support URL or email address, and returns it as a link target.
+// ParseContact parses a support contact, which is a URL or an email address. It returns a URL that can be used in a
+// link.
 func ParseContact(text string) (string, error) {
 	input := trimInput(text)
 	if strings.HasPrefix(input, "mailto:") && !strings.ContainsFunc(input, IsBlank) {

@@ -23,8 +23,8 @@ var (
 	rgbColor = regexp.MustCompile(`^(?:rgba?)?[ (]*(\d{1,3})[ ,/]+(\d{1,3})[ ,/]+(\d{1,3})(?:[ ,/]+(?:1|1\.0+|100%))?[ )]*$`)
 )
 
-// ParseColor parses an opaque color in the notations that style guides and design tools use, and returns it in the form
-// "#1f6153".
+// ParseColor parses an opaque color and returns it in the form "#1f6153". It accepts the notations that are common in
+// style guides and design tools.
 func ParseColor(text string) (string, error) {
 	input, _ := ParseName(text)
 	if input = strings.TrimRight(lowerASCII(input), ";, "); input == "" {

@@ -16,14 +16,14 @@ type Kind struct {
 	split func(string) []string // splits a list into items; nil if lists are not allowed
 }
 
-// kinds maps the names that are used in struct tags to their kinds. Every parser accepts empty input, because the field
-// determines whether a value is required.
+// kinds maps the names that are used in struct tags to their kinds. Every parser accepts empty input, because whether a
+// value is required depends on the field, not on the kind.
 var kinds = map[string]Kind{
 	"domain": {ParseDomain, splitWords},
 	"email":  {ParseEmail, splitAddresses},
 	"url":    {ParseURL, nil},         // a URL that is used for requests
 	"uri":    {ParseURI, nil},         // a URL that is compared exactly
-	"name":   {ParseName, nil},        // a resource name, or a search for one
+	"name":   {ParseName, nil},        // a resource name, or a search term for names
 	"word":   {ParseWord, splitWords}, // an ID, type or scope, without spaces
 	"slug":   {ParseSlug, nil},        // a lowercase identifier
 	"since":  {ParseSince, nil},       // start or end of a period, normalized to RFC 3339
@@ -100,7 +100,7 @@ var quotes = [...]struct{ open, close string }{
 	{"’", "’"}, {"«", "»"}, {"»", "«"}, {"‹", "›"}, {"「", "」"},
 }
 
-// quoteMarks contains every character in quotes.
+// quoteMarks contains every character from the quotes table.
 const quoteMarks = "\"'`“”„‘’‚«»‹›「」"
 
 // trimInput removes leading and trailing invisible characters, and any quotes that enclose the whole text.
@@ -131,8 +131,8 @@ func unquote(text string) string {
 	return text
 }
 
-// ParseChoice returns the allowed keyword that text matches. It ignores case, and treats hyphens, underscores and
-// spaces as equal.
+// ParseChoice matches the input against the allowed keywords and returns the matching keyword. It ignores case, and
+// treats hyphens, underscores and spaces as equal.
 func ParseChoice(text string, allowed []string) (string, error) {
 	if slices.Contains(allowed, text) {
 		return text, nil
@@ -149,7 +149,7 @@ func ParseChoice(text string, allowed []string) (string, error) {
 	return "", fmt.Errorf("must be one of %s", strings.Join(allowed, ", "))
 }
 
-// ParseChoices parses a list of keywords, each of which must be in allowed.
+// ParseChoices parses a list of keywords. Each must be one of the allowed keywords.
 func ParseChoices(text string, allowed []string) ([]string, error) {
 	if one, err := ParseChoice(text, allowed); err == nil {
 		return []string{one}, nil

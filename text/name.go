@@ -9,8 +9,8 @@ import (
 	"domicile/internal/message"
 )
 
-// ParseName normalizes a name. It trims spaces and quotes, and replaces special spaces, such as the no-break spaces
-// from web pages and word processors, with ordinary ones.
+// ParseName normalizes a name. It trims spaces and quotes, and replaces special spaces with ordinary ones. For example,
+// text from web pages and word processors often contains no-break spaces.
 func ParseName(text string) (string, error) {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -39,8 +39,8 @@ func ParseSlug(text string) (string, error) {
 	return lowerASCII(word), err
 }
 
-// lowerASCII converts only ASCII letters to lower case, so that look-alike characters are rejected later instead of
-// being converted to ASCII.
+// lowerASCII converts only ASCII letters to lower case. Look-alike characters are left unchanged, so that they are
+// rejected later instead of being converted to ASCII.
 func lowerASCII(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'A' && r <= 'Z' {
@@ -58,9 +58,9 @@ func ParseProse(text string) (string, error) {
 // credentialChars contains the characters that identity providers use in client IDs and secrets.
 const credentialChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/="
 
-// ParseCredential parses a client ID or secret that was copied from an identity provider. It removes enclosing quotes
-// if the rest contains only letters, digits and -._~+/=, because the quotes must then have been added while copying.
-// Otherwise it keeps the quotes, which may be part of the value.
+// ParseCredential parses a client ID or secret that was copied from an identity provider. If the value is enclosed in
+// quotes and otherwise contains only credentialChars, the quotes must have been added while copying, so they are
+// removed. In all other cases the quotes are kept, because they may be part of the value.
 func ParseCredential(text string) (string, error) {
 	value := strings.TrimFunc(text, IsBlank)
 	if inner := unquote(value); inner != "" && strings.Trim(inner, credentialChars) == "" {

@@ -105,7 +105,7 @@ func parsePeriodBound(text string, offsetDays int) (string, error) {
 	return at.UTC().Format(time.RFC3339Nano), nil
 }
 
-// parseTimeOrDate parses a time or a date. For a date, it returns the start of that day plus offsetDays days.
+// parseTimeOrDate parses a time or a date. For a date, it adds offsetDays and returns the start of the resulting day.
 func parseTimeOrDate(text string, offsetDays int) (time.Time, error) {
 	input, _ := ParseName(text)
 	if at, err := time.Parse(time.RFC3339, input); err == nil {

@@ -18,12 +18,12 @@ type Difference struct {
 	People int // total number of users
 	Gain   int // users who gain a team, a role or a higher role
 	Lose   int // users who lose a team or role, or are demoted; a user can count in both Gain and Lose
-	Owners int // owners after the change, including the root user; 0 if an organization is compared with itself
+	Owners int // number of owners after the change, including the root user; 0 if an organization is compared with itself
 	Teams  []TeamDifference
 	Roles  []RoleDifference
 	Page   []UserDifference // up to CompareOptions.Size users whose access changes
-	More   bool             // more such users follow Page
-	Digest string           // equal if and only if the same users gain and lose the same access
+	More   bool             // true if there are more affected users after Page
+	Digest string           // two digests are equal if and only if the same users gain and lose the same access
 }
 
 // TeamDifference describes how a change affects one team.
@@ -31,7 +31,7 @@ type TeamDifference struct {
 	ID           directory.TeamID
 	Name         string
 	New, Removed bool
-	Gain, Lose   int // users who join or are promoted, and users who leave or are demoted
+	Gain, Lose   int // Gain counts users who join or are promoted; Lose counts users who leave or are demoted
 }
 
 // RoleDifference counts the users who gain and lose an organization role.
@@ -49,7 +49,7 @@ type UserDifference struct {
 // CompareOptions selects the page of users that Compare returns, and the time at which access is evaluated.
 type CompareOptions struct {
 	Size   int
-	Source directory.Source // with Number, the last user of the previous page; users are sorted by both
+	Source directory.Source // Source and Number identify the last user on the previous page; users are sorted by both
 	Number directory.Number
 	Now    directory.Time
 }
@@ -59,8 +59,8 @@ func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
 	return user.Source < opts.Source || user.Source == opts.Source && user.Number <= opts.Number
 }
 
-// Compare derives the access of every user before and after a change, which may also convert, add or remove users. It
-// returns totals for each team and role, and one page of the affected users.
+// Compare derives every user's access before and after a change. The change may also convert, add or remove users.
+// Compare returns totals for each team and role, and one page of the affected users.
 func Compare(before, after *state.Organization, opts CompareOptions) Difference {
 	c := comparison{
 		before: before,
@@ -88,7 +88,7 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 	return c.result()
 }
 
-// userAccess returns the access of the user with number n, which is empty if the user does not exist.
+// userAccess returns the access of the user with number n. The result is empty if the user does not exist.
 func userAccess(o *state.Organization, n directory.Number, now directory.Time) directory.Access {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -106,10 +106,10 @@ type comparison struct {
 	teams  map[directory.TeamID]*TeamDifference
 	roles  map[directory.RoleID]*RoleDifference
 
-	gains, loses bool // for the user being compared
+	gains, loses bool // whether the current user gains or loses access
 }
 
-// compareAutomaticTeams records the teams that a group creates either before or after the change, but not both.
+// compareAutomaticTeams records the group-derived teams that the change adds or removes.
 func (c *comparison) compareAutomaticTeams() {
 	for group := range c.before.AllGroups() {
 		id, before := c.before.Rules().TeamOf(group)

@@ -94,8 +94,8 @@ func explainTeam(o *state.Organization, access *directory.Access, team *Team) ap
 	return out
 }
 
-// explainUnknownTeam explains a name that matches no team. It looks for one of the user's groups that would create a
-// team with this name if the filter did not exclude it.
+// explainUnknownTeam explains why no team has the given name. It checks whether the filter excludes one of the user's
+// groups that would otherwise create such a team.
 func explainUnknownTeam(o *state.Organization, user *directory.User, name string) api.AccessExplanation {
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
 	for _, group := range filteredOutGroups(o, user) {
@@ -108,8 +108,8 @@ func explainUnknownTeam(o *state.Organization, user *directory.User, name string
 	return out
 }
 
-// findTeamsByIDOrName returns the team whose ID is name, or else all teams with that name. The comparison ignores case
-// and trailing spaces in team names.
+// findTeamsByIDOrName returns the team with the given ID or, if there is none, all teams with the given name. Team
+// names are compared ignoring case and trailing spaces.
 func findTeamsByIDOrName(o *state.Organization, name string) (found []Team) {
 	if team, ok := FindTeam(o, directory.TeamID(name)); ok {
 		return []Team{team}

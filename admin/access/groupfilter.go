@@ -11,8 +11,8 @@ import (
 	"domicile/text"
 )
 
-// resolveFilter parses and case-folds the name patterns of the groups that create teams. Commas separate patterns,
-// unless the whole string is already in the filter or matches an existing group.
+// resolveFilter parses and case-folds the patterns that select which groups create teams. An entry is split at commas,
+// unless the whole entry is already in the filter or matches an existing group.
 func (n *nameResolver) resolveFilter(field string, entries []string) []string {
 	folded := make([]string, 0, len(entries))
 	for i, entry := range entries {
@@ -44,8 +44,9 @@ func (n *nameResolver) isKnownPattern(name string) bool {
 	return false
 }
 
-// groupNameKey returns the case-folded key for a group name that a user entered. Some directories have group names with
-// surrounding spaces, which users neither see nor type. If only such a group matches, its own key is returned.
+// groupNameKey returns the case-folded key for a group name that a user entered. In some directories, group names have
+// leading or trailing spaces that users cannot see and do not type. If the only match is such a group, the returned key
+// includes the spaces.
 func groupNameKey(o *state.Organization, name string) string {
 	key := directory.Fold(strings.TrimSpace(name))
 	for group := range groupsNamed(o, name) {

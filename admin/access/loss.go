@@ -44,8 +44,8 @@ func toAPILossReason(step *directory.LossStep) api.LossCause {
 	return api.LossCause{Why: fmt.Sprintf(text, values...), Reason: text, Values: values}
 }
 
-// LargestLossStep returns the step of a loss that affected the most users, considering only the first 1,000 steps. It
-// returns nil if no step was recorded.
+// LargestLossStep returns the step that affected the most users. It considers only the first 1,000 steps of the loss,
+// and returns nil if no step was recorded.
 func LargestLossStep(o *state.Organization, l *directory.Loss) (largest *directory.LossStep) {
 	const maxSteps = 1000
 	n := 0
@@ -77,8 +77,8 @@ func (s *Service) ListLosses(ctx context.Context, call api.Call, in api.Paging) 
 	}, nil
 }
 
-// isVisible reports whether the API shows a loss, which it does while access can still be restored or restored access
-// is still in effect.
+// isVisible reports whether the API should show a loss. A loss is shown as long as it can be restored, or as long as
+// any restored access is in effect.
 func (s *Service) isVisible(l *directory.Loss) bool {
 	return l.Restored+l.Regranted > 0 || !l.Expired(s.now())
 }
@@ -117,8 +117,8 @@ func (s *Service) GetLoss(ctx context.Context, call api.Call, in api.Paging) (ap
 	}, nil
 }
 
-// summarizeSteps merges the steps of a loss that have the same cause and are close in time, because an identity
-// provider sends a separate request for each user.
+// summarizeSteps merges loss steps that have the same cause and happened at about the same time. This is needed because
+// an identity provider sends a separate request for each user.
 func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.LossStep) {
 	const maxSteps, maxGap = 200, 10 * time.Second
 	type cause struct {
@@ -148,15 +148,15 @@ func summarizeSteps(o *state.Organization, loss *directory.Loss) (steps []api.Lo
 	return steps
 }
 
-// affectedUser is a user who lost access in a loss.
+// affectedUser is a user who is affected by a loss.
 type affectedUser struct {
 	user    *directory.User
 	deleted bool
 	lost    []directory.LossFact
 }
 
-// affectedUsers returns an iterator over the users affected by a loss whose numbers are greater than n. It skips users
-// who have since been erased. After the loss has expired, it yields only the users whose access was restored.
+// affectedUsers returns an iterator over the users affected by a loss, starting after user number n. It skips users who
+// have since been erased. If the loss has expired, it yields only the users whose access was restored.
 func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[affectedUser] {
 	facts := o.LossFacts(loss.Seq, n)
 	if loss.Expired(s.now()) {
@@ -181,8 +181,8 @@ func (s *Service) affectedUsers(o *state.Organization, loss *directory.Loss, n d
 	}
 }
 
-// restoredFacts returns an iterator over the access that was restored from a loss and is still in effect. It is sorted
-// by user number and starts after n.
+// restoredFacts returns an iterator over the restored access of a loss that is still in effect. The results are sorted
+// by user number and start after n.
 func restoredFacts(o *state.Organization, loss *directory.Loss, n directory.Number) iter.Seq[directory.LossFact] {
 	if loss.Regranted == 0 {
 		return o.RestoredFromLoss(loss.Seq, n)
@@ -251,7 +251,7 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 	return out
 }
 
-// withCause adds the time, actor and reason of a loss step to a lost item. step may be nil.
+// withCause copies the time, actor and reason from a loss step to a lost item. The step may be nil.
 func withCause(item api.LostThing, step *directory.LossStep) api.LostThing {
 	if step == nil {
 		return item
@@ -295,8 +295,8 @@ func (a *currentAccess) describeGroup(number directory.Number) api.LostGroup {
 	return group
 }
 
-// describeAccess describes a lost team membership or role and its current state. For old losses, whose steps were not
-// recorded, step is nil and only the restored access is known.
+// describeAccess describes a lost team membership or role and its current state. Old losses have no recorded steps. For
+// those, step is nil and only the restored access is known.
 func (a *currentAccess) describeAccess(loss *directory.Loss, step *directory.LossStep) (items []api.LostThing) {
 	if step == nil {
 		for _, grant := range a.grants {
@@ -406,8 +406,8 @@ func parseLossPart(
 	return part, nil
 }
 
-// findLossGroups returns the groups involved in a loss whose ID, current name or name at the time of the loss equals
-// name.
+// findLossGroups returns the groups in a loss that match the given name. A group matches by its ID, its current name,
+// or the name that it had at the time of the loss.
 func findLossGroups(o *state.Organization, loss *directory.Loss, name string) (found []directory.Number) {
 	key, checked := directory.Fold(name), make(map[directory.Number]bool)
 	check := func(number directory.Number, oldName string) {
@@ -441,7 +441,7 @@ func (s *Service) EndRestoration(ctx context.Context, call api.Call, in api.Rest
 	for fact := range restoredFacts(o, loss, 0) {
 		p, ok := find(fact.User)
 		if ok && (in.User == "" || in.User == string(p.user.ID)) && !slices.Contains(ids[max(0, len(ids)-1):], p.user.ID) {
-			// facts are sorted by user
+			// Facts are sorted by user, so a duplicate can only be the last ID in the list.
 			ids = append(ids, p.user.ID)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 	"domicile/internal/collections"
 )
 
-// Members returns an iterator over the members of a team whose user numbers are greater than after, in ascending order.
+// Members returns an iterator over a team's members, sorted by user number. It starts after the given number.
 func Members(o *state.Organization, id directory.TeamID, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	return mergeUsers(teamMemberSources(o, id, now), after)
 }
 
-// mergeUsers returns an iterator over the users in any of the sources whose numbers are greater than after, in
-// ascending order.
+// mergeUsers returns an iterator over the users from all sources, sorted by user number. It starts after the given
+// number.
 func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for {
@@ -34,7 +34,7 @@ func mergeUsers(sources []userSource, after directory.Number) iter.Seq[*director
 	}
 }
 
-// A userSource returns an iterator over active users whose numbers are greater than n, in ascending order.
+// A userSource returns an iterator over active users, sorted by user number and starting after n.
 type userSource func(n directory.Number) iter.Seq[*directory.User]
 
 // activeUsers returns an iterator over the active users with the given numbers. It skips numbers that belong to nested
@@ -101,7 +101,7 @@ func mergeBatch(sources []userSource, after directory.Number) (users []*director
 		count := 0
 		for user := range source(after) {
 			users = append(users, user)
-			if count++; count == batchSize { // end the batch here, or this source's unread users could be skipped
+			if count++; count == batchSize { // end the batch here, so that this source's unread users are not skipped
 				end, more = min(end, user.Number), true
 				break
 			}

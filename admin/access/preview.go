@@ -60,7 +60,7 @@ func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organizat
 	return ledger.FindOrganization(view, call)
 }
 
-// syncWindow is how long after a change by the identity provider its sync is assumed to be still running.
+// syncWindow is how long a sync is assumed to be in progress after the identity provider's last change.
 const syncWindow = directory.Time(60 * 1_000_000)
 
 // maxPreviewTeams limits the number of teams in a preview.
@@ -103,8 +103,8 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 	return out
 }
 
-// findCollisions returns the invited and just-in-time users whose names the identity provider tried to provision, most
-// recent conflict first. It finds only the conflicts that are still in the sync log.
+// findCollisions returns the invited and just-in-time users whose names conflict with users that the identity provider
+// tried to provision. The most recent conflict comes first. Only conflicts that are still in the sync log are found.
 func findCollisions(o *state.Organization, converted []directory.ResourceID) []api.Collision {
 	var found []api.Collision
 	seen := make(map[directory.Number]bool)
@@ -163,7 +163,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 			nested = append(nested, group.DisplayName)
 		}
 	}
-	const maxNamed = 5 // groups to name for each problem; a longer list would not be read
+	const maxNamed = 5 // number of groups listed per problem, to keep the warnings readable
 	for _, problem := range []struct {
 		groups []string
 		format string

@@ -118,8 +118,8 @@ func groupCreatesTeam(s *directory.AccessSettings, group *directory.Group) bool 
 	return passes && s.Mode == directory.AccessAuto && !s.Waiting
 }
 
-// teamsBySettings returns the names, by ID, of all teams that exist under the given settings: stored teams and teams
-// derived from groups.
+// teamsBySettings maps team IDs to names for all teams that exist under the given settings. It includes both stored and
+// group-derived teams.
 func teamsBySettings(o *state.Organization, s *directory.AccessSettings) map[directory.TeamID]string {
 	teams := make(map[directory.TeamID]string)
 	for stored := range o.StoredTeamsFromName("") {
@@ -218,8 +218,7 @@ func userIDsInPage(page []access.UserDifference) (ids []directory.ResourceID) {
 	return ids
 }
 
-// referenceDifference computes by brute force the difference between two states of an organization that have the same
-// users.
+// referenceDifference compares two states of an organization by brute force. Both states must have the same users.
 func referenceDifference(before, after *state.Organization, now directory.Time) (d access.Difference) {
 	accessBefore := deriveAllAccess(before, now)
 	accessAfter := deriveAllAccess(after, now)

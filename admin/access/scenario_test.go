@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/command"
 )
 
-// scenarios describes the rules by which users get teams and roles, in an administrator's words. Ada, Bob and Cleo are
-// provisioned by the identity provider, Dan was invited, and Rita is the root user. The expected result lists only the
-// users whose access differs from the default.
+// scenarios describes in plain language how users get teams and roles. Ada, Bob and Cleo are provisioned by the
+// identity provider, Dan was invited, and Rita is the root user. The expected result lists only the users whose access
+// differs from the default.
 var scenarios = []struct {
 	rule  string
 	steps string // one sentence per line, in the grammar of story_test.go

@@ -30,8 +30,8 @@ func (s *Service) ListVersions(_ context.Context, _ api.Call, o *state.Organizat
 	}, nil
 }
 
-// PutSettings applies new group mappings, provided that their effect still matches the preview. Otherwise, it returns
-// an *api.StalePreviewError of KindConflict. The error is KindStale if the request has a version that is not current.
+// PutSettings applies new group mappings. If their effect no longer matches the preview, it returns an
+// *api.StalePreviewError of KindConflict. The error is KindStale if the request specifies an outdated version.
 func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessChange) (out api.Access, err error) {
 	var staleErr error
 	err = ledger.RetryIfStale(func() error {
@@ -73,8 +73,8 @@ func (s *Service) PutSettings(ctx context.Context, call api.Call, in api.AccessC
 	return out, cmp.Or(err, staleErr)
 }
 
-// checkDefaultRoleConfirmed returns an error if a change raises the default role of all users and the caller has not
-// confirmed it by naming the new role.
+// checkDefaultRoleConfirmed returns an error if a change raises the default role of all users without confirmation. The
+// caller confirms the change by naming the new role.
 func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm string) error {
 	role := next.ActiveRules().DefaultRole
 	if role.Rank() <= max(current.ActiveRules().DefaultRole.Rank(), directory.RoleMember.Rank()) || confirm == string(role) {
@@ -84,8 +84,8 @@ func checkDefaultRoleConfirmed(current, next *directory.AccessSettings, confirm 
 		"this change would make every user an %s; to continue, set confirm to %q", role, role)
 }
 
-// mappingChange is a requested change of the group mappings, with the view and organization against which it was
-// resolved.
+// mappingChange is a requested change to the group mappings. It includes the view and organization that were used to
+// resolve the request.
 type mappingChange struct {
 	view   *state.View
 	o      *state.Organization
@@ -96,7 +96,7 @@ func (c *mappingChange) isNoop() bool {
 	return len(c.change.Convert) == 0 && c.change.Settings.Equivalent(c.o.Rules().Settings())
 }
 
-// parseMappingChange validates the requested group mappings and resolves the names of groups and teams in them to IDs.
+// parseMappingChange validates the requested group mappings and resolves their group and team names to IDs.
 func (s *Service) parseMappingChange(
 	ctx context.Context, call api.Call, in *api.AccessFields, convert []string,
 ) (*mappingChange, error) {
@@ -148,8 +148,8 @@ func (n *nameResolver) fail(field, format string, args ...any) {
 	}
 }
 
-// failLookup records an error for a name that has no match or several. missing and ambiguous are the error formats for
-// the two cases.
+// failLookup records an error for a name that has either no match or several matches. The missing and ambiguous
+// parameters are the error formats for these two cases.
 func (n *nameResolver) failLookup(field, name string, found int, missing, ambiguous string) {
 	const maxNameLength = 128 // bytes of the name to include in the error
 	if found == 0 {
@@ -194,8 +194,8 @@ func removeDuplicates[T comparable](list []T) []T {
 	})
 }
 
-// checkNameMatches records an error if a mapping includes a name that differs from the actual name of the group or team
-// that it refers to. Otherwise, a user who edits only the name would not notice that the ID takes precedence.
+// checkNameMatches records an error if a mapping specifies both an ID and a name, and they do not refer to the same
+// group or team. The ID takes precedence, so without this check, editing only the name would silently have no effect.
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
@@ -204,7 +204,7 @@ func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string)
 	}
 }
 
-// resolveGroup returns the group that a mapping refers to, and checks that givenName, if set, is that group's name.
+// resolveGroup returns the group that a mapping refers to. If givenName is set, it must match the group's name.
 func (n *nameResolver) resolveGroup(field, name, givenName string) directory.ResourceID {
 	origin := n.lookupGroup(field, name)
 	if origin != "" {
@@ -213,8 +213,8 @@ func (n *nameResolver) resolveGroup(field, name, givenName string) directory.Res
 	return origin
 }
 
-// lookupGroup returns the origin ID of a group, given the group's ID, origin ID or unique name. An ID that the current
-// mappings use is accepted even if its group has been deleted.
+// lookupGroup returns the origin ID of a group, given the group's ID, origin ID or unique name. The ID of a deleted
+// group is accepted if the current mappings still use it.
 func (n *nameResolver) lookupGroup(field, name string) directory.ResourceID {
 	id := directory.ResourceID(name)
 	if group, ok := n.o.Group(id); ok {

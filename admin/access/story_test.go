@@ -18,12 +18,12 @@ import (
 
 const acme directory.OrganizationID = "acme"
 
-// story is a test organization that is changed by running the sentences of a scenario.
+// story runs the sentences of a scenario against a test organization.
 type story struct {
 	*testing.T
 	*fsmtest.Ledger
 	idCount int                         // number of IDs generated so far
-	teams   map[string]directory.TeamID // ID of the first team that had each name
+	teams   map[string]directory.TeamID // team IDs by name; the first team to use a name wins
 }
 
 // newStory creates an organization with the SCIM users Ada, Bob and Cleo, the invited user Dan, and the root user Rita.
@@ -252,7 +252,7 @@ func (s *story) runSentence(sentence string) {
 	s.Fatalf("no step matches the sentence %q", sentence)
 }
 
-// wantRejected checks that the ledger rejects the command with an error that contains reason.
+// wantRejected checks that the ledger rejects the command and that the error contains the given reason.
 func (s *story) wantRejected(p command.Payload, reason string) {
 	s.Helper()
 	_, err := s.Propose(s.Context(), command.Command{Organization: acme, Payload: p})

@@ -41,8 +41,8 @@ func (n *groupNames) lookup(origin directory.ResourceID) mappedGroup {
 	return mappedGroup{group.DisplayName, n.state(group, false)}
 }
 
-// state reports whether a group was deleted. If it was, and exactly one provisioned group now has its name, the result
-// includes that group's ID.
+// state reports whether a group was deleted. For a deleted group, the result includes the ID of its successor if
+// exactly one provisioned group now has the same name.
 func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
 	if exists {
 		return api.GroupState{}
@@ -59,9 +59,9 @@ func (n *groupNames) state(group *directory.Group, exists bool) api.GroupState {
 	return api.GroupState{Gone: true, Now: string(found[0].ID)}
 }
 
-// TakeOver replaces deleted groups in the mappings of both modes with the new groups that have the same names. The
-// error is KindInvalid if a requested group was not deleted or has no successor, and KindForbidden if the caller may
-// not make the resulting change.
+// TakeOver replaces each deleted group in the mappings with its successor, which is a new group with the same name. It
+// updates the mappings of both modes. The error is KindInvalid if a requested group was not deleted or has no
+// successor. It is KindForbidden if the caller may not make the resulting change.
 func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) (out api.Access, err error) {
 	err = s.Change(ctx, call, func(_ *state.View, o *state.Organization) error {
 		current := o.Rules().Settings()
@@ -86,8 +86,9 @@ func (s *Service) TakeOver(ctx context.Context, call api.Call, in api.TakeOver) 
 	return out, err
 }
 
-// replaceDeletedGroups returns a copy of the settings in which each requested deleted group is replaced by the group
-// that now has its name. If requested is empty, it replaces all deleted groups that have a successor.
+// replaceDeletedGroups returns a copy of the settings with the requested deleted groups replaced by their successors. A
+// successor is the group that now has the same name. If no groups are requested, all deleted groups that have a
+// successor are replaced.
 func replaceDeletedGroups(
 	o *state.Organization, current *directory.AccessSettings, requested []string,
 ) (*directory.AccessSettings, error) {

@@ -67,8 +67,8 @@ func (s *Service) ListTeams(ctx context.Context, call api.Call, in api.TeamQuery
 	})}, nil
 }
 
-// candidateTeams returns the team with the given reference ID or, if reference is nil, all teams starting at the
-// case-folded name from.
+// candidateTeams returns the team with the given reference ID. If no reference ID is given, it returns all teams,
+// starting at the given case-folded name.
 func candidateTeams(o *state.Organization, from string, reference *string) iter.Seq[Team] {
 	if reference == nil {
 		return Teams(o, from)
@@ -124,8 +124,8 @@ func (s *Service) CreateTeam(ctx context.Context, call api.Call, in api.TeamFiel
 	return s.putTeam(ctx, call, id, 0, &in)
 }
 
-// UpdateTeam renames a team. In addition to the errors of CreateTeam, it returns KindForbidden if the team takes its
-// name from a group.
+// UpdateTeam renames a team. It returns the same errors as CreateTeam, and KindForbidden if the team takes its name
+// from a group.
 func (s *Service) UpdateTeam(ctx context.Context, call api.Call, in api.Patch[api.TeamFields]) (out api.Team, err error) {
 	err = ledger.RetryIfStale(func() error {
 		_, team, err := s.findManagedTeam(ctx, call)
@@ -194,8 +194,8 @@ func (s *Service) ListMembers(ctx context.Context, call api.Call, in api.Paging)
 	})}, nil
 }
 
-// PutMember adds a user to a team or changes the member's role. The request can identify the user by ID or by email
-// address, because a team administrator cannot list users to find an ID. The error is KindConflict if the request
+// PutMember adds a user to a team or changes the member's role. The request can identify the user by email address
+// instead of ID, because team administrators cannot list users to look up IDs. The error is KindConflict if the request
 // overrides the role of a user who is not in the team.
 func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (api.UserAccess, error) {
 	o, _, err := s.findManagedTeam(ctx, call)
@@ -210,8 +210,8 @@ func (s *Service) PutMember(ctx context.Context, call api.Call, in api.Given) (a
 	return s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
-// resolveUserID returns the ID of the user with the given ID, userName or unique email address. If there is no such
-// user, it returns name unchanged.
+// resolveUserID looks up a user by ID, userName or unique email address and returns the user's ID. If there is no such
+// user, it returns the input unchanged.
 func resolveUserID(o *state.Organization, name string) string {
 	if _, ok := o.User(directory.ResourceID(name)); ok {
 		return name

@@ -47,8 +47,8 @@ func filteredOutGroups(o *state.Organization, user *directory.User) (groups []ap
 	return groups
 }
 
-// formerGroupName returns the name that a group had before a rename caused the user to lose its team, or "" if no such
-// loss is recorded.
+// formerGroupName returns a group's previous name if renaming the group caused the user to lose a team membership. It
+// returns "" if no such loss is recorded.
 func formerGroupName(o *state.Organization, user *directory.User, group *directory.Group) string {
 	for loss := range o.Losses() {
 		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
@@ -132,9 +132,9 @@ func (s *Service) TakeRole(ctx context.Context, call api.Call, _ api.None) (api.
 	return api.None{}, err
 }
 
-// CheckNotLastOwner returns an error if the leaving user is the last owner of an organization that has no root address.
-// The operator is exempt, because the operator can appoint another owner. The check is also skipped for callers who may
-// not change owners, since the ledger rejects their request for that reason.
+// CheckNotLastOwner returns an error if the departing user is the organization's last owner and the organization has no
+// root address. The operator is exempt, because the operator can appoint another owner. The check is also skipped if
+// the caller may not change owners, because the ledger rejects such a request anyway.
 func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leaving directory.ResourceID) error {
 	owners, now := Filter{Role: directory.RoleOwner}, s.now()
 	user, ok := o.User(leaving)
@@ -150,8 +150,8 @@ func (s *Service) CheckNotLastOwner(o *state.Organization, call api.Call, leavin
 	return directory.Errorf(directory.KindConflict, "", "this user is the last owner; assign another owner first")
 }
 
-// CheckCanChangeEmail returns an error if an administrator tries to change another administrator's email address, which
-// would allow signing in as that user.
+// CheckCanChangeEmail returns an error if an administrator tries to change another administrator's email address. Such
+// a change would let the caller sign in as the other administrator.
 func (s *Service) CheckCanChangeEmail(o *state.Organization, call api.Call, user *directory.User) error {
 	if !call.Authority.AtLeast(api.Owner) && call.User != string(user.ID) &&
 		o.Access(user, s.now()).Role == directory.RoleAdministrator {

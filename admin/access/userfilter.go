@@ -28,8 +28,8 @@ func (f Filter) Matches(o *state.Organization, user *directory.User, now directo
 		(f.Role == "" || access.Role == f.Role || slices.Contains(access.Roles, f.Role))
 }
 
-// Candidates returns an iterator over a small superset of the users that match the filter. It yields the users whose
-// numbers are greater than after, in ascending order.
+// Candidates returns an iterator over all users that match the filter, and possibly a few that do not. The users are
+// sorted by number, starting after the given number.
 func (f Filter) Candidates(o *state.Organization, after directory.Number, now directory.Time) iter.Seq[*directory.User] {
 	if f.Team != "" {
 		return Members(o, f.Team, after, now)
@@ -37,7 +37,7 @@ func (f Filter) Candidates(o *state.Organization, after directory.Number, now di
 	return mergeUsers(roleHolderSources(o, f.Role), after)
 }
 
-// roleHolderSources returns the sources of the users who may have an organization role.
+// roleHolderSources returns user sources that together include every user who might have the given organization role.
 func roleHolderSources(o *state.Organization, role directory.RoleID) []userSource {
 	if role == o.Rules().DefaultRole() {
 		return []userSource{func(n directory.Number) iter.Seq[*directory.User] {
@@ -74,7 +74,7 @@ func roleHolderSources(o *state.Organization, role directory.RoleID) []userSourc
 }
 
 // ResolveTeam returns the team with the given ID or unique name. If the name is unknown or ambiguous, it returns a
-// KindInvalid error for field.
+// KindInvalid error for the given field.
 func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 	if team, ok := FindTeam(o, directory.TeamID(name)); ok {
 		return team, nil
@@ -94,8 +94,8 @@ func ResolveTeam(o *state.Organization, field, name string) (Team, error) {
 	return Team{}, directory.Errorf(directory.KindInvalid, field, "team %q not found", directory.Truncate(name, 128))
 }
 
-// NewInvitation builds an invitation with the role and teams that the request gives to the new user. The error is
-// KindInvalid if a team cannot be resolved, and KindForbidden if a caller other than an owner sets confirm.
+// NewInvitation builds an invitation with the role and teams from the request. The error is KindInvalid if a team
+// cannot be resolved, and KindForbidden if a caller other than an owner sets the confirm field.
 func NewInvitation(o *state.Organization, call api.Call, in *api.NewUser) (command.Invitation, error) {
 	invitation := command.Invitation{Expires: toLedgerTime(in.Expires), Confirmed: in.Confirm}
 	role := directory.RoleID(in.Role)

@@ -74,7 +74,7 @@ func (c *FakeCluster) Keep(_ context.Context, id, _ string) error {
 	return nil
 }
 
-// HandOver implements admin.Operator. If to is empty, the next node in the list becomes the leader.
+// HandOver implements admin.Operator. If no target is given, the next node in the list becomes the leader.
 func (c *FakeCluster) HandOver(_ context.Context, to string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

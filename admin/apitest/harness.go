@@ -37,7 +37,7 @@ type Harness struct {
 	Cluster *admintest.FakeCluster
 	Keyring *seal.Keyring
 	DNS     *dnstest.Server
-	// simulates which client secrets the identity provider rejects
+	// RejectsSecrets simulates an identity provider that rejects client secrets.
 	RejectsSecrets func(*directory.Connection) (newest, all bool)
 }
 
@@ -150,7 +150,7 @@ func (h *Harness) RunSteps(t *testing.T, r api.ConnectionRequest, names ...strin
 	return r
 }
 
-// Steps maps the name of each step of a connection request to the operation that runs it.
+// Steps maps the step names of a connection request to the operations that run them.
 var Steps = map[string]StepFunc{
 	"submit": newStepFunc(api.Do.SubmitConnectionRequest), "withdraw": newStepFunc(api.Do.WithdrawConnectionRequest),
 	"return": newStepFunc(api.Do.ReturnConnectionRequest),
@@ -188,7 +188,7 @@ func AsOwner(params ...string) api.Call {
 	return call
 }
 
-// Run runs an operation and fails the test if it returns an error. If in is omitted, the zero value is used.
+// Run runs an operation and fails the test if it returns an error. If the input is omitted, the zero value is used.
 func Run[In, Out any](t *testing.T, r api.Runner, o api.Operation[In, Out], call api.Call, in ...In) Out {
 	t.Helper()
 	out, err := api.Run(t.Context(), r, o, call, append(in, *new(In))[0])
@@ -227,8 +227,8 @@ func WantError(t *testing.T, err error, kind directory.Kind, field string) {
 	}
 }
 
-// WantOneWinner calls do from many goroutines at once. It checks that exactly one call succeeds and that the others
-// fail with the given error kind and field.
+// WantOneWinner calls the given function from many goroutines at once. It checks that exactly one call succeeds and
+// that the others fail with the given error kind and field.
 func WantOneWinner(t *testing.T, kind directory.Kind, field string, do func(i int) error) {
 	t.Helper()
 	errs := make([]error, 12)
@@ -268,7 +268,7 @@ func SettingsPatch(s api.Settings) api.Patch[api.Settings] {
 	return patch
 }
 
-// FullPatch returns a patch that sets every field in the JSON encoding of in.
+// FullPatch returns a patch that sets every field that appears in the given value's JSON encoding.
 func FullPatch[T any](in T) api.Patch[T] {
 	patch, err := api.NewPatch[T](in)
 	if err != nil {

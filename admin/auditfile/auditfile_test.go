@@ -96,8 +96,8 @@ func TestVerifyContinuity_detectsRewrittenLogs(t *testing.T) {
 	}
 }
 
-// Logs written by the ledger must pass verification when they contain rows from before hash chains were introduced,
-// after an erasure, and after old rows have been pruned.
+// Logs written by the ledger must pass verification, even if they contain rows that predate hash chains, values were
+// erased, or old rows were pruned.
 func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SixthLevel)
 	rows := func() []*directory.AuditRow {

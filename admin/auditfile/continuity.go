@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// VerifyContinuity returns an error if the log has been rewritten since an earlier export. The time at is when log was
-// exported, and determines which rows may have expired.
+// VerifyContinuity returns an error if the log has been rewritten since an earlier export. The given time is when the
+// newer log was exported. It determines which rows may have expired.
 func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	if log.Organization != earlier.Organization {
 		return errors.New("the earlier export belongs to a different audit log")
@@ -51,7 +51,7 @@ func (log *Log) VerifyContinuity(earlier *Log, at time.Time) error {
 	return nil
 }
 
-// connectsTo reports whether chain contains the row last or starts directly after it.
+// connectsTo reports whether a chain contains the given row or starts directly after it.
 func connectsTo(chain []*directory.AuditRow, last *directory.AuditRow) bool {
 	hash := last.Hash()
 	return slices.ContainsFunc(chain, func(row *directory.AuditRow) bool {

@@ -1,3 +1,3 @@
-// Package auditfile writes an audit log with its hash chains as JSON lines, and verifies such a file.
-// It never needs a running region to verify one.
+// Package auditfile exports an audit log and its hash chains as JSON lines, and verifies such exports. Verification
+// never requires a running region.
 package auditfile

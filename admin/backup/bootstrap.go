@@ -12,16 +12,16 @@ type BootstrapGuard struct {
 	Store  *Store
 	Logger *slog.Logger
 
-	lastResult error // result of the last check that could list the location
+	lastResult error // result of the last check that listed the location successfully
 	warned     bool
 }
 
-// Check returns an *EarlierRegionError, or nil if the region may bootstrap. If the location cannot be read, Check
-// repeats its previous result. A region can therefore start while its location is down, but an outage does not unblock
-// a node that has already seen backups. Check is not safe for concurrent use.
+// Check returns nil if the region may bootstrap, and an *EarlierRegionError otherwise. If the location cannot be read,
+// Check returns its previous result. As a result, a region can start while its backup location is down, but a node that
+// has already seen backups stays blocked. Check is not safe for concurrent use.
 func (g *BootstrapGuard) Check(ctx context.Context) error {
-	// A backup blocks bootstrapping until its header shows that it belongs to another cluster, even if reading the
-	// header hangs.
+	// Assume that a backup belongs to this cluster until its header shows otherwise. That way, the backup still blocks
+	// bootstrapping if reading the header hangs.
 	var candidate atomic.Pointer[EarlierRegionError]
 	err := g.Store.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
 		lis, err := g.Store.listFiles(ctx)

@@ -17,8 +17,8 @@ import (
 // backup to 160 GB.
 const partSize = 16 << 20
 
-// maxReadAttempts limits the attempts for a read. Users wait for reads, so reads give up sooner than uploads, which
-// minio-go tries ten times.
+// maxReadAttempts limits how many times a read is attempted. It is lower than the ten attempts that minio-go makes for
+// uploads, because a user is waiting for the result.
 const maxReadAttempts = 3
 
 // Bucket is a Location in an S3-compatible service.
@@ -29,8 +29,7 @@ type Bucket struct {
 	versioned    atomic.Bool // set once a deletion has left a delete marker
 }
 
-// BucketConfig configures a Bucket. Either AccessKey and SecretKey, or Role, must be set. Prefix and Region are
-// optional.
+// BucketConfig configures a Bucket. Set either Role, or both AccessKey and SecretKey. Prefix and Region are optional.
 type BucketConfig struct {
 	Endpoint  string // for example, https://s3.eu-central-1.amazonaws.com
 	Name      string
@@ -105,8 +104,8 @@ func (b *Bucket) Create(ctx context.Context, name string) (File, error) {
 	u := &upload{PipeWriter: w, done: make(chan error, 1)}
 	options := minio.PutObjectOptions{
 		PartSize: partSize, ContentType: "application/octet-stream",
-		// Object Lock requires a checksum for each part. Uploads to Google are a single stream instead of parts, so
-		// their checksum is not known in advance.
+		// Object Lock requires a checksum for each part. Google is excluded because uploads to it are sent as a single
+		// stream, whose checksum is not known in advance.
 		SendContentMd5: !s3utils.IsGoogleEndpoint(*b.writer.EndpointURL()),
 	}
 	go func() {

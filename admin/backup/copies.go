@@ -11,15 +11,16 @@ import (
 	"time"
 )
 
-// copyExtension is the file extension of a copy, which holds a single organization as it was just before its deletion.
-// A copy has the same format as a backup. The different extension keeps the scheduler, the guards and earlier releases
-// from mistaking it for a backup of the region.
+// copyExtension is the file extension of the copy that is saved just before an organization is deleted. A copy has the
+// same format as a backup, but contains only that organization. The separate extension keeps the scheduler, the guards
+// and earlier releases from mistaking a copy for a backup of the region.
 const copyExtension = ".deleted"
 
 // IsCopy reports whether a file name or path refers to a copy of a deleted organization.
 func IsCopy(name string) bool { return strings.HasSuffix(name, copyExtension) }
 
-// ParseCopyName parses the file name of a copy and reports whether it is a valid name for this region.
+// ParseCopyName parses the file name of a deleted organization's copy, and reports whether the name is valid for this
+// region.
 func (s *Store) ParseCopyName(name string) (Backup, bool) {
 	rest, hasPrefix := strings.CutPrefix(name, s.Identity.Region+"-")
 	rest, isCopy := strings.CutSuffix(rest, copyExtension)
@@ -65,8 +66,8 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 	return file, nil
 }
 
-// expiredCopies returns the names of this ledger's copies that are older than the longest retention period, and of
-// abandoned partial copies.
+// expiredCopies returns the names of the copies to delete. These are abandoned partial copies, and this ledger's copies
+// that are older than the longest retention period.
 func (s *Scheduler) expiredCopies(ctx context.Context, lis listing, lineage Lineage) (names []string, errs []error) {
 	for _, name := range lis.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")

@@ -15,11 +15,11 @@ import (
 	"domicile/internal/newfile"
 )
 
-// Directory is a Location in a file system that all nodes of a region mount.
+// Directory is a Location on a shared file system that is mounted on every node of a region.
 type Directory struct {
 	Path string
-	// AllowLocalDisk allows a directory on the node's root file system, for development. By default such a directory is
-	// rejected, because it means that nothing is mounted there and the backups would be lost with the node.
+	// AllowLocalDisk allows a directory on the node's root file system, for development. By default, such a directory
+	// is rejected: no shared file system is mounted there, so the backups would be lost with the node.
 	AllowLocalDisk bool
 	// DataDir is the node's data directory.
 	DataDir string
@@ -57,8 +57,8 @@ func (d Directory) isOnDataVolume() bool {
 	if other, known := pathDevice(data); !ok || !known || other != device {
 		return false
 	}
-	// Sharing the root file system counts only for a path inside the data directory. Other paths there are rejected by
-	// checkMounted, or are expected in development.
+	// On the root file system, report only paths inside the data directory. Other paths on that file system are either
+	// rejected by checkMounted or intended for development.
 	root, _ := pathDevice("/")
 	return device != root || strings.HasPrefix(filepath.Clean(d.Path)+"/", filepath.Clean(d.DataDir)+"/")
 }

@@ -26,7 +26,7 @@ type Lineage struct {
 	Founded  time.Time // see state.View.Founded; zero for a ledger that was upgraded from level 8 or below
 	Restored bool      // an operator restored the ledger and confirmed that it is the real region
 	Since    time.Time // founding time, or when the oldest known node joined; no backup of this ledger is older
-	Seq      uint64    // seq of a confirmed view; no backup of this ledger has a higher one unless the ledger was restored
+	Seq      uint64    // seq of a confirmed view; this ledger's backups cannot have a higher seq unless the ledger was restored
 }
 
 // ReadLineage returns the lineage of the ledger, based on a confirmed view.
@@ -48,7 +48,8 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 		l.Founded, since = view.Founded().UTC(), view.Founded()
 	}
 	l.Since = since.UTC()
-	// The audit entry eventually expires, but by then the restored ledger has long had backups of its own.
+	// The audit row for the restore eventually expires. By then, the restored ledger has its own backups, so the row is
+	// no longer needed.
 	for row := range view.RegionAudit() {
 		if l.Restored = row.Event == "region.restored"; l.Restored {
 			break
@@ -81,8 +82,7 @@ func (s *Store) readHeader(ctx context.Context, name string) (Header, error) {
 	return header, nil
 }
 
-// isDamaged reports whether an error from readHeader means that the file is not a valid backup, rather than that it
-// could not be read.
+// isDamaged reports whether an error from readHeader indicates an invalid backup file, as opposed to a failed read.
 func isDamaged(err error) bool { return errors.Is(err, seal.ErrNotAuthentic) }
 
 func (s *Store) belongsToCluster(header Header) bool {
@@ -94,13 +94,14 @@ func (s *Store) belongsToLedger(header Header, lineage Lineage) bool {
 }
 
 // isBehind reports whether the ledger has no founding time, was not restored, and has fewer changes than the backup.
-// This is the only sign that an earlier release bootstrapped the ledger empty.
+// This is the only way to detect that an earlier release bootstrapped a new, empty ledger.
 func (l Lineage) isBehind(backup Header) bool {
 	return l.Founded.IsZero() && !l.Restored && backup.Seq > l.Seq
 }
 
-// checkMayWrite returns an error unless the ledger may write to the location. The error is an *EarlierRegionError if
-// the location contains no backup of this ledger, but does contain a backup of another ledger that has no keep file.
+// checkMayWrite returns an error unless the ledger may write to the location. It returns an *EarlierRegionError if the
+// location has backups of another ledger but none of this ledger. The other ledger's backups are ignored if they have
+// keep files.
 func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
@@ -113,14 +114,14 @@ func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err != nil || lineage.Restored || len(lis.withoutKeepFile()) == 0 {
 		return lis, lineage, err
 	}
-	upgraded := lineage.Founded.IsZero() // An upgraded ledger is blocked only if there is proof that it was bootstrapped empty.
+	upgraded := lineage.Founded.IsZero() // An upgraded ledger is blocked only if it is known to have replaced an earlier ledger.
 	var earlierErr, readErr error
 	for _, b := range lis.backups {
 		header, err := s.readHeader(ctx, b.Name)
 		switch {
 		case isDamaged(err), err != nil && (upgraded || lis.hasKeepFile(b)):
 		case err != nil:
-			readErr = err // The backup could belong to either ledger.
+			readErr = err // The backup could belong to this ledger or to an earlier one.
 		case s.belongsToLedger(header, lineage):
 			return lis, lineage, nil
 		case earlierErr == nil && s.belongsToCluster(header) && !lis.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):

@@ -31,7 +31,8 @@ func newLostRegion(t *testing.T) (lost *fixture, backups []string) {
 	return lost, lost.files(t)
 }
 
-// newSuccessor returns an empty region that is bootstrapped a day later, when all of w's backups have expired.
+// newSuccessor returns an empty region that is bootstrapped a day later. By then, all backups of the original region
+// have expired.
 func (f *fixture) newSuccessor() *fixture {
 	next := newFixture(f.Location)
 	next.now = f.now.Add(day)
@@ -65,7 +66,7 @@ func (f *fixture) wantFiles(t *testing.T, names []string) {
 	}
 }
 
-// wantBlocked checks the reason reported by the domicile_backup_blocked metric, which the alert uses.
+// wantBlocked checks the reason in the domicile_backup_blocked metric. An alert depends on this metric.
 func (f *fixture) wantBlocked(t *testing.T, want BlockReason) {
 	t.Helper()
 	registry := prometheus.NewPedanticRegistry()
@@ -118,8 +119,8 @@ func TestScheduler_emptySuccessorWritesNothing(t *testing.T) {
 	empty.wantBlocked(t, "")
 }
 
-// Passing the check in an empty directory, such as an unmounted mount point, must not disable the check for the real
-// location.
+// The check may pass for an empty directory, such as a mount point with nothing mounted. It must still run again for
+// the real location.
 func TestScheduler_checksEachLocation(t *testing.T) {
 	lost, backups := newLostRegion(t)
 	empty := lost.newSuccessor()
@@ -172,7 +173,7 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	wantEarlierRegionError(t, (&BootstrapGuard{Store: third.Store}).Check(t.Context()), all[0].Name)
 	wantEarlierRegionError(t, third.Run(t.Context()), all[0].Name)
 
-	// Restore each region in turn. Neither may delete the backups that have keep files, or those of the other region.
+	// Restore each region in turn. Neither may delete the other region's backups, or backups that have keep files.
 	for _, restored := range []*fixture{first.nextLeader(), second.nextLeader()} {
 		restored.now, restored.lineage.Restored = third.now, true
 		restored.runHours(t, 5)
@@ -187,8 +188,8 @@ func TestStartOver_worksOnceAndKeepsEarlierBackups(t *testing.T) {
 	}
 }
 
-// The first backup after start-over uses up the override, so it must not wait for the schedule or inherit an existing
-// keep file.
+// The first backup after start-over makes the bootstrap guard effective again. It must therefore be taken immediately,
+// and must not reuse a name that already has a keep file.
 func TestStartOver_nextBackupIsTakenImmediately(t *testing.T) {
 	f, _ := newLostRegion(t)
 	f.startOver(t)
@@ -215,7 +216,8 @@ func TestScheduler_doesNotBlockRestoredOrUpgradedRegions(t *testing.T) {
 	}
 }
 
-// The region was bootstrapped empty while a node ran an earlier release, so neither ledger has a founding time.
+// The region was bootstrapped without data while a node was running an earlier release, so neither ledger has a
+// founding time.
 func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 1000
@@ -236,7 +238,8 @@ func TestScheduler_keepsBackupsThatAreAheadOfLedger(t *testing.T) {
 	empty.wantFiles(t, backups)
 }
 
-// An earlier release bootstrapped the empty ledger, which has more changes than the lost one by the time it is upgraded.
+// An earlier release bootstrapped a new, empty ledger. By the time of the upgrade, the new ledger has more changes than
+// the lost one.
 func TestScheduler_keepsBackupsOlderThanUpgradedLedger(t *testing.T) {
 	lost := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	lost.lineage, lost.seq = Lineage{}, 40

@@ -17,8 +17,8 @@ const (
 	timeFormat = "20060102T150405Z"
 )
 
-// backupFileName returns the file name of a backup, which consists of the region and the UTC time at which it was
-// taken.
+// backupFileName returns the file name of a backup. The name consists of the region and the backup's creation time in
+// UTC.
 func backupFileName(region string, at time.Time) string {
 	return region + "-" + at.UTC().Format(timeFormat) + extension
 }
@@ -49,8 +49,8 @@ func findAbandoned(names []string, region string, now time.Time) (files []string
 	return files
 }
 
-// Retention specifies how long backups are kept. All backups are kept for Hours hours, one per day for Days days, and
-// one per week for Weeks weeks.
+// Retention specifies how long backups are kept. Hours is how long every backup is kept, Days is how long daily backups
+// are kept, and Weeks is how long weekly backups are kept.
 type Retention struct{ Hours, Days, Weeks int }
 
 const (

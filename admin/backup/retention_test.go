@@ -11,7 +11,7 @@ var start = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 
 func backupAt(at time.Time) Backup { return Backup{backupFileName("eu", at), at} }
 
-// This test simulates a year of hourly backups and checks which ones remain.
+// The test simulates a year of hourly backups and checks which ones remain.
 func TestRetention_keepsHourlyDailyAndWeeklyBackups(t *testing.T) {
 	keep := Retention{Hours: 48, Days: 30, Weeks: 12}
 	var files []Backup

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/egress"
 )
 
-// Sources of role credentials. The values are those used in the configuration.
+// Sources of role credentials, as they are named in the configuration.
 const (
 	WebIdentity = "web_identity"
 	Container   = "container"
@@ -36,9 +36,9 @@ type Role struct {
 	Region   string // S3 region of the bucket, or empty if unknown
 }
 
-// roleSources describes each source of credentials. minio-go chooses the source based on environment variables, so the
-// variables of the sources that it prefers must be unset. Otherwise it would send one source's token to another
-// source's endpoint.
+// roleSources describes each source of credentials. The minio-go library picks a source based on environment variables,
+// so the variables of higher-priority sources must be unset. Otherwise, minio-go would send one source's token to
+// another source's endpoint.
 var roleSources = map[string]struct {
 	unset []string
 	url   func(Role) (string, error)
@@ -77,7 +77,7 @@ func (r Role) webIdentityURL() (string, error) {
 	if os.Getenv(envTokenFile) == "" || os.Getenv(envRoleARN) == "" {
 		return "", fmt.Errorf("%s and %s must be set", envTokenFile, envRoleARN)
 	}
-	// Amazon's global endpoint is in the United States, so it is never the default.
+	// Never default to Amazon's global endpoint, because it is hosted in the United States.
 	switch region := cmp.Or(r.Region, os.Getenv(envRegion)); {
 	case r.Endpoint != "":
 		return r.Endpoint, nil

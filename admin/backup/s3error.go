@@ -51,8 +51,8 @@ func translateS3Error(err error) error {
 	return err
 }
 
-// describeRequestError returns the message for a failed request without the URL. It includes the details that egress
-// hides from tenants, because the operator chose this address and needs them.
+// describeRequestError returns the error message of a failed request, without the URL. The message includes details
+// that the egress package hides from tenants, because the operator configured this address and needs those details.
 func describeRequestError(err error) string {
 	if e, ok := errors.AsType[*egress.Error](err); ok {
 		return fmt.Sprintf("%v (%v)", e.Reason, e.Cause)

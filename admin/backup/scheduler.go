@@ -31,7 +31,7 @@ type Config struct {
 	Logger    *slog.Logger
 }
 
-// New returns a Scheduler. It does nothing until Run is called.
+// New returns a Scheduler. The Scheduler is idle until Run is called.
 func New(c Config) *Scheduler { return &Scheduler{Config: c} }
 
 // BlockReason explains why the leader has stopped taking and deleting backups. It is empty if backups are not blocked.
@@ -86,7 +86,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 		return nil
 	}
 	if len(files) > 0 && files[0].At.Unix() > s.lastVerified.Load() {
-		// A previous leader or an operator took the newest backup.
+		// The newest backup was taken by a previous leader or by an operator.
 		s.adopt(ctx, files[0], lineage)
 	}
 	if !s.hasRecentBackup() {
@@ -99,8 +99,8 @@ func (s *Scheduler) run(ctx context.Context) error {
 	return s.prune(ctx, lineage)
 }
 
-// checkLocation calls checkMayWrite and records the result as the block reason. A check that hangs counts as failed
-// until it returns.
+// checkLocation calls checkMayWrite and records the result as the block reason. If the check hangs, backups are
+// reported as blocked until it returns.
 func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error) {
 	marked := make(chan struct{})
 	slow := time.AfterFunc(QuickTimeout, func() {
@@ -123,7 +123,8 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 	return lis, lineage, err
 }
 
-// adopt records an existing backup as the newest verified one if it belongs to this ledger and is complete.
+// adopt checks that an existing backup is complete and belongs to this ledger. If so, it records the backup as the
+// newest verified one.
 func (s *Scheduler) adopt(ctx context.Context, b Backup, lineage Lineage) {
 	header, err := s.readHeader(ctx, b.Name)
 	if err == nil && !s.belongsToLedger(header, lineage) {
@@ -155,7 +156,7 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 		}
 		switch header, err := s.readHeader(ctx, b.Name); {
 		case errors.Is(err, errArchived):
-			// An archived backup never becomes readable, but must still expire so that erased data is not kept forever.
+			// An archived backup cannot be read, but it must still expire so that erased data is not kept forever.
 			own = append(own, b)
 		case b.At.Unix() == s.lastVerified.Load(), isDamaged(err), err == nil && s.belongsToLedger(header, lineage):
 			own = append(own, b)

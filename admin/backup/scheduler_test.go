@@ -149,7 +149,7 @@ func TestScheduler_replacesLostBackup(t *testing.T) {
 	}
 }
 
-// An invalid file never counts as a backup and never displaces a valid one.
+// An invalid file never counts as a backup and never causes a valid backup to be deleted.
 func TestScheduler_ignoresInvalidBackups(t *testing.T) {
 	location := Directory{Path: t.TempDir(), AllowLocalDisk: true}
 	f := newFixture(location)
@@ -280,7 +280,7 @@ func TestScheduler_continuesPruningAfterErrors(t *testing.T) {
 	}
 }
 
-// Frequent manual backups can prevent a scheduled backup from ever being due. They must still expire.
+// If manual backups are frequent enough, no scheduled backup is ever due. Old backups must still be pruned.
 func TestScheduler_prunesAfterManualBackups(t *testing.T) {
 	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
 	for range 8 {

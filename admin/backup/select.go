@@ -14,14 +14,14 @@ import (
 	"domicile/text"
 )
 
-// Latest selects the newest backup in Store.Select.
+// Latest tells Store.Select to choose the newest backup.
 const Latest = "latest"
 
-// Index returns the index of the backup that wanted selects, or -1 if there is none. wanted is either a file name or a
-// time, which selects the last backup taken at or before it. The backups must be sorted newest first.
+// Index returns the index of the requested backup, or -1 if there is none. The wanted argument is either a file name or
+// a time. A time selects the last backup taken at or before that time. The backups must be sorted newest first.
 func Index(backups []Backup, wanted string) int {
 	before, parseErr := text.ParseTime(wanted)
-	if strings.Count(wanted, ":") == 1 { // A time without seconds, as shown in lists, includes the whole minute.
+	if strings.Count(wanted, ":") == 1 { // Lists show times without seconds. Such a time covers the whole minute.
 		before = before.Add(time.Minute - time.Second)
 	}
 	return slices.IndexFunc(backups, func(b Backup) bool { return b.Name == wanted || parseErr == nil && !b.At.After(before) })
@@ -69,8 +69,9 @@ func (s *Store) readEntries(ctx context.Context, lis listing, backups []Backup) 
 // Discontinuity reports that the selected backup and an older backup belong to different ledgers.
 type Discontinuity struct {
 	Selected, Older Entry
-	// Serious is set if the older backup has more changes, no operator has run start-over since, and the backup was not
-	// selected by name. In that case the selected backup is probably from a region that was bootstrapped by accident.
+	// Serious means that the selected backup is probably from a region that was bootstrapped by accident. It is set if
+	// the older backup has more changes, unless an operator has run start-over since then or selected the backup by
+	// name.
 	Serious bool
 }
 
@@ -79,8 +80,8 @@ func (d *Discontinuity) String() string {
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 
-// Select finds a backup. wanted is a file name, a time (for the last backup taken up to then), or Latest. The
-// Discontinuity is non-nil if an older backup belongs to a different ledger.
+// Select finds a backup. The wanted argument is a file name, a time, or Latest. A time selects the last backup taken at
+// or before that time. The Discontinuity is non-nil if an older backup belongs to a different ledger.
 func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
 	lis, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
@@ -111,8 +112,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 		return Backup{}, nil, err
 	}
 	for j, e := range entries {
-		// An older backup that was just deleted, or is damaged or archived, cannot be restored and is ignored. Any
-		// other unreadable backup might be the better choice.
+		// Ignore older backups that are damaged, archived or just deleted, because they cannot be restored. Any other
+		// read error is fatal, because the unreadable backup might be a better choice.
 		if e.Err != nil &&
 			(j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its name", e.Err)
@@ -121,8 +122,8 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	return entries[0].Backup, s.findDiscontinuity(entries[0], entries[1:]), nil
 }
 
-// findDiscontinuity looks for an older backup that belongs to a different ledger. It returns the newest serious case,
-// or else the newest case, or nil.
+// findDiscontinuity looks for an older backup that belongs to a different ledger. It returns the newest serious
+// discontinuity or, if none is serious, the newest discontinuity. It returns nil if there is none.
 func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity {
 	var first *Discontinuity
 	newer := selected
@@ -130,7 +131,8 @@ func (s *Store) findDiscontinuity(selected Entry, older []Entry) *Discontinuity 
 		if e.Err != nil || !s.belongsToCluster(e.Header) {
 			continue
 		}
-		// Ledgers without a founding time can be told apart only by a seq that decreases from one backup to the next.
+		// Without a founding time, the only sign of a different ledger is that an older backup has a higher seq than
+		// the next one.
 		other := !e.Header.Founded.Equal(selected.Header.Founded) ||
 			e.Header.Founded.IsZero() && e.Header.Seq > newer.Header.Seq
 		switch newer = e; {

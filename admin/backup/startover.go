@@ -8,8 +8,9 @@ import (
 
 const keepFileContent = "Domicile never deletes the backup with this name, and it does not keep an empty region from bootstrapping.\n"
 
-// StartOver writes a keep file for each backup that has none, and returns those backups. It first passes them to
-// confirm, and changes nothing if confirm returns an error. It calls progress with the number of files written so far.
+// StartOver writes a keep file for each backup that has none, and returns those backups. It first passes the backups to
+// the confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number
+// of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
 	var lis listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {

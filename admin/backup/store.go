@@ -18,8 +18,8 @@ import (
 type Store struct {
 	Location Location
 	Identity seal.Identity
-	// Open returns a reader for the ledger data in a backup. The data is not known to be intact until it has been read
-	// to the end.
+	// Open returns a reader for the ledger data in a backup. The integrity of the data is confirmed only once it has
+	// been read to the end.
 	Open func(io.Reader) (io.Reader, error)
 	// ReadKeyIDs returns the IDs of the encryption keys that are needed to open a backup.
 	ReadKeyIDs func(io.Reader) ([]string, error)
@@ -50,8 +50,8 @@ func (s *Store) listFilesWithTimeout(ctx context.Context) (listing, error) {
 	return lis, nil
 }
 
-// Read opens the named backup and passes its ledger data to read. The caller must discard whatever read produced if
-// Read returns an error.
+// Read opens the named backup and passes its ledger data to the callback. If Read returns an error, the caller must
+// discard anything that the callback produced.
 func (s *Store) Read(ctx context.Context, name string, read func(io.Reader) error) error {
 	file, err := s.Location.Open(ctx, name)
 	if err != nil {
@@ -85,17 +85,17 @@ type TakeFunc func(ctx context.Context, w io.WriteCloser) error
 // ErrBusy is returned by Add if another call to Add is in progress.
 var ErrBusy = errors.New("another backup is already in progress on this node")
 
-// Add creates a backup and verifies it, and deletes it if it is invalid. If the location belongs to an earlier ledger,
-// the error is an *EarlierRegionError.
+// Add creates a backup and verifies it. A backup that fails verification is deleted. If the location belongs to an
+// earlier ledger, the error is an *EarlierRegionError.
 func (s *Store) Add(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, 0, take)
 }
 
-// maxAhead is how far in the future AddWithoutWaiting may date a backup.
+// maxAhead limits how far in the future AddWithoutWaiting may set a backup's timestamp.
 const maxAhead = time.Minute
 
-// AddWithoutWaiting is like Add, but is meant for callers that are serving a request. If a backup already exists for
-// the current second, it uses the next free second instead of waiting for it.
+// AddWithoutWaiting is like Add, but is meant for request handlers. If a backup already exists for the current second,
+// it does not wait. Instead, it names the new backup after the next unused second.
 func (s *Store) AddWithoutWaiting(ctx context.Context, now time.Time, take TakeFunc) (Backup, error) {
 	return s.addWithTimeout(ctx, now, maxAhead, take)
 }
@@ -123,8 +123,7 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 	}
 	now = now.UTC().Truncate(time.Second)
 	for hasBackupAt(lis.backups, now) || lis.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
-		// The name is taken.
-		// Waiting keeps repeated requests from dating backups in the future.
+		// The name is already in use. Wait, so that repeated requests do not create backups with future timestamps.
 		if ahead -= time.Second; ahead < 0 {
 			if err := pause.For(ctx, time.Second); err != nil {
 				return Backup{}, err
@@ -151,12 +150,13 @@ func (s *Store) write(ctx context.Context, b Backup, take TakeFunc) error {
 	return nil
 }
 
-// hasBackupAt reports whether one of the backups was taken in the same second as at.
+// hasBackupAt reports whether any of the backups was taken in the same second as the given time.
 func hasBackupAt(files []Backup, at time.Time) bool {
 	return slices.ContainsFunc(files, func(b Backup) bool { return b.At.Unix() == at.Unix() })
 }
 
-// verifyingFile is a backup file that is verified on Close by reading it back, and is removed if that fails.
+// verifyingFile is a backup file whose Close method verifies the file by reading it back. If verification fails, the
+// file is removed.
 type verifyingFile struct {
 	File
 	verify, remove func() error
@@ -167,8 +167,8 @@ func (f verifyingFile) Close() error {
 	if err := f.File.Close(); err != nil {
 		return err
 	}
-	// Try twice, because another node may have replaced the file during the read with its own backup from the same
-	// second. That backup must not be deleted.
+	// Try twice. During the first read, another node may have replaced the file with its own backup from the same
+	// second, and that backup must not be deleted.
 	if err := f.verify(); err != nil && f.verify() != nil {
 		return errors.Join(err, f.remove())
 	}

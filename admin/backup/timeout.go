@@ -14,7 +14,7 @@ const (
 	writeTimeout = time.Minute
 	// runTimeout is the timeout for a whole backup run, including verification and pruning.
 	runTimeout = time.Hour
-	// maxCalls limits the number of threads that can be blocked on a mount whose server is unreachable.
+	// maxCalls limits how many threads can be blocked on an unreachable network file system.
 	maxCalls = 64
 )
 

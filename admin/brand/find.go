@@ -16,8 +16,8 @@ type Finder struct {
 	Region func() *ui.Brand // returns the region's current brand
 }
 
-// Owner returns the organization that name identifies, if that organization has a brand. The name can be an
-// organization ID, a slug, a connection ID or a domain.
+// Owner looks up an organization and returns it if it has a brand. The name can be an organization ID, a slug, a
+// connection ID or a domain.
 func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization, bool) {
 	if o := f.findBrandedOrganization(ctx, state.Local(), name); o != nil {
 		return o.Record(), true
@@ -25,14 +25,14 @@ func (f Finder) Owner(ctx context.Context, name string) (*directory.Organization
 	return nil, false
 }
 
-// Find returns the brand of the organization that name identifies, or the region's brand if there is none. It accepts
-// the same names as Owner.
+// Find returns the named organization's brand, or the region's brand if the organization has none. It accepts the same
+// names as Owner.
 func (f Finder) Find(ctx context.Context, name string) *ui.Brand {
 	return f.brandFor(f.findBrandedOrganization(ctx, state.Local(), name))
 }
 
-// Asset returns a file of an organization's brand. If the local view does not have the file, it tries a confirmed view,
-// because the page that links to the file may have come from a node that is ahead of this one.
+// Asset returns one of an organization's brand files. If the file is not in the local view, Asset tries a confirmed
+// view. This is needed because the page that links to the file may have been served by a node with newer data.
 func (f Finder) Asset(ctx context.Context, id, file string) (ui.Asset, bool) {
 	if asset, ok := f.Find(ctx, id).Asset(file); ok {
 		return asset, true
@@ -47,7 +47,7 @@ func (f Finder) brandFor(o *state.Organization) *ui.Brand {
 	return f.Region().ForOrganization(string(o.Record().ID), o.Record().Name, ui.BrandSettings(o.Brand().BrandFields))
 }
 
-// findBrandedOrganization returns the organization that name identifies, or nil if it does not exist or has no brand.
+// findBrandedOrganization returns the named organization, or nil if it does not exist or has no brand.
 func (f Finder) findBrandedOrganization(ctx context.Context, freshness state.Freshness, name string) *state.Organization {
 	if name == "" {
 		return nil

@@ -66,7 +66,7 @@ func (s Service) delete(ctx context.Context, call api.Call, _ api.None) (api.Non
 	return api.None{}, err
 }
 
-// put replaces the brand with the result of change.
+// put replaces the brand with the result of the change function.
 func (s Service) put(
 	ctx context.Context, call api.Call, change func(*directory.Brand) (directory.BrandFields, error),
 ) (api.Brand, error) {

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// diffRequest lists the changes that activating a request would make. For the organization's domains it lists only
-// those that would be added once they are verified, because activation never removes a domain.
+// diffRequest lists the changes that activating a request would make. Activation never removes one of the
+// organization's domains, so only additions are listed for those. A domain is added once it is verified.
 func diffRequest(request *directory.ConnectionRequest, active *directory.Connection, org *directory.Organization) []api.Change {
 	next := request.ToConnection()
 	next.Enabled = true
@@ -44,8 +44,9 @@ func diffRequest(request *directory.ConnectionRequest, active *directory.Connect
 	return changes
 }
 
-// field is a field's API name and its value as displayed in a change. The value is a string, number, boolean or list of
-// strings, or nil if the field is unset. Secrets are never included; a change only reports that the secret changed.
+// field holds a field's API name and the value to display in a list of changes. The value is a string, number, boolean
+// or list of strings, or nil if the field is unset. Secret values are never included; the list reports only that a
+// secret changed.
 type field struct {
 	name  string
 	value any

@@ -30,7 +30,7 @@ type registration struct {
 	Issuer        string // issuer URL, with or without a trailing slash, or the URL of the discovery document
 	ClientID      string
 	ClientSecret  seal.Secret // if zero, the existing secret is kept
-	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry and a new one has none
+	SecretExpires *time.Time  // if nil, an existing secret or certificate keeps its expiry, and a new one has no expiry
 	directory.ConnectionSettings
 }
 
@@ -97,16 +97,16 @@ func (s *Service) toAPISetup(c *directory.Connection) api.ConnectionSetup {
 	return setup
 }
 
-// getConnectionSetup returns the URLs for the organization's next connection, so that they can be registered at the
-// identity provider before the connection is requested. They stay the same until a request or connection uses them.
+// getConnectionSetup returns the URLs for the organization's next connection. An administrator can register them at the
+// identity provider before requesting the connection. The URLs stay the same until a request or connection uses them.
 func (s *Service) getConnectionSetup(
 	_ context.Context, _ api.Call, o *state.Organization, _ api.None,
 ) (api.ConnectionSetup, error) {
 	return s.toAPISetup(&directory.Connection{ID: nextConnectionID(o)}), nil
 }
 
-// nextConnectionID returns the ID of the organization's next connection. IDs are derived from a counter, and it returns
-// the first one that no connection or request uses.
+// nextConnectionID returns the ID of the organization's next connection. It derives IDs from a counter and picks the
+// first ID that no connection or request uses.
 func nextConnectionID(o *state.Organization) directory.ConnectionID {
 	taken := map[directory.ConnectionID]bool{}
 	for connection := range o.Connections() {
@@ -144,12 +144,15 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 // Put creates a connection, or replaces one if the call has an ID. It fetches the discovery document immediately and
 // takes the issuer from it; see directory.ResolveIssuer.
 //
-// An existing client secret is kept only if the issuer and client ID stay the same, so that a secret is never sent to a
-// party it was not issued for. A new secret replaces the old one immediately; use rotateSecret to let them overlap.
+// An existing client secret is kept only if the issuer and client ID stay the same, so that the secret is never sent to
+// a different party. A new secret replaces the old one immediately. Use rotateSecret to keep both secrets valid for a
+// while.
 //
 // Put returns KindForbidden if the connection is enabled and the plan does not include sign-in. It returns KindConflict
-// if another connection in the region uses the same client, if another enabled connection of the organization has one
-// of the domains, or if trust_shared_callback is required but not set.
+// in these cases:
+//   - Another connection in the region uses the same client.
+//   - Another enabled connection in the organization has one of the domains.
+//   - trust_shared_callback is required but not set.
 func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) (api.Connection, error) {
 	r := fromAPIRegistration(&in.Registration, in.ClientSecret)
 	if err := r.normalizeAndValidate(s.deps.Now()); err != nil {
@@ -194,7 +197,7 @@ func (s *Service) Put(ctx context.Context, call api.Call, in api.NewConnection) 
 	return resp, err
 }
 
-// createConnection creates a connection whose fields are set by fill, and returns its ID.
+// createConnection creates a connection and returns its ID. The fill function sets the connection's fields.
 func (s *Service) createConnection(
 	ctx context.Context, call api.Call, fill func(*state.Organization, *directory.Connection) error,
 ) (string, error) {
@@ -211,8 +214,8 @@ func (s *Service) createConnection(
 	return string(next.ID), s.writeConnection(ctx, call, next)
 }
 
-// checkPutAllowed checks that the connection to replace exists, or that the organization has room for a new one. For an
-// enabled connection, it also checks that the plan includes sign-in.
+// checkPutAllowed checks that the connection being replaced exists or, for a new connection, that the organization is
+// below its limit. For an enabled connection, it also checks that the plan includes sign-in.
 func (s *Service) checkPutAllowed(ctx context.Context, call api.Call, enabled bool) error {
 	view, o, err := s.Read(ctx, call)
 	if err != nil {
@@ -259,7 +262,7 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 		next.PreviousSecret = nil
 	}
 	if next.Issuer != in.Issuer || next.ClientID != in.ClientID {
-		next.Algorithm, next.AlgorithmOffered = "", "" // the ledger resets them too
+		next.Algorithm, next.AlgorithmOffered = "", "" // the ledger also resets these fields
 	}
 	next.Issuer = in.Issuer
 	next.ClientID = in.ClientID
@@ -269,12 +272,12 @@ func (s *Service) applyRegistration(next *directory.Connection, in *registration
 	return nil
 }
 
-// resolveSecret returns the sealed client secret and the expiry to store for a registration. It uses the secret in the
-// registration, or else the secret of old if the issuer and client ID are unchanged. old may be built from a connection
-// request. A missing secret is not an error.
+// resolveSecret returns the sealed client secret and the expiry to store for a registration. If the registration has no
+// secret, the old connection's secret is reused, provided that the issuer and client ID are unchanged. The old
+// connection may be built from a connection request. A missing secret is not an error.
 //
-// A certificate that is uploaded to the identity provider also has an expiry. Keys that the identity provider fetches
-// have none.
+// An expiry is also returned for a certificate that is uploaded to the identity provider. Keys that the identity
+// provider fetches have no expiry.
 func (s *Service) resolveSecret(
 	in *registration, old *directory.Connection,
 ) (secret seal.Sealed, expires directory.Time, err error) {
@@ -301,7 +304,7 @@ func (s *Service) resolveSecret(
 	return secret, expires, nil
 }
 
-// updateConnection applies change to the current version of a connection, and retries on a version conflict.
+// updateConnection applies a change to the current version of a connection, and retries on a version conflict.
 func (s *Service) updateConnection(
 	ctx context.Context, call api.Call, change func(*state.Organization, *directory.Connection) error,
 ) (*directory.Connection, error) {
@@ -320,8 +323,8 @@ func (s *Service) updateConnection(
 	return &next, err
 }
 
-// writeConnection stores c if the ledger still has c.Version, and updates the timestamps and version of c from the
-// result.
+// writeConnection stores a connection if c.Version is still current. It then updates the connection's version and
+// timestamps in place.
 func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directory.Connection) error {
 	result, err := s.Propose(ctx, call, &command.PutConnection{
 		ID: c.ID, ExpectVersion: c.Version, Issuer: c.Issuer, ClientID: c.ClientID, ClientSecret: c.ClientSecret,
@@ -335,8 +338,10 @@ func (s *Service) writeConnection(ctx context.Context, call api.Call, c *directo
 }
 
 // rotateSecret adds a new client secret to a connection. The old secret remains as a fallback until dropPreviousSecret
-// removes it. Submitting the current secret again changes only its expiry. It returns KindConflict if the connection
-// does not use a secret, or if it already has two and replace_newest is not set.
+// removes it. Submitting the current secret again changes only its expiry.
+//
+// The error is KindConflict if the connection does not use a secret, or if it already has two secrets and
+// replace_newest is not set.
 func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSecret) (api.Connection, error) {
 	secret := trimSecret(seal.NewSecret(string(in.Secret)))
 	if secret.IsZero() {
@@ -359,8 +364,8 @@ func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSec
 	return s.getConnection(ctx, call, api.None{})
 }
 
-// addSecret adds a client secret alongside the connection's existing one. If the connection already has two, the secret
-// can only replace the newer one.
+// addSecret adds a second client secret to a connection. If the connection already has two secrets, the new one can
+// only replace the newer of the two.
 func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, replaceNewest bool) error {
 	if !next.AuthMethod.NeedsSecret() {
 		return directory.Errorf(directory.KindConflict, "",
@@ -390,7 +395,7 @@ func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, repl
 }
 
 // dropPreviousSecret completes the rotation of a connection's client secret. It returns KindNotFound if there is no
-// previous secret, and KindConflict if users could not sign in without it.
+// previous secret, and KindConflict if sign-in still depends on the previous secret.
 func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	_, err := s.updateConnection(ctx, call, func(_ *state.Organization, next *directory.Connection) error {
 		if len(next.PreviousSecret) == 0 {
@@ -406,9 +411,9 @@ func (s *Service) dropPreviousSecret(ctx context.Context, call api.Call, _ api.N
 	return api.None{}, err
 }
 
-// pinAlgorithm sets the signing algorithm that a connection accepts. The caller can accept the algorithm that the
-// identity provider offered, or keep the current one and dismiss the offer. An empty value pins the algorithm of the
-// next sign-in. Any other value is a KindConflict error.
+// pinAlgorithm sets the signing algorithm that a connection accepts. The caller can accept the new algorithm that the
+// identity provider offered, or keep the current one, which dismisses the offer. An empty value pins whichever
+// algorithm the next sign-in uses. Any other value results in a KindConflict error.
 func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.AlgorithmChoice) (api.Connection, error) {
 	if _, err := s.Propose(ctx, call, &command.PinAlgorithm{
 		Connection: directory.ConnectionID(call.ID), Algorithm: in.Algorithm,
@@ -418,8 +423,8 @@ func (s *Service) pinAlgorithm(ctx context.Context, call api.Call, in api.Algori
 	return s.getConnection(ctx, call, api.None{})
 }
 
-// secretContext returns the context that a connection's client secret is sealed with. Package oidc must use the same
-// context to open it.
+// secretContext returns the context used to seal a connection's client secret. Package oidc must use the same context
+// to open the secret.
 func (s *Service) secretContext(org directory.OrganizationID, id directory.ConnectionID) seal.Scope {
 	return id.SecretRow().SealContext(s.deps.Identity.Region, s.deps.Identity.Cluster, org)
 }
@@ -440,8 +445,8 @@ func (s *Service) getConnection(ctx context.Context, call api.Call, _ api.None) 
 	return resp, nil
 }
 
-// acceptsOnlyPreviousSecret reports whether the connection has two client secrets and the identity provider rejects the
-// newest but accepts the previous one.
+// acceptsOnlyPreviousSecret reports whether the identity provider rejects the connection's newest client secret but
+// accepts the previous one. It returns false unless the connection has two secrets.
 func (s *Service) acceptsOnlyPreviousSecret(ctx context.Context, c *directory.Connection) bool {
 	if len(c.PreviousSecret) == 0 {
 		return false
@@ -466,8 +471,8 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	})
 }
 
-// connectionName returns the display name of a connection, which does not have to exist yet. Connections that have only
-// been requested are taken into account, so that they get distinct names too.
+// connectionName returns the display name of a connection. The connection does not have to exist yet. Requested
+// connections are also taken into account, so that their names are unique too.
 func connectionName(o *state.Organization, c *directory.Connection) string {
 	all := sortedConnections(o)
 	for request := range o.ConnectionRequests() {

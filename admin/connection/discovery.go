@@ -21,8 +21,8 @@ const (
 	maxListedLen = 100      // maximum length of each entry, in bytes
 )
 
-// metadata holds the fields of a discovery document (OpenID Connect Discovery 1.0 §3) that are shown to the user who
-// sets up the connection. The lists also accept a single string, which some identity providers send.
+// metadata holds the discovery document fields (OpenID Connect Discovery 1.0 §3) that are shown during connection
+// setup. The list fields also accept a single string, because some identity providers send one.
 type metadata struct {
 	api.Metadata
 	SigningAlgorithms directory.StringList `json:"id_token_signing_alg_values_supported"`
@@ -33,8 +33,8 @@ type metadata struct {
 
 const wellKnown = "/.well-known/openid-configuration"
 
-// NormalizeAuthority cleans up an issuer URL that a user entered. It removes surrounding white space, a trailing slash,
-// and the path of the discovery document in case that URL was pasted.
+// NormalizeAuthority cleans up an issuer URL that a user entered. It removes surrounding white space and a trailing
+// slash. If the user pasted the URL of the discovery document, it also removes the document's path.
 func NormalizeAuthority(text string) string {
 	text = strings.TrimSpace(text)
 	return strings.TrimSuffix(strings.TrimSuffix(text, "/"), wellKnown)
@@ -72,7 +72,7 @@ func (s *Service) discover(ctx context.Context, r *registration) (*api.Discovery
 	return &api.Discovery{Metadata: m.Metadata, Warnings: m.warnings(authority, &r.ConnectionSettings)}, nil
 }
 
-// checkEndpointsAllowed checks that the egress policy allows the endpoints that nodes will call. A host that cannot be
+// checkEndpointsAllowed checks the endpoints that nodes will call against the egress policy. A host that cannot be
 // resolved is accepted, because it may be available by the time a user signs in.
 func (s *Service) checkEndpointsAllowed(ctx context.Context, m *metadata) error {
 	for _, e := range []struct{ name, url string }{
@@ -101,8 +101,8 @@ func truncateList(list []string) []string {
 	return list
 }
 
-// validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS.
-// allowHTTP is set if the issuer itself uses HTTP, which egress permits only in development.
+// validate checks that the document has the three endpoints that sign-in needs, and that all endpoints use HTTPS. HTTP
+// is allowed only if the issuer itself uses HTTP (allowHTTP), which the egress policy permits only in development.
 func (m *metadata) validate(allowHTTP bool) error {
 	endpoints := []struct {
 		name, url string

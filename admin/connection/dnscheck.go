@@ -33,8 +33,8 @@ func (s *Service) checkDNS(ctx context.Context, call api.Call, domain *directory
 	return result, err
 }
 
-// combineAnswers combines the resolvers' answers into one outcome. Resolvers that fail are ignored. The others must
-// agree, so that neither a record that is still propagating nor a single poisoned resolver can decide the outcome.
+// combineAnswers combines the resolvers' answers into one outcome. Resolvers that fail are ignored, and the others must
+// agree. This keeps a single poisoned resolver, or a record that is still propagating, from deciding the outcome.
 func combineAnswers(answers []egress.Answer, challenge string) api.DomainLook {
 	result := api.DomainLook{Outcome: checkUnclear}
 	found, missing := 0, 0
@@ -63,9 +63,10 @@ func combineAnswers(answers []egress.Answer, challenge string) api.DomainLook {
 	return result
 }
 
-// containsChallenge reports whether one of the records in a DNS answer contains the challenge. It tolerates common
-// input mistakes: straight or curly quotes, a split value, upper case, and the record name in front of the value. This
-// is safe because the challenge is 256 random bits in lower-case base32 and cannot match by accident.
+// containsChallenge reports whether any record in a DNS answer contains the challenge. It tolerates common input
+// mistakes: straight or curly quotes, a value split into parts, uppercase letters, and the record name in front of the
+// value. This is safe because the challenge consists of 256 random bits in lowercase base32, so it cannot match by
+// accident.
 func containsChallenge(answer egress.Answer, challenge string) bool {
 	return slices.ContainsFunc(answer.Records, func(record string) bool {
 		return strings.Contains(strings.Map(func(r rune) rune {
@@ -80,10 +81,11 @@ func containsChallenge(answer egress.Answer, challenge string) bool {
 // maxZones limits how many parent domains are searched for a misplaced record.
 const maxZones = 4
 
-// findMisplacedRecord looks for a challenge record that was created under the wrong name. If it finds one, it sets a
-// hint in result about which name to enter instead. Many DNS providers append the zone to the name that is entered, so
-// a fully qualified name ends up with the zone twice. Some users also leave the name empty. Because this is only a
-// hint, the resolvers do not have to agree.
+// findMisplacedRecord looks for a challenge record that was created under the wrong name. If it finds one, it adds a
+// hint with the correct name to the result. The resolvers do not have to agree, because this is only a hint.
+//
+// Two mistakes are common. Many DNS providers append the zone to the entered name, so a fully qualified name ends up
+// containing the zone twice. Some users also leave the name empty.
 func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Domain, result *api.DomainLook) {
 	registrable, err := publicsuffix.EffectiveTLDPlusOne(domain.Name)
 	if err != nil {
@@ -114,7 +116,8 @@ func (s *Service) findMisplacedRecord(ctx context.Context, domain *directory.Dom
 	}
 }
 
-// toPrintableASCII replaces everything but printable ASCII characters in an untrusted DNS record with question marks.
+// toPrintableASCII sanitizes an untrusted DNS record. It replaces each character that is not printable ASCII with a
+// question mark.
 func toPrintableASCII(record string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

@@ -1,4 +1,5 @@
-// Package connection implements the API operations for connections to identity providers, connection requests and their
-// review, and domain verification. It also prepares the temporary ledgers on which test sign-ins and sign-in previews
-// run. It never returns a stored secret, and leaves the permission check of each operation to package admin.
+// Package connection implements the API operations for identity provider connections, connection requests, request
+// reviews and domain verification. It also prepares the temporary ledgers for test sign-ins and sign-in previews.
+//
+// The package never returns a stored secret. Package admin checks the permissions for each operation.
 package connection

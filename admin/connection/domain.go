@@ -107,9 +107,9 @@ func (s *Service) findDomainClaim(ctx context.Context, call api.Call) (domainCla
 	return claim, nil
 }
 
-// claimDomain starts the verification of a domain. The response contains the TXT record to create. A domain that is
-// already claimed keeps its record. It returns KindInvalid if the domain cannot be owned or verified, and KindConflict
-// if it belongs to another organization.
+// claimDomain starts the verification of a domain. The response contains the TXT record to create. If the domain is
+// already claimed, the record stays the same. The error is KindInvalid if the domain cannot be owned or verified, and
+// KindConflict if it belongs to another organization.
 func (s *Service) claimDomain(ctx context.Context, call api.Call, in api.NewDomain) (api.Domain, error) {
 	call.ID = input.FoldDomain(in.Name)
 	if err := validateClaimable("name", call.ID); err != nil {
@@ -132,7 +132,7 @@ func (s *Service) proposeDomainClaim(ctx context.Context, call api.Call, name st
 	return explainDomainConflict(err, "name")
 }
 
-// claimDomains claims each domain that the organization does not already own or have a pending claim for.
+// claimDomains claims the given domains. It skips those that the organization already owns or has a pending claim for.
 func (s *Service) claimDomains(ctx context.Context, call api.Call, names []string) error {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -150,8 +150,8 @@ func (s *Service) claimDomains(ctx context.Context, call api.Call, names []strin
 	return nil
 }
 
-// explainDomainConflict replaces a conflict error with one for the given field that explains what to do when another
-// organization owns the domain. It returns other errors unchanged.
+// explainDomainConflict rewrites the conflict error for a domain that another organization owns. The new error refers
+// to the given field and explains what to do. Other errors are returned unchanged.
 func explainDomainConflict(err error, field string) error {
 	if e, ok := errors.AsType[*directory.Error](err); ok && e.Kind == directory.KindConflict {
 		return directory.Errorf(directory.KindConflict, field,
@@ -185,8 +185,8 @@ func validateClaimable(field, name string) error {
 // IsPublicEmailDomain reports whether a registrable domain belongs to a public email service.
 func IsPublicEmailDomain(domain string) bool { return slices.Contains(publicEmailDomains, domain) }
 
-// publicEmailDomains lists email services where anyone can get an address. The owner of such a domain is not
-// authoritative for the people who use it.
+// publicEmailDomains lists email services where anyone can get an address. Owning such a domain does not give an
+// organization authority over the people who use it.
 var publicEmailDomains = []string{
 	"126.com", "163.com", "aol.com", "daum.net", "fastmail.com", "free.fr", "freenet.de", "gmail.com", "gmx.at",
 	"gmx.ch", "gmx.com",
@@ -231,8 +231,9 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	return api.None{}, err
 }
 
-// RecheckDomains checks every verified domain in the region that is due, a few at a time. It runs as a job on the
-// leader. It returns only ledger errors. If the resolvers are inconclusive for a domain, the next call checks it again.
+// RecheckDomains re-verifies the region's verified domains that are due for a check, a few at a time. It runs as a job
+// on the leader and returns only ledger errors. If the DNS result for a domain is inconclusive, the next call checks
+// that domain again.
 func (s *Service) RecheckDomains(ctx context.Context) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

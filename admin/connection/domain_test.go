@@ -249,8 +249,7 @@ func TestRecheckDomains_returnsOnlyLedgerErrors(t *testing.T) {
 	}
 }
 
-// A record verifies the domain despite the mistakes that users commonly make when they paste it into a DNS provider's
-// form.
+// Verification tolerates the mistakes that users commonly make when they paste the record into a DNS provider's form.
 func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	h := newHarness(t)
 	for i, format := range []string{
@@ -282,7 +281,8 @@ func TestVerifyDomain_toleratesFormattingMistakes(t *testing.T) {
 	}
 }
 
-// If the record was created under the wrong name, the response says where it was found and which name to enter instead.
+// If the record was created under the wrong name, the response says where the record was found and which name to enter
+// instead.
 func TestVerifyDomain_findsMisplacedRecord(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/api"
 )
 
-// lookUpDomain returns the organization and connection that handle email addresses in a domain in this region. An
+// lookUpDomain returns the organization and connection that handle a domain's email addresses in this region. An
 // unknown domain is not an error.
 func (s *Service) lookUpDomain(ctx context.Context, call api.Call, _ api.None) (api.DomainLookup, error) {
 	name := call.ID

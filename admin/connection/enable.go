@@ -44,9 +44,9 @@ func (s *Service) setConnectionEnabled(enabled bool) api.Method[api.None, api.Co
 	}
 }
 
-// findRequestToToggle returns the request whose state change enables or disables the connection, and the state to move
-// it to. That is the active request when disabling, or the most recently disabled one when enabling. It returns nil if
-// there is no such request, because the operator created or disabled the connection directly.
+// findRequestToToggle returns the connection request that must change state to enable or disable a connection, and the
+// request's new state. To disable, it picks the active request. To enable, it picks the most recently disabled one. It
+// returns nil if there is no such request, which happens if the operator created or disabled the connection directly.
 func findRequestToToggle(
 	o *state.Organization, next *directory.Connection,
 ) (found *directory.ConnectionRequest, to directory.ConnectionRequestState) {

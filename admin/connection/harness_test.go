@@ -6,7 +6,7 @@ import (
 	"domicile/admin/apitest"
 )
 
-// harness adds the helpers of this package to the shared harness.
+// harness extends the shared harness with this package's test helpers.
 type harness struct{ *apitest.Harness }
 
 func newHarness(t *testing.T) *harness {

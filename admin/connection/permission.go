@@ -8,9 +8,9 @@ import (
 	"domicile/internal/api"
 )
 
-// restrictToCaller limits the fields to what the caller is allowed to set. Requesting SCIM needs its own permission. A
-// caller who uses a setup link cannot change the organization's break-glass addresses or phone number policy, which are
-// reserved for owners.
+// restrictToCaller limits the fields to what the caller is allowed to set. Requesting SCIM requires a separate
+// permission. Only owners can change the organization's break-glass addresses or phone number policy; a caller with a
+// setup link cannot.
 func (f *connectionRequestFields) restrictToCaller(
 	call api.Call, o *state.Organization, old *directory.ConnectionRequest,
 ) error {
@@ -32,7 +32,8 @@ func (f *connectionRequestFields) restrictToCaller(
 	}
 	f.phone, f.breakGlass = phone, breakGlass
 	if choices := f.choices(); choices.ValidateBreakGlass(org) != nil {
-		// an owner chose addresses in domains that the request no longer includes
+		// The addresses that an owner chose earlier are in domains that the request no longer includes, so use the
+		// organization's current addresses.
 		f.breakGlass = org.BreakGlass
 	}
 	return nil

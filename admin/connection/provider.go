@@ -38,7 +38,7 @@ func (s *Service) listProviders(ctx context.Context, _ api.Call, in api.Provider
 }
 
 // toAPIProvider converts a stored identity provider to its API form. The result lists the connections that use the
-// provider, and omits the stored documents.
+// provider, but omits the stored documents.
 func toAPIProvider(view *state.View, p *directory.Provider) api.Provider {
 	resp := api.Provider{Issuer: p.Issuer, Fetched: p.Metadata.Fetched.UTCOrNil(), KeysFetched: p.Keys.Fetched.UTCOrNil()}
 	for c := range view.ConnectionsTo(p.Issuer) {

@@ -29,7 +29,8 @@ type connectionRequestFields struct {
 	directorySync        bool
 	requireUnusedDomains bool // reject domains that belong to another connection
 
-	// active settings when the input was received; nil if the ledger's level cannot track unchanged fields
+	// current holds the settings that were active when the input was received. It is nil if the ledger's level is too
+	// low to track unchanged fields.
 	current *directory.ConnectionRequestChoices
 }
 
@@ -44,8 +45,8 @@ func fromAPIRequestFields(in *api.RequestFields) connectionRequestFields {
 	}
 }
 
-// currentSettings returns the active settings that a request would replace. It also returns them as the API fields of a
-// request that changes nothing.
+// currentSettings returns the active settings that a request would replace. It also returns the same settings in the
+// form of API request fields.
 func currentSettings(
 	o *state.Organization, request *directory.ConnectionRequest,
 ) (*directory.ConnectionRequestChoices, api.RequestFields) {
@@ -168,8 +169,8 @@ func (s *Service) createConnectionRequest(
 // editConnectionRequest changes a request and resets it to a draft. As with Put, an existing client secret is kept only
 // if the issuer and client ID stay the same. An edit that would lose the secret is rejected.
 //
-// It returns the same errors as createConnectionRequest. It also returns KindConflict if the request has ever been
-// activated, and KindStale if the given version is not the current one.
+// The errors are the same as for createConnectionRequest. In addition, the error is KindConflict if the request has
+// ever been activated, and KindStale if the given version is outdated.
 func (s *Service) editConnectionRequest(
 	ctx context.Context, call api.Call, in api.Patch[api.ConnectionRequestEdit],
 ) (api.ConnectionRequest, error) {
@@ -219,9 +220,9 @@ func (s *Service) getRequestWithDiscovery(
 	return resp, err
 }
 
-// prepareRequest applies the caller's patch to the active settings, validates the result, and claims its domains.
-// Checks that need no network access run first. findTarget returns the request to write to, or an error if it cannot be
-// written.
+// prepareRequest applies the caller's patch to the active settings, validates the result, and claims the requested
+// domains. Checks that need no network access run first. The findTarget function must return the request to update, or
+// an error if that request cannot be updated.
 func (s *Service) prepareRequest(
 	ctx context.Context, call api.Call, applyPatch func(api.RequestFields) (api.RequestFields, error),
 	findTarget func(*state.Organization) (*directory.ConnectionRequest, error),
@@ -267,8 +268,8 @@ func (s *Service) prepareRequest(
 	return &in, discovery, s.claimDomains(ctx, call, in.domains)
 }
 
-// restoreUnchangedName keeps the stored name if the caller sent back the displayed name unchanged, so that a generated
-// name does not become an explicit one.
+// restoreUnchangedName keeps the stored name if the caller sent back the displayed name unchanged. Otherwise, a
+// generated name would be stored as if the user had chosen it.
 func (f *connectionRequestFields) restoreUnchangedName(
 	o *state.Organization, old *directory.ConnectionRequest, current *directory.ConnectionRequestChoices,
 ) {
@@ -321,9 +322,9 @@ func (f *connectionRequestFields) checkDomainOwners(view *state.View, org direct
 	return nil
 }
 
-// checkSecretNotLost rejects an edit that changes the client without providing a new secret, if the request or its
-// connection has a secret. The old secret is valid only for the old client, and a user who changes the client should
-// have the new secret available.
+// checkSecretNotLost rejects an edit that changes the client without providing a new secret. It applies only if the
+// request or its connection already has a secret. That secret is valid only for the old client, and a user who changes
+// the client should already have the new secret.
 func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old *directory.ConnectionRequest) error {
 	choices := f.choices()
 	if old.Version == 0 || !f.ClientSecret.IsZero() || !f.AuthMethod.NeedsSecret() ||
@@ -342,8 +343,9 @@ func (f *connectionRequestFields) checkSecretNotLost(o *state.Organization, old 
 		"client_secret cannot be reused because issuer or client_id changed; send the new client's secret, or set auth_method to private_key_jwt")
 }
 
-// checkClientUnused rejects a client that another connection in the region uses, so that no one reviews a request that
-// cannot be activated. The error names the other connection only if it belongs to the same organization.
+// checkClientUnused rejects a client that another connection in the region already uses. This avoids reviewing a
+// request that cannot be activated. The error names the other connection only if that connection belongs to the same
+// organization.
 func checkClientUnused(
 	view *state.View, o *state.Organization, request *directory.ConnectionRequest, issuer, clientID string,
 ) error {
@@ -360,7 +362,8 @@ func checkClientUnused(
 	}
 }
 
-// writeConnectionRequest stores the fields as the next version of old. For a new request, old.Version is zero.
+// writeConnectionRequest stores the fields as the next version of an existing request. For a new request, old.Version
+// is zero.
 func (s *Service) writeConnectionRequest(
 	ctx context.Context, call api.Call, old *directory.ConnectionRequest, in *connectionRequestFields,
 ) error {
@@ -385,8 +388,10 @@ func (s *Service) writeConnectionRequest(
 // stepConnectionRequest returns the operation that runs the given step on a request.
 //
 // The operation returns KindInvalid if a required client secret is missing, KindForbidden if the plan does not include
-// sign-in, and KindStale if the version is outdated. It returns KindConflict if the request's state does not allow the
-// step, if another connection in the region uses the same client, or if trust_shared_callback is required but not set.
+// sign-in, and KindStale if the version is outdated. It returns KindConflict in these cases:
+//   - The request's state does not allow the step.
+//   - Another connection in the region uses the same client.
+//   - trust_shared_callback is required but not set.
 func (s *Service) stepConnectionRequest(
 	step directory.ConnectionRequestStep,
 ) api.Method[api.ConnectionRequestStep, api.ConnectionRequest] {
@@ -441,8 +446,8 @@ func (s *Service) runStep(
 	return resp, err
 }
 
-// isClientRejected reports whether a connection's identity provider does not know the client or rejects all of its
-// credentials.
+// isClientRejected reports whether the identity provider rejects a connection's client, either because the client is
+// unknown or because none of its credentials are accepted.
 func (s *Service) isClientRejected(ctx context.Context, call api.Call, connection string) bool {
 	o, err := s.Organization(ctx, call)
 	if err != nil {
@@ -464,12 +469,12 @@ func validateStep(step directory.ConnectionRequestStep, in *api.ConnectionReques
 	return input.ValidateNote(in.Note, step == directory.StepReturn)
 }
 
-// trustedNote starts the note of an approval with trust_shared_callback. It comes first so that the audit log always
-// records it, however long the rest of the note is.
+// trustedNote is the prefix of the note for an approval with trust_shared_callback. It comes first so that the audit
+// log always records it, even if the rest of the note is long.
 const trustedNote = "Trusted at the shared redirect address, although the provider does not say who it is in its answers."
 
 // buildStepNote returns the note to store with a step. If an approval requires trust_shared_callback, the note records
-// that it was set.
+// that the operator set this flag.
 func buildStepNote(
 	step directory.ConnectionRequestStep, request *directory.ConnectionRequest, in *api.ConnectionRequestApproval,
 ) (string, error) {
@@ -487,8 +492,9 @@ func buildStepNote(
 	return note, nil
 }
 
-// checkSharedCallbackTrust requires the operator's explicit trust for an identity provider that uses the shared
-// redirect address but does not identify itself in its responses.
+// checkSharedCallbackTrust returns an error if the operator must explicitly trust the identity provider but has not
+// done so. Trust is required if the provider uses the shared redirect address and does not identify itself in its
+// responses.
 func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) error {
 	if trusted || !s.SharesRedirectWithoutIssuer() {
 		return nil
@@ -548,8 +554,8 @@ func (s *Service) getConnectionRequest(ctx context.Context, call api.Call, _ api
 	return s.toAPIConnectionRequest(o, request), nil
 }
 
-// checkConnectionRequest fetches the discovery document for a request again. It returns KindInvalid for the issuer
-// field if the document cannot be fetched or now names a different issuer.
+// checkConnectionRequest refetches a request's discovery document. It returns KindInvalid for the issuer field if the
+// document cannot be fetched or now names a different issuer.
 func (s *Service) checkConnectionRequest(
 	ctx context.Context, call api.Call, o *state.Organization, _ api.None,
 ) (api.Discovery, error) {
@@ -629,8 +635,8 @@ func (s *Service) deleteConnectionRequest(ctx context.Context, call api.Call, _ 
 	return api.None{}, err
 }
 
-// findConnectionRequest returns the effective form of the request that the call names; see EffectiveRequest. Unless
-// version is 0, the request must be at that version.
+// findConnectionRequest looks up the connection request for a call and returns its effective form; see
+// EffectiveRequest. If a nonzero version is given, it must match the request's version.
 func findConnectionRequest(o *state.Organization, call api.Call, version uint64) (*directory.ConnectionRequest, error) {
 	request, ok := o.ConnectionRequest(directory.ConnectionRequestID(call.ID))
 	if !ok {
@@ -643,8 +649,8 @@ func findConnectionRequest(o *state.Organization, call api.Call, version uint64)
 	return EffectiveRequest(o, request), nil
 }
 
-// secretState returns the state of the client secret that a request's connection would have. active is nil if the
-// connection does not exist yet.
+// secretState returns the state that the client secret would have if the request were activated. The active connection
+// is nil if it does not exist yet.
 func secretState(request *directory.ConnectionRequest, active *directory.Connection) string {
 	switch {
 	case !request.AuthMethod.NeedsSecret():

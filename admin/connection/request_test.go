@@ -225,8 +225,8 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	})
 }
 
-// A client that another connection in the region uses is rejected before review. The error does not reveal which
-// organization uses it.
+// If another connection in the region already uses the client, the request is rejected before review. The error does
+// not reveal which organization uses the client.
 func TestConnectionRequest_rejectsClientInUse(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -274,7 +274,7 @@ func (h *harness) lastAuditRow(t *testing.T, org string) api.AuditRow {
 }
 
 // If an identity provider uses the shared redirect address without identifying itself, the operator must explicitly
-// trust it. The audit log records that decision.
+// trust the provider. The audit log records that decision.
 func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -297,7 +297,8 @@ func TestConnectionRequest_requiresTrustForSharedCallback(t *testing.T) {
 	}
 	h.RunSteps(t, r, "activate")
 
-	// If the identity provider identifies itself, no confirmation of trust is required or added to the note.
+	// If the identity provider identifies itself, the operator does not need to confirm trust, and the note does not
+	// mention it.
 	issuer.Set("authorization_response_iss_parameter_supported", true)
 	in.ClientID, in.Domains = "second", nil
 	if r := h.CreateRequest(t, org, in, "submit", "approve"); r.Note != "look again" {

@@ -48,9 +48,9 @@ func (s *Service) newSandbox(ctx context.Context) (*Sandbox, *Service, error) {
 	return sandbox, New(ledger.Ledger{Proposer: sandbox, Viewer: ledger.Viewer{Viewer: sandbox}, Try: s.Try}, s.deps), nil
 }
 
-// PrepareTestSignIn returns a sandbox for a test sign-in, in which the connection request that the call names is
-// active. If the call names a connection instead, that connection is enabled. It does not check permissions. It returns
-// the error of any remaining step of the request that fails.
+// PrepareTestSignIn returns a sandbox for a test sign-in. The call refers to either a connection request or a
+// connection. In the sandbox, a request is activated by running its remaining steps, and a connection is enabled. If a
+// step fails, its error is returned. PrepareTestSignIn does not check permissions.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbox, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {
@@ -80,8 +80,8 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*Sandbo
 // maxPreviewUsers limits the number of users that a preview lists.
 const maxPreviewUsers = 100
 
-// previewSignIn returns the users whom a change would sign out or lock out. The input must describe exactly one change.
-// If the change itself would fail, previewSignIn returns that error.
+// previewSignIn returns the users who would be signed out or locked out by a change. The input must describe exactly
+// one change. If the change itself would fail, previewSignIn returns that error.
 func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignInTrial) (api.SignInPreview, error) {
 	sandbox, svc, err := s.newSandbox(ctx)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// A preview lists who would be locked out and changes nothing. Owners can require SSO only after it has worked at least
-// once.
+// A preview lists the users who would be locked out, without changing anything. Owners can require SSO only after at
+// least one successful SSO sign-in.
 func TestPreviewSignIn_listsLockedOutUsers(t *testing.T) {
 	h := newHarness(t)
 	org := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{

@@ -22,7 +22,7 @@ type Deps struct {
 	NewID    func() string
 	Now      func() time.Time
 	// RejectsSecrets reports whether the identity provider rejects a connection's newest client secret, and whether it
-	// rejects all of them.
+	// rejects all of the connection's secrets.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)
 	// LocksOut reports whether a user can sign in before a change but not after it.
 	LocksOut func(before, after *state.View, organization directory.OrganizationID, user *directory.User,

@@ -84,8 +84,8 @@ func TestConnectionRequest_changesOnlySpecifiedFields(t *testing.T) {
 	h.wantSecrets(t, org, r.Connection, "hush hush", "")
 }
 
-// Requests stored by release 0.5 have empty values for settings that its form did not show. Activating one must not
-// clear those settings.
+// Requests stored by release 0.5 have empty values for the settings that were missing from that release's form.
+// Activating such a request must not clear those settings.
 func TestConnectionRequest_legacyRequestKeepsOrganizationSettings(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -169,7 +169,7 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Name = "Headquarters"
 	first := h.CreateRequest(t, org, in, activationSteps...)
 	in.Name, in.ClientID = "", "second"
-	// an API client may know that the domain will be free by activation
+	// Without FreeDomains, the request is accepted, because the domain may become available before activation.
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 	in.FreeDomains = true
 	msg := apitest.WantRejected(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), directory.KindConflict,
@@ -183,12 +183,12 @@ func TestConnectionRequest_rejectsDomainOfAnotherConnection(t *testing.T) {
 	in.Domains = []string{"acme.example"}
 	apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, second.ID), directory.KindConflict,
 		"domains", apitest.FullPatch(toEdit(in)))
-	// A request for the connection that has the domain may list it.
+	// A request may list the domain if the request is for the connection that already has it.
 	in.Connection, in.ClientID = first.Connection, "domicile"
 	apitest.Run(t, h, api.Do.CreateConnectionRequest, apitest.AsOwner(org), apitest.FullPatch(in))
 }
 
-// Every read of the connection reports the problem for as long as the identity provider rejects the newest secret.
+// As long as the identity provider rejects the newest secret, every read of the connection reports the problem.
 func TestGetConnection_reportsRejectedSecretUntilAccepted(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
@@ -249,7 +249,7 @@ func TestConnection_ownerCanDisableAndEnable(t *testing.T) {
 	}
 	apitest.WantRejected(t, h, api.Do.DisableConnection, apitest.AsOwner(org, "nothing"), directory.KindNotFound, "")
 
-	// A connection cannot be enabled again if another connection has taken its domain in the meantime.
+	// A connection cannot be re-enabled if another connection has taken its domain in the meantime.
 	apitest.Run(t, h, api.Do.DisableConnection, apitest.AsOwner(org, byRequest.Connection))
 	f.ClientSecret, f.Domains = "", []string{"acme.example"}
 	apitest.Run(t, h, api.Do.ReplaceConnection, apitest.AsOperator(org, byOperator.ID), f)
@@ -281,7 +281,7 @@ func TestConnection_hasUniqueName(t *testing.T) {
 		f.Name = taken
 		apitest.WantRejected(t, h, api.Do.CreateConnection, apitest.AsOperator(org), directory.KindConflict, "name", f)
 	}
-	// Older API clients do not send a name. Replacing the connection must keep the existing one.
+	// Older API clients do not send a name. Replacing the connection must keep the existing name.
 	f.Name = ""
 	f.ClientID = "three"
 	f.ClientSecret = ""

@@ -5,14 +5,14 @@ import (
 	"domicile/internal/api"
 )
 
-// CanRead reports whether the caller may read an attribute, assuming that it is not withheld. An API key may read only
-// the attributes on its list.
+// CanRead reports whether the caller may read an attribute. It does not consider whether the attribute is withheld. An
+// API key may read only the attributes that were granted to it.
 func CanRead(call api.Call, name string) bool {
 	return len(call.Rights) == 0 || directory.ListsAttribute(call.Attributes, name)
 }
 
-// CheckList validates the list of attributes that the caller grants to an application, API key or webhook. before is
-// the previous list. It returns KindForbidden if an API key adds an attribute that it cannot read itself.
+// CheckList validates a new list of attributes for an application, API key or webhook, given the previous list. It
+// returns KindForbidden if the caller is an API key and adds an attribute that the key itself cannot read.
 func CheckList(call api.Call, list, before []string) error {
 	if err := directory.ValidateAttributes("attributes", list); err != nil {
 		return err

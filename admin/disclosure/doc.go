@@ -1,3 +1,3 @@
-// Package disclosure checks which user attributes a caller may read, and which it may grant to an application, API key
-// or webhook. It never reads attribute values.
+// Package disclosure checks which user attributes a caller may read, and which attributes the caller may grant to an
+// application, API key or webhook. The package never reads attribute values.
 package disclosure

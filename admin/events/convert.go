@@ -14,8 +14,8 @@ var sourceNames = [...]string{
 	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
 }
 
-// expandRows converts rows to events, starting after a position. A row that lists several users yields one event for
-// each. Users include only the given attributes.
+// expandRows converts rows to events, starting after a position. A row that lists several users yields one event per
+// user. The user data in the events includes only the given attributes.
 func expandRows(
 	view *state.View, attributes []string, rows iter.Seq[*directory.EventRow], after directory.EventPosition,
 ) iter.Seq[PositionedEvent] {

@@ -1,3 +1,3 @@
-// Package events reads the event feed for applications: in pages, as a snapshot, and as a stream.
-// It never writes to the ledger, and returns each event once, in the same order on every node.
+// Package events serves the event feed to applications as pages, as a snapshot, or as a stream. It returns each event
+// once, in the same order on every node, and never writes to the ledger.
 package events

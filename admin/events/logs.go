@@ -12,8 +12,8 @@ import (
 	"domicile/internal/collections"
 )
 
-// Log rows are merged into the feed when it is read. These offsets are added to their ordinals, so that they sort after
-// all events with the same seq.
+// Log rows are merged into the feed at read time. These offsets are added to the rows' ordinals, so that log rows sort
+// after all events with the same seq.
 const (
 	offsetRegion  = 1 << 29
 	offsetAudit   = 1 << 30
@@ -28,7 +28,8 @@ const (
 	typeRefusal = "sign-in.refused"
 )
 
-// merger merges any number of sorted event sequences. It keeps only the first size events that come after a position.
+// merger merges any number of sorted event sequences. It keeps only one page of events, starting after a given
+// position.
 type merger struct {
 	after  directory.EventPosition
 	size   int
@@ -67,8 +68,8 @@ func (m *merger) addAllLogs(view *state.View) {
 	}
 }
 
-// clampToArrival returns seq, or the seq at which the organization last moved to this cluster if that is higher. Rows
-// from before the move have positions that belong to another cluster.
+// clampToArrival returns the given seq, but no less than the seq at which the organization last moved to this cluster.
+// Rows from before the move must be skipped, because their positions belong to another cluster.
 func clampToArrival(view *state.View, o *state.Organization, seq uint64) uint64 {
 	if view.Tombstone(o.Record().ID).Arrived == 0 {
 		return seq
@@ -115,7 +116,8 @@ func isLogPosition(view *state.View, o *state.Organization, pos directory.EventP
 		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq()
 	}
 	if view.Tombstone(o.Record().ID).Deleted != 0 {
-		// If the organization was restored after this row, its log is back but the events after the row are lost.
+		// If the organization was restored after this row was written, the row exists again, but the events that
+		// followed it are lost.
 		for row := range o.AuditFrom(pos.Seq + 1) {
 			if row.Event == "organization.restored" {
 				return false

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Log rows are merged into an organization's events only if the caller requests them and has the permission. Each row
-// appears once, whatever the page size.
+// Log rows are merged into an organization's events only if the caller requests them and has the required permission.
+// Each row appears once, regardless of the page size.
 func TestList_includesLogRowsOnRequest(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
@@ -62,7 +62,7 @@ func TestList_includesLogRowsOnRequest(t *testing.T) {
 	}
 }
 
-// The region's feed contains each row of every log once and in order, whatever the page size.
+// The region's feed contains every log row exactly once and in order, regardless of the page size.
 func TestLogs_regionFeedIncludesAllOrganizations(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []string{"beta", "acme"} {
@@ -95,8 +95,8 @@ func TestLogs_regionFeedIncludesAllOrganizations(t *testing.T) {
 	}
 }
 
-// Log rows from before an organization moved here have positions from the previous cluster. They must be omitted, even
-// after another move has been requested.
+// If an organization moved to this cluster, its earlier log rows have positions from the previous cluster. These rows
+// must be omitted, even after another move has been requested.
 func TestLogs_omitsRowsFromPreviousCluster(t *testing.T) {
 	from, l := admintest.NewLedger(t), admintest.NewLedger(t)
 	from.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme}})

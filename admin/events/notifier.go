@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// notifier wakes waiting readers when the ledger advances. A single goroutine watches the ledger for all readers, and
-// runs only while at least one is waiting.
+// notifier wakes waiting readers when the ledger advances. A single goroutine watches the ledger for all readers. It
+// runs only while at least one reader is waiting.
 type notifier struct {
 	viewer state.Viewer
 
@@ -60,7 +60,8 @@ func (n *notifier) wait(ctx context.Context, seq uint64, timeout time.Duration) 
 	return true
 }
 
-// batchDelay groups changes that occur in quick succession, so that waiting readers are not woken for every command.
+// batchDelay is a short wait that batches changes made in quick succession, so that readers are not woken for every
+// command.
 const batchDelay = 20 * time.Millisecond
 
 func (n *notifier) watch(seq uint64) {

@@ -106,7 +106,7 @@ const (
 	cursorOldest = "oldest" // the position before the oldest retained event
 )
 
-// ResolveCursor returns the position for an event ID or for the keyword "latest" or "oldest".
+// ResolveCursor converts an event ID, or the keyword "latest" or "oldest", to a position.
 func (s *Service) ResolveCursor(ctx context.Context, call api.Call, id string) (directory.EventPosition, error) {
 	switch id {
 	case cursorLatest:
@@ -159,8 +159,8 @@ func (s *Service) getSnapshot(_ context.Context, call api.Call, _ api.None) (api
 	}}, nil
 }
 
-// Snapshot calls emit with the events that would recreate the current state of an organization or the whole region. The
-// last event has the type snapshot.end, and its ID is the position from which to continue reading the feed.
+// Snapshot emits the events that would recreate the current state of an organization or of the whole region. The last
+// event has the type snapshot.end. Its ID is the cursor from which to continue reading the feed.
 func (s *Service) Snapshot(ctx context.Context, call api.Call, emit func(api.Event) error) error {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -211,9 +211,11 @@ func Cursor(p directory.EventPosition) string {
 	return directory.FormatPair(p.Seq, p.Ordinal) + "." + strconv.FormatInt(int64(p.At), 36)
 }
 
-// EarlyID returns the ID for a copy of an event that is delivered ahead of its turn, to a receiver that has all events
-// up to upTo. The copy needs its own ID, or the receiver would later drop the real event as a duplicate. The ID parses
-// as upTo, so a reader that continues from it misses nothing.
+// EarlyID returns the ID for a copy of an event that is delivered early, before the events that precede it. The upTo
+// argument is the position that the receiver has reached.
+//
+// The copy needs its own ID, or the receiver would later drop the real event as a duplicate. Parsing the ID yields
+// upTo, so a reader that continues from this ID misses no events.
 func EarlyID(upTo, event directory.EventPosition) string {
 	return Cursor(upTo) + earlySeparator + Cursor(event)
 }
@@ -228,7 +230,7 @@ type eventFeed interface {
 	EventsDroppedUpTo() directory.EventPosition
 }
 
-// findFeed returns the feed of the organization that the call names, or the region's feed if it names none.
+// findFeed returns the feed of the call's organization, or the region's feed if the call has no organization.
 func findFeed(view *state.View, call api.Call) (eventFeed, error) {
 	if call.Organization == "" {
 		return view, nil

@@ -28,8 +28,8 @@ func createUser(l *fsmtest.Ledger, name string) {
 	})
 }
 
-// After a restore, the cursor of a lost event is rejected so that the reader takes a snapshot, no matter how far the
-// ledger has advanced since.
+// A restore can lose events. A cursor that points to a lost event is rejected, so that the reader fetches a snapshot.
+// This holds no matter how far the ledger has advanced since the restore.
 func TestList_rejectsCursorLostInRestore(t *testing.T) {
 	l := admintest.NewLedger(t)
 	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
@@ -87,7 +87,8 @@ func TestList_reportsDeletedOrganization(t *testing.T) {
 	}
 }
 
-// The reader's position is the last expired event of another organization, which alone is no reason to read a snapshot.
+// The reader must fetch a snapshot because it missed an organization's deletion, and that event has expired. The
+// reader's position alone, at another organization's last expired event, would not require a snapshot.
 func TestList_requiresSnapshotAfterMissedDeletionExpires(t *testing.T) {
 	l := admintest.NewLedger(t)
 	for _, id := range []directory.OrganizationID{"other", acme} {

@@ -10,10 +10,11 @@ import (
 	"domicile/internal/api"
 )
 
-// getSource identifies the region, cluster and organization that a feed comes from. It also succeeds for a deleted
-// organization, because with a 404 a client could not tell whether to delete its copy or whether its API key is for
-// another organization. It returns KindUnavailable during an upgrade, while older nodes would still omit fields from
-// events.
+// getSource identifies the region, cluster and organization that a feed comes from.
+//
+// It succeeds even for a deleted organization. A 404 would be ambiguous: the client could not tell whether to delete
+// its copy or whether it is using another organization's API key. During an upgrade, getSource returns KindUnavailable
+// as long as older nodes would omit fields from events.
 func (s *Service) getSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {

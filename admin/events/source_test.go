@@ -10,7 +10,7 @@ import (
 	"domicile/internal/api"
 )
 
-// A client that started copying the feed during an upgrade would miss the fields that older nodes omit from events.
+// Older nodes omit some fields from events, so a client must not start copying the feed during an upgrade.
 func TestGetSource_isUnavailableDuringUpgrade(t *testing.T) {
 	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.SeventhLevel)
 	if _, err := New(l).getSource(t.Context(), api.Call{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {

@@ -41,7 +41,7 @@ func (p *Part) findByAddress(r *personRow) (*directory.User, error) {
 	return nil, nil
 }
 
-// checkEmailMatch rejects a match by email address if the address of the row or of the user is unverified.
+// checkEmailMatch rejects a match by email address if either the row's address or the user's address is unverified.
 func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	switch {
 	case user.EmailUnverified && p.isRepeatedRow(user, r):
@@ -54,8 +54,9 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	return nil
 }
 
-// isRepeatedRow reports whether the user was created from this row, which has no IDs, by an earlier import. The row
-// must list exactly the accounts that are linked to the user, so that the match cannot give another account access.
+// isRepeatedRow reports whether an earlier import created the user from this same row. It applies only to rows without
+// IDs. The row must list exactly the user's linked accounts, so that a match cannot give another account access to the
+// user.
 func (p *Part) isRepeatedRow(user *directory.User, r *personRow) bool {
 	o := p.currentOrg()
 	return r.EmailUnverified != nil &&
@@ -64,9 +65,9 @@ func (p *Part) isRepeatedRow(user *directory.User, r *personRow) bool {
 		!slices.ContainsFunc(r.Accounts, func(account api.ImportAccount) bool { return !p.isLinked(user, account) })
 }
 
-// checkNotDeprovisioned rejects a new, active user who has the name or email address of a user that the identity
-// provider deleted or deactivated. Different IDs do not prove that the users differ, because the file may predate the
-// provider's current IDs.
+// checkNotDeprovisioned rejects a new, active user if the identity provider deleted or deactivated a user with the same
+// name or email address. The two may be the same user even if their IDs differ, because the IDs in the file may be
+// outdated.
 func (p *Part) checkNotDeprovisioned(r *personRow) error {
 	o := p.currentOrg()
 	for _, name := range []string{r.UserNameKey, r.email()} {
@@ -81,8 +82,8 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			users = append(users, user)
 		}
 		for _, user := range users {
-			// Ignore unmodified imported users, because the files may contain an inactive and an active user with the
-			// same address.
+			// Ignore imported users that have not changed since the import, because the files may contain both an
+			// inactive and an active user with the same address.
 			_, imported := o.Imported(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
 				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate the user there", user.UserName)

@@ -44,8 +44,8 @@ func (d *Draft) apply(org directory.OrganizationID, step command.Payload) (comma
 	return result, result.Err()
 }
 
-// clearDraftVersion clears the step's expected version if an earlier step of the draft produced that version, because
-// the real ledger will assign a different one.
+// clearDraftVersion clears a step's expected version if that version came from an earlier step in the draft. The real
+// ledger will assign a different version.
 func (d *Draft) clearDraftVersion(step command.Payload) {
 	var expected *uint64
 	switch step := step.(type) {
@@ -59,8 +59,8 @@ func (d *Draft) clearDraftVersion(step command.Payload) {
 	}
 }
 
-// ApplyRow calls apply, which applies the steps of one row, and returns the row's outcome. If the row is rejected, all
-// of its steps are rolled back and the outcome contains the reason. Any other error is returned.
+// ApplyRow runs a function that applies the steps of one row, and returns the row's outcome. If the row is rejected,
+// its steps are rolled back and the outcome contains the reason. Other errors are returned to the caller.
 func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcome, error) {
 	before := *d
 	var row api.ImportOutcome
@@ -79,9 +79,8 @@ func (d *Draft) ApplyRow(apply func(*api.ImportOutcome) error) (api.ImportOutcom
 	return row, err
 }
 
-// Commit proposes the recorded steps, batching as many into each command as fit in a log entry. It returns a KindStale
-// error if the ledger rejects a step because the data has changed since the draft was created. Earlier steps remain
-// applied.
+// Commit proposes the recorded steps in batches that each fit in one log entry. If the data has changed since the draft
+// was created and the ledger rejects a step, the error is KindStale. Earlier steps remain applied.
 func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) error {
 	for remaining := d.steps; len(remaining) > 0; {
 		steps := remaining[:batchSize(remaining)]
@@ -99,7 +98,7 @@ func (d *Draft) Commit(ctx context.Context, target ledger.Ledger, actor string) 
 	return nil
 }
 
-// batchSize returns the number of leading steps that can be sent in one command.
+// batchSize returns how many steps from the start of the list can be sent in one command.
 func batchSize(steps []command.Payload) int {
 	size := 0
 	for i, step := range steps {

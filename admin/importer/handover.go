@@ -12,13 +12,12 @@ import (
 )
 
 // needsHandover reports whether the row transfers management of the user to the identity provider. It returns false if
-// an earlier import already did so and an owner has since detached the user from the provider.
+// an owner has reversed the handover from an earlier import.
 func (p *Part) needsHandover(user *directory.User, r *personRow) bool {
 	return r.SCIMID != "" && user.Source != directory.SourceSCIM && p.currentOrg().SCIMID(user.ID) != r.SCIMID
 }
 
-// handOver transfers management of a user to the identity provider and records the SCIM ID by which the provider knows
-// the user.
+// handOver transfers management of a user to the identity provider and records the provider's SCIM ID for the user.
 func (p *Part) handOver(user *directory.User, r *personRow) (*directory.User, error) {
 	switch {
 	case !p.needsHandover(user, r):
@@ -40,9 +39,9 @@ func (p *Part) handOver(user *directory.User, r *personRow) (*directory.User, er
 	return user, p.setSCIMID(user.ID, r.SCIMID)
 }
 
-// fieldsAfterHandover returns the fields that the user has after a handover. The user's name, email address and active
-// state are preserved. The exception is a user with an unverified address, whose name and address may belong to a
-// stranger.
+// fieldsAfterHandover returns the user's fields as they will be after a handover. The user's name, email address and
+// active state are preserved. However, if the existing address is unverified, the name and address are taken from the
+// row, because the existing ones may belong to someone else.
 func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
 		return r.UserFields.WithActive(r.Active && user.Active), nil
@@ -53,8 +52,8 @@ func (p *Part) fieldsAfterHandover(user *directory.User, r *personRow) (command.
 		return command.UserFields{}, err
 	}
 	hasName := merged["name"] != nil || merged["displayName"] != nil && user.PersonalName() != ""
-	// The identity provider looks users up by its own user name. Sign-in also matches on the user name, so a rename
-	// must not introduce a different email address.
+	// The identity provider looks users up by the user name that it has on record. Sign-in also matches on the user
+	// name, so rename the user only if that does not introduce a different email address.
 	canRename := r.email() != "" && r.email() == user.Email() || user.Email() == ""
 	maps.DeleteFunc(row, func(attribute string, _ json.RawMessage) bool {
 		switch attribute {

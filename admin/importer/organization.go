@@ -30,8 +30,8 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	}
 }
 
-// checkNotMoved returns an error if the request identifies an organization that has moved to another cluster. Creating
-// the organization again would bring its users back to this region, including erased ones, and would hide its new URL.
+// checkNotMoved returns an error if the requested organization has moved to another cluster. Recreating the
+// organization would bring its users back to this region, including erased users, and would hide its new URL.
 func checkNotMoved(view *state.View, in *api.ImportOrganization) error {
 	names := []string{directory.Fold(in.KnownAs)}
 	if in.New != nil {

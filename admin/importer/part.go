@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Resources parses SCIM resources according to an organization's schemas. The ignored result lists the attributes that
-// no schema defines.
+// Resources parses SCIM resources according to an organization's schemas. Its methods also return the attributes that
+// were ignored because no schema defines them.
 type Resources interface {
 	ReadUser(o *state.Organization, resource []byte) (fields command.UserFields, ignored []string, err error)
 	ReadGroup(o *state.Organization, resource []byte) (fields command.GroupFields, ignored []string, err error)
@@ -70,7 +70,7 @@ func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOu
 	return nil
 }
 
-// currentOrg returns the organization with all of the draft's steps so far applied.
+// currentOrg returns the organization in the draft's current state.
 func (p *Part) currentOrg() *state.Organization {
 	o, _ := p.Draft.view.Organization(p.Organization)
 	return o
@@ -81,8 +81,8 @@ func (p *Part) apply(step command.Payload) error {
 	return err
 }
 
-// applyOptional applies a step that the row does not depend on. If the step is rejected, it adds a note and the row is
-// imported without the step.
+// applyOptional applies a step that is not essential to the row. If the step is rejected, the row is still imported,
+// with a note about the skipped step.
 func (p *Part) applyOptional(step command.Payload, row *api.ImportOutcome, description string) {
 	if refusal, refused := errors.AsType[*directory.Error](p.apply(step)); refused {
 		addNote(row, "skipped %s: %s", description, refusal.Detail)
@@ -102,8 +102,8 @@ func (p *Part) setReferenceID(kind directory.ReferenceKind, id, value string) er
 	})
 }
 
-// setSCIMID records the ID by which the identity provider knows a user or group. It returns an error if a different one
-// is already set.
+// setSCIMID records the identity provider's ID for a user or group. It returns an error if a different ID is already
+// set.
 func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 	switch current := p.currentOrg().SCIMID(id); {
 	case current == scimID:

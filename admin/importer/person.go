@@ -83,8 +83,8 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 			return nil, rejectf("the user was deleted from this organization")
 		}
 	}
-	// Check this before matching by email address, so that a new owner of the address does not get the erased person's
-	// roles.
+	// Check this before matching by email address. Otherwise, someone who has since been given the same address would
+	// get the erased person's roles.
 	if p.Draft.view.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID,
 		append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)...) {
 		return nil, rejectf("a user with this ID or email address was erased; if this is a different person, invite them and set their reference ID to the row's ID")
@@ -99,8 +99,8 @@ func (p *Part) findUser(r *personRow) (*directory.User, error) {
 	return user, p.checkEmailMatch(user, r)
 }
 
-// checkSameUser rejects a row that has one user's ID and another user's name or email address, because it is unclear
-// which user should get the row's roles.
+// checkSameUser rejects a row whose ID matches one user while its name or email address matches another. It would be
+// unclear which user should get the row's roles.
 func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 	o := p.currentOrg()
 	other, taken := o.UserByName(r.UserNameKey)
@@ -116,8 +116,8 @@ func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
 	return nil
 }
 
-// derivedID returns a user ID that is the same for the row in every import, so that an erased person is not imported
-// again. It returns "" if the row has no reference ID or SCIM ID.
+// derivedID derives a stable user ID from the row, so that later imports can recognize and skip an erased person. It
+// returns "" if the row has no reference ID or SCIM ID.
 func (p *Part) derivedID(r *personRow) directory.ResourceID {
 	switch {
 	case r.ReferenceID != "":
@@ -130,8 +130,8 @@ func (p *Part) derivedID(r *personRow) directory.ResourceID {
 
 var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// newUserID returns the ID for a new user. It keeps the row's own ID if that can serve as the sub claim, which requires
-// a UUID that is unique in the region.
+// newUserID returns the ID for a new user. It keeps the row's own ID if that ID can be used as the sub claim, which
+// means that it is a UUID and is unique in the region.
 func (p *Part) newUserID(r *personRow) directory.ResourceID {
 	rowID := directory.ResourceID(r.ID)
 	free := uuidPattern.MatchString(r.ID)
@@ -157,7 +157,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
 		return nil, rejectf("the email address is the root user's address or a break-glass address")
-	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending: // even if the connection does not exist yet
+	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending: // the user must sign in through an identity provider, even if its connection does not exist yet
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
 		return nil, rejectf("the user would not be able to sign in: the user name must equal their only email address")
@@ -167,7 +167,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	return user, err
 }
 
-// noteDifferences adds a note for each difference between the user and the row that affects access.
+// noteDifferences adds a note for each access-related difference between the user and the row.
 func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
@@ -207,7 +207,8 @@ func (p *Part) addToTeams(user *directory.User, memberships []api.ImportPlace, r
 		if target.group != "" && user.Source == directory.SourceSCIM {
 			p.addMember(target.group, user.ID, row)
 			if grant.Override = true; grant.Role == directory.RoleMember {
-				// other roles are granted below and end with the group membership
+				// The group already grants the member role. Other roles are granted below as overrides, which end with
+				// the group membership.
 				continue
 			}
 		}

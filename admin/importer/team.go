@@ -35,7 +35,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	case p.currentOrg().HasUserOrTeam(directory.ReferenceTeam, string(found.id)):
 		row.ID = string(found.id)
 		if duplicate := p.noteDuplicateName(found.id, row); !duplicate || found.group == "" {
-			// the manually created team may already have the reference ID
+			// This is skipped if a group's team duplicates a manually created team, because that team may already have
+			// the reference ID.
 			err = p.setReferenceID(directory.ReferenceTeam, row.ID, in.ReferenceID)
 		}
 	case in.ReferenceID != "":
@@ -47,8 +48,8 @@ func (p *Part) importTeam(in *api.ImportTeam, row *api.ImportOutcome) (team, err
 	return found, nil
 }
 
-// noteDuplicateName adds a note and returns true if a group's team and a manually created team share this team's name.
-// The identity provider cannot remove members from the manually created team.
+// noteDuplicateName reports whether the team's name is used by both a group-derived team and a manually created team.
+// If so, it adds a note, because the identity provider cannot remove members from the manually created team.
 func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bool {
 	current, _ := access.FindTeam(p.currentOrg(), id)
 	if !current.HasDuplicateName {
@@ -72,8 +73,8 @@ func (p *Part) noteDuplicateName(id directory.TeamID, row *api.ImportOutcome) bo
 	return duplicate
 }
 
-// existingTeam returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users join it
-// through that group, because a manual assignment would outlast their removal from the group.
+// existingTeam returns the IDs for an existing team. If the team comes from a SCIM group, provisioned users join the
+// team through that group. A manual assignment would keep them in the team after they are removed from the group.
 func existingTeam(t access.Team) team {
 	if t.Group != nil && t.Group.Source == directory.SourceSCIM {
 		return team{id: t.ID, group: t.Group.ID}

@@ -11,14 +11,14 @@ import (
 
 func FoldAddress(address string) string { return directory.Fold(strings.TrimSpace(address)) }
 
-// FoldDomain normalizes a domain name. It lowercases only ASCII letters, because a look-alike character must be
-// rejected rather than corrected.
+// FoldDomain normalizes a domain name. It lowercases only ASCII letters, so that non-ASCII look-alike characters are
+// rejected later instead of being converted to ASCII.
 func FoldDomain(domain string) string {
 	return asciiDomain(directory.LowerASCII(strings.TrimSpace(domain)))
 }
 
-// asciiDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name whose
-// characters merely look like ASCII is returned unchanged.
+// asciiDomain returns the ASCII (IDNA) form of an internationalized domain name such as bücher.example. A name that
+// uses look-alikes of ASCII characters is returned unchanged.
 func asciiDomain(name string) string {
 	ascii, err := idna.Lookup.ToASCII(name)
 	labels := strings.Split(ascii, ".")

@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// expirySweeper writes an empty ledger entry if records have expired and there is no other traffic. The ledger removes
-// expired records only when it applies an entry, and applications do not get the corresponding events until then.
+// expirySweeper writes an empty ledger entry if records have expired while the region is idle. This is needed because
+// the ledger removes expired records, and emits the corresponding events, only when it applies an entry.
 type expirySweeper struct{ Deps }
 
 func (s expirySweeper) run(ctx context.Context) error {

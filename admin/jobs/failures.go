@@ -25,9 +25,9 @@ const (
 	maxServerBackoff   = 10 * time.Minute
 )
 
-// failureNotifier emails owners about failures in their sync log. An email is sent before it is recorded in the ledger,
-// so a leader failure cannot lose it. If the leader fails between the two steps, the next leader sends the email again
-// with the same Message-ID.
+// failureNotifier emails owners about failures in their sync log. It sends each email first and records it in the
+// ledger afterward, so the email is not lost if the leader fails. If the leader fails between the two steps, the next
+// leader resends the email with the same Message-ID.
 type failureNotifier struct {
 	Deps
 	pending map[directory.OrganizationID]*pendingReport // each entry is used by one goroutine at a time
@@ -40,7 +40,7 @@ type failureNotifier struct {
 // pendingReport tracks an organization whose failures have not been reported yet.
 type pendingReport struct {
 	backoff
-	emailed uint64 // failure count that was emailed but is not yet recorded in the ledger
+	emailed uint64 // failure count in an email that was sent but is not yet recorded in the ledger
 	done    bool   // the notification is recorded in the ledger
 }
 
@@ -86,7 +86,8 @@ func (f *failureNotifier) updateServerBackoff(failed bool) {
 	}
 }
 
-// dueOrganizations returns the organizations whose email is due. It stops tracking those that have nothing to report.
+// dueOrganizations returns the organizations that are due for an email. It stops tracking organizations that have
+// nothing to report.
 func (f *failureNotifier) dueOrganizations(view *state.View, now time.Time) []*state.Organization {
 	var due []*state.Organization
 	next := make(map[directory.OrganizationID]*pendingReport)
@@ -116,7 +117,7 @@ func firstAttemptTime(counts directory.SyncCounts, now time.Time) time.Time {
 	}
 	last := fromLedgerTime(counts.NotifiedAt)
 	if last.After(now) {
-		last = now // clock skew
+		last = now // the time can be in the future because of clock skew
 	}
 	if next := last.Add(minEmailInterval); next.After(due) {
 		return next
@@ -156,7 +157,7 @@ func (f *failureNotifier) notify(ctx context.Context, o *state.Organization, p *
 	return nil
 }
 
-// scheduleRetry schedules another attempt for an organization with exponential backoff, and logs the error.
+// scheduleRetry logs the error and schedules another attempt to notify the organization, using exponential backoff.
 func (f *failureNotifier) scheduleRetry(
 	ctx context.Context, org directory.OrganizationID, p *pendingReport, minDelay, maxDelay time.Duration, err error,
 ) {

@@ -84,8 +84,8 @@ func TestFailureNotifier_batchesAndSendsAtMostHourly(t *testing.T) {
 	}
 }
 
-// If an email was sent but could not be recorded, the same leader does not send it again. The next leader sends it once
-// more with the same Message-ID, so that email clients can detect the duplicate.
+// If an email was sent but could not be recorded, the same leader does not resend it. The next leader resends it once
+// with the same Message-ID, so that email clients can detect the duplicate.
 func TestFailureNotifier_newLeaderResendsWithSameMessageID(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -296,8 +296,8 @@ func TestAdviceFor_matchesStatusAndType(t *testing.T) {
 	}
 }
 
-// The email lists failed deactivations first, once per user, regardless of how often the identity provider retries or
-// what else fails.
+// The email lists failed deactivations first, once per user. Retries by the identity provider and other failures do not
+// change this.
 func TestFailureNotifier_listsUsersWhoAreStillActive(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()

@@ -21,7 +21,7 @@ import (
 	"domicile/mail/mailtest"
 )
 
-// testEnv is a ledger with a manually advanced clock, and a mail sink.
+// testEnv provides a ledger, a fake clock and a mail sink.
 type testEnv struct {
 	*testing.T
 	*fsmtest.Ledger

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// If renaming a group removes many users from their team, the email names the cause, as it does for removals by an
-// identity provider.
+// If renaming a group removes many users from their team, the email names the rename as the cause, just as it names
+// removals by an identity provider.
 func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")

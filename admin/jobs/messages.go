@@ -37,7 +37,8 @@ var kindNames = [...]string{
 	directory.MessageMove:              "move",
 }
 
-// kindDomainLost is the name for messages about a lost domain. They have their own name so that alerts can match them.
+// kindDomainLost is the kind name for messages about a lost domain. These messages have a separate name so that alerts
+// can match them.
 const kindDomainLost = "domain_lost"
 
 // kindName returns the name of the message's kind for metrics and logs. Known kinds are listed by messageKinds.
@@ -60,8 +61,8 @@ type composer struct {
 	*ui.Language
 }
 
-// pageOrigin returns the base URL of a region's web pages. This is the origin of the sign-in page, to which session
-// cookies are scoped.
+// pageOrigin returns the base URL of a region's web pages. It uses the origin of the sign-in page, because session
+// cookies are scoped to that origin.
 func pageOrigin(region directory.Region) string {
 	if page, err := url.Parse(region.LoginURL); err == nil && page.Host != "" {
 		return page.Scheme + "://" + page.Host
@@ -87,7 +88,7 @@ func (c composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	render := func(text string) string { return fill(c.Text(text)) }
 	var emails []mail.Message
 	owners, to := ownerAddresses(o, m.At), slices.Clone(n.to(c, org, m))
-	if slices.Contains(to, "") { // an empty address stands for the owners of an organization without a root user
+	if slices.Contains(to, "") { // if the organization has no root user, an empty address is a placeholder for its owners
 		to = append(to, owners...)
 	}
 	to = slices.DeleteFunc(to, func(address string) bool { return address == "" })
@@ -133,8 +134,8 @@ func (c composer) emails(view *state.View, m *directory.Message) []mail.Message 
 	return emails
 }
 
-// regionEmails returns one email per operator for a message about the region itself. The only such email reports that a
-// region webhook was stopped. A webhook that is merely failing is reported by an alert instead.
+// regionEmails returns one email per operator for a message about the region itself. An email is sent only when a
+// region webhook is stopped. A webhook that is still being retried triggers an alert instead.
 func (c composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 	if m.Kind != directory.MessageWebhook || m.Detail != directory.DetailGone {
 		return nil
@@ -186,7 +187,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	case m.Kind == directory.MessageBreakGlass:
 		return address == m.Subject
 	case m.Detail == directory.DetailAlgorithmMoved, m.Detail == directory.DetailAlgorithmOffered:
-		// the user only signed in and changed nothing
+		// A sign-in triggered this message, but the user did not change anything.
 		return false
 	}
 	for row := range o.Audit() {
@@ -261,8 +262,8 @@ func (c composer) formatDetail(m *directory.Message) string {
 	return strings.Join(changes, ", ")
 }
 
-// issuerOf returns the issuer of the connection or connection request that a message is about, or a generic phrase if
-// it no longer exists.
+// issuerOf returns the issuer of a message's connection or connection request. If that record no longer exists, it
+// returns a generic phrase.
 func (c composer) issuerOf(o *state.Organization, m *directory.Message) string {
 	if connection, ok := o.Connection(directory.ConnectionID(m.Subject)); ok {
 		return connection.Issuer

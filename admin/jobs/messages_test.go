@@ -20,8 +20,8 @@ func (env *testEnv) composer(operators ...string) composer {
 	}
 }
 
-// render returns the recipients and subject of a message's emails, and the text that the owner or the operators
-// receive.
+// render returns the recipients and the subject of a message's emails. It also returns the text that the owner or the
+// operators receive.
 func (env *testEnv) render(m *directory.Message) (to []string, subject, text string) {
 	env.Helper()
 	for _, l := range env.composer("review@saas.example", "desk@saas.example").emails(env.FSM.View(), m) {
@@ -36,8 +36,8 @@ func (env *testEnv) render(m *directory.Message) (to []string, subject, text str
 	return to, subject, text
 }
 
-// Each message is sent to the right recipients. The email explains what happened, what to do and where, and why it was
-// sent.
+// Each message is sent to the right recipients. The email explains what happened, what to do, where to do it, and why
+// the recipient received the email.
 func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -306,7 +306,7 @@ func TestEmails_goToOwnersIfThereIsNoRootUser(t *testing.T) {
 	}
 }
 
-// The email for a message has the same ID regardless of which node sends it, or when.
+// A message's email always has the same ID, regardless of which node sends it or when.
 func TestEmails_haveStableIDs(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
@@ -353,7 +353,7 @@ func TestNotices_coverAllKindsAndStates(t *testing.T) {
 	}
 }
 
-// The pages that emails link to exist, and the recipients are allowed to open them.
+// Every link in an email points to an existing page that the recipient is allowed to open.
 func TestNotices_linkToAccessiblePages(t *testing.T) {
 	pathsOf := func(caller api.Caller) []string {
 		paths := []string{reviewsPage.path}

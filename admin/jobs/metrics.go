@@ -24,7 +24,7 @@ const (
 	kindSyncFailures = "sync_failures"
 
 	outcomeSent    = "sent"
-	outcomeRefused = "refused" // the receiver rejected this message, such as an unknown address or a 4xx response to a logout
+	outcomeRefused = "refused" // the receiver rejected this message, for example because of an unknown address or with a 4xx response to a logout
 	outcomeFailed  = "failed"  // the receiver is unreachable or requested a retry
 
 	outcomeDelivered = "delivered"
@@ -53,8 +53,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// initSeries creates every email and message series with the value zero, so that alerts on an increase detect the first
-// event.
+// initSeries initializes every email and message series to zero, so that alerts based on increases also detect the
+// first event.
 func (m *Metrics) initSeries() {
 	for _, kind := range append(messageKinds(), kindSyncFailures) {
 		for _, outcome := range []string{outcomeSent, outcomeRefused, outcomeFailed} {

@@ -6,9 +6,11 @@ import (
 	"domicile/fsm/directory"
 )
 
-// notice is the email template for a kind of message. Its English strings are also the keys of the translations.
-// {organization} is replaced with the organization's name, {subject} and {detail} with the message's fields, and
-// {issuer} with the issuer of the message's connection or connection request.
+// notice is the email template for a kind of message. Its English strings are also the translation keys. The strings
+// can contain these placeholders:
+//   - {organization}: the organization's name
+//   - {subject} and {detail}: the message's fields
+//   - {issuer}: the issuer of the message's connection or connection request
 type notice struct {
 	kind         directory.MessageKind
 	detail       string // matches only messages with this detail; empty matches all
@@ -55,8 +57,8 @@ func toOwnerAndOperators(c composer, org *directory.Organization, _ *directory.M
 	return append([]string{org.RootEmail}, c.operators...)
 }
 
-// toOwnerAndBreakGlass returns the owner's address and the break-glass addresses, including those that were just
-// removed from the list.
+// toOwnerAndBreakGlass returns the owner's address and the break-glass addresses. It includes break-glass addresses
+// that were just removed.
 func toOwnerAndBreakGlass(_ composer, org *directory.Organization, m *directory.Message) []string {
 	to := append([]string{org.RootEmail}, org.BreakGlass...)
 	if m.Kind == directory.MessageBreakGlassList {
@@ -65,7 +67,7 @@ func toOwnerAndBreakGlass(_ composer, org *directory.Organization, m *directory.
 	return to
 }
 
-// toUserAndOwner returns the addresses of the user whose credentials changed and of the owner.
+// toUserAndOwner returns the owner's address and the address of the user whose credentials changed.
 func toUserAndOwner(_ composer, org *directory.Organization, m *directory.Message) []string {
 	return []string{m.Subject, org.RootEmail}
 }

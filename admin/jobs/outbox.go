@@ -26,15 +26,16 @@ const (
 	backlogAge         = time.Minute      // older messages were probably attempted by an earlier leader
 )
 
-// LogoutTimeout is the time that an application has to accept a logout. It allows for an application that was scaled to
-// zero and must start first.
+// LogoutTimeout is how long an application has to accept a logout. It leaves enough time for an application that was
+// scaled to zero to start.
 const LogoutTimeout = time.Minute
 
 // errRejected indicates that the application rejected one logout. Other logouts may still succeed.
 var errRejected = errors.New("the logout was rejected")
 
 // outbox delivers each message in the ledger at least once and then acknowledges it. Each receiver has its own queue,
-// so that a slow receiver does not delay the others. Retry state is kept only in memory, so a new leader starts over.
+// so that a slow receiver does not delay the others. Retry state is kept only in memory and is lost when the leader
+// changes.
 type outbox struct {
 	Deps
 	workers sync.WaitGroup // deliveries in progress
@@ -47,8 +48,8 @@ type outbox struct {
 // destination identifies the receiver of a queue. It is an application ID, or empty for the mail server.
 type destination = directory.ApplicationID
 
-// queue holds the due deliveries for one receiver. Messages that the receiver has rejected are retried one at a time,
-// and only while no other message is waiting, so that even a large number of them causes no delay.
+// queue holds the deliveries that are due for one receiver. Rejected messages are retried one at a time, and only while
+// no other message is waiting. This keeps a large number of rejected messages from delaying new ones.
 type queue struct {
 	waiting  []*delivery // new messages first
 	rejected []*delivery
@@ -63,7 +64,7 @@ type delivery struct {
 	phase phase
 	backoff
 	rejected  bool     // the last attempt failed because of this message, not because of the receiver
-	accepted  []string // addresses whose email the mail server accepted
+	accepted  []string // addresses for which the mail server accepted the email
 	failed    []string // rejected or unconfirmed addresses, skipped until all deferred emails are sent
 	failedErr error    // error for one of the failed addresses
 }
@@ -219,7 +220,7 @@ func (o *outbox) runWorker(ctx context.Context, q *queue) {
 }
 
 // next removes the first delivery from a queue and returns it. It returns nil if the calling worker should exit. While
-// the receiver is failing, only one worker is allowed to probe it.
+// the receiver is failing, only one worker may send to it.
 func (o *outbox) next(ctx context.Context, q *queue) *delivery {
 	leading := ctx.Err() == nil && o.IsLeader() // otherwise the new leader takes over
 	o.mu.Lock()
@@ -240,7 +241,8 @@ func (o *outbox) next(ctx context.Context, q *queue) *delivery {
 	return d
 }
 
-// deliver makes one delivery attempt. If err is nil, the message is finished and outcome is its metric label.
+// deliver makes one delivery attempt. If it returns no error, the message is finished, and the returned outcome is the
+// label to use in metrics.
 func (o *outbox) deliver(ctx context.Context, d *delivery) (outcome string, err error) {
 	switch d.Kind {
 	case directory.MessageSetup:
@@ -278,8 +280,8 @@ func (o *outbox) deliverLink(configured bool, send func() error) (outcome string
 	return outcomeDelivered, err
 }
 
-// deliverEmails emails each recipient of a message that an earlier attempt did not reach. A failure for one recipient
-// does not block the others.
+// deliverEmails emails a message to its recipients, skipping those who received it in an earlier attempt. A failure for
+// one recipient does not block the others.
 func (o *outbox) deliverEmails(ctx context.Context, d *delivery) (outcome string, err error) {
 	view, err := o.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -353,8 +355,8 @@ func (o *outbox) finish(q *queue, d *delivery) {
 	d.phase, q.backoff = phaseDone, backoff{}
 }
 
-// scheduleRetry schedules another attempt of a failed delivery. It also backs off the whole queue, unless the receiver
-// is working and rejected only this message.
+// scheduleRetry schedules another attempt for a failed delivery. It also applies a backoff to the whole queue, unless
+// the receiver is working and rejected only this message.
 func (o *outbox) scheduleRetry(q *queue, d *delivery, err error) (outcome string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

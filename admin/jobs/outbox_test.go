@@ -123,7 +123,7 @@ func newFastScheduler(deps Deps) *Scheduler {
 	return c
 }
 
-// Addresses that a change removes from the list are notified too. Each address gets one email, and then the message is
+// When the list changes, the removed addresses are notified too. Each address gets one email, and then the message is
 // acknowledged.
 func TestOutbox_emailsEachRecipientOnce(t *testing.T) {
 	env := newTestEnv(t)
@@ -184,8 +184,8 @@ func TestOutbox_retriesEnrollmentEmailWhileEligible(t *testing.T) {
 	}
 }
 
-// The root user's previous address is notified of the change that it can undo. The message is dropped once the change
-// cannot be undone.
+// When the root user's address changes, the previous address gets a notice that allows undoing the change. The message
+// is dropped once the change can no longer be undone.
 func TestOutbox_notifiesPreviousRootAddress(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -239,8 +239,8 @@ func TestOutbox_acknowledgesUndeliverableMessages(t *testing.T) {
 	}
 }
 
-// If a leader delivered a message but could not acknowledge it, the next one delivers it again. Nothing is lost, and nothing is
-// delivered once it is acknowledged.
+// If a leader delivered a message but could not acknowledge it, the next leader delivers it again. No message is lost,
+// and no message is redelivered after it has been acknowledged.
 func TestOutbox_newLeaderRedeliversUnacknowledgedMessages(t *testing.T) {
 	env := newTestEnv(t)
 	env.address = "127.0.0.1:1"
@@ -311,8 +311,8 @@ func TestOutbox_slowReceiverDoesNotBlockOthers(t *testing.T) {
 	close(slow.stuck)
 }
 
-// A failing receiver is retried with exponential backoff, regardless of how many messages are pending. It gets all of
-// them when it recovers.
+// A failing receiver is retried with exponential backoff, regardless of how many messages are pending. When the
+// receiver recovers, it gets all pending messages.
 func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 	env := newTestEnv(t)
 	env.address = "127.0.0.1:1"
@@ -329,7 +329,8 @@ func TestOutbox_backsOffFromFailingReceiver(t *testing.T) {
 		env.runOutbox(o)
 		env.Advance(time.Second)
 	}
-	// There are queueWorkers immediate requests, then one after 1, 2, 4 … 512 seconds, and then one every ten minutes.
+	// Each worker sends one request immediately. Single retries follow after 1, 2, 4 … 512 seconds, and then every ten
+	// minutes.
 	if n := shop.requests.Load(); n < 12 || n > 25 {
 		t.Errorf("got %d requests in an hour", n)
 	}

@@ -57,8 +57,8 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 	}
 }
 
-// Retries of rejected logouts do not take priority over a new logout or occupy all workers, even if the application is
-// slow to reject them.
+// Retries of rejected logouts never take priority over a new logout. They also never occupy all workers, even if the
+// application is slow to reject them.
 func TestOutbox_rejectedLogoutsDoNotDelayNewOnes(t *testing.T) {
 	const many = 2000
 	env := newTestEnv(t)

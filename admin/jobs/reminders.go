@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// reminders is the job that records in the ledger that a client secret expires soon, which creates a message to the
-// owners. If several reminders have become due since the last run, only one is sent.
+// reminders is the job that warns owners about expiring client secrets. It records a reminder in the ledger, which
+// queues a message to the owners. If several reminders have become due since the last run, only one is sent.
 type reminders struct{ Deps }
 
 func (r reminders) run(ctx context.Context) error {

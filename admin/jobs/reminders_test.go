@@ -21,7 +21,8 @@ func (env *testEnv) runReminders(r reminders, o *outbox) {
 	env.runOutbox(o)
 }
 
-// Owners are reminded exactly once each at 30, 14, 7 and 1 days before expiry, regardless of which node is the leader.
+// Owners get exactly one reminder at each of 30, 14, 7 and 1 days before expiry, regardless of which node is the
+// leader.
 func TestReminders_areSentOncePerStage(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()

@@ -12,7 +12,8 @@ import (
 	"domicile/mail"
 )
 
-// When a webhook is stopped, the organization's owner gets an email. For a region webhook, the operators do.
+// When an organization's webhook is stopped, the owner gets an email. When a region webhook is stopped, the operators
+// get the email.
 func TestEmails_reportStoppedWebhook(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")

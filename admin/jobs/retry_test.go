@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// greylist makes the mail sink defer one address until the given time, and reject gone@acme.example as unknown. It
-// returns a counter of the attempts for the unknown address.
+// greylist makes the mail sink defer emails to one address until the given time. The sink also rejects
+// gone@acme.example as unknown. The returned counter tracks the delivery attempts for that unknown address.
 func (env *testEnv) greylist(address string, until time.Time) (unknown *atomic.Int64) {
 	unknown = new(atomic.Int64)
 	env.sink.Reject = func(to string) *smtp.SMTPError {
@@ -31,8 +31,8 @@ func (env *testEnv) greylist(address string, until time.Time) (unknown *atomic.I
 	return unknown
 }
 
-// A deferred address gets its email once the mail server accepts it. It does not delay other recipients of the message
-// or other messages.
+// A deferred email is delivered once the mail server accepts it. Meanwhile, it does not delay other recipients or other
+// messages.
 func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	env := newTestEnv(t)
 	unknown := env.greylist("ana@acme.example", env.Now().Add(5*time.Minute))
@@ -54,7 +54,8 @@ func TestOutbox_retriesGreylistedAddress(t *testing.T) {
 	}
 }
 
-// An owner whose email is deferred is notified once the mail server accepts it. Other owners are notified immediately.
+// If the mail server defers the email to one owner, that email is retried until it is accepted. Other owners are
+// notified immediately.
 func TestFailureNotifier_retriesGreylistedAddress(t *testing.T) {
 	env := newTestEnv(t)
 	env.greylist("rosa@acme.example", env.Now().Add(5*time.Minute))
@@ -75,8 +76,8 @@ func TestFailureNotifier_retriesGreylistedAddress(t *testing.T) {
 	env.checkRecipients("after the greylisting", "bo@beta.example", "rosa@acme.example")
 }
 
-// startDisconnectingServer starts a mail server that reads each email and then disconnects without confirming it. It
-// returns the server's address and a counter of the emails.
+// startDisconnectingServer starts a mail server that reads each email and then disconnects without confirming receipt.
+// It returns the server's address and a counter of received emails.
 func startDisconnectingServer(t *testing.T) (address string, received *atomic.Int64) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -132,8 +133,8 @@ func TestEmails_limitResendsIfUnconfirmed(t *testing.T) {
 	}
 }
 
-// If an address has received too many enrollment emails recently, the next one is delayed without backing off from the
-// mail server.
+// If an address has recently received too many enrollment emails, the next one is delayed. This does not trigger a
+// backoff for the whole mail server.
 func TestOutbox_delaysRateLimitedEnrollmentEmail(t *testing.T) {
 	err := directory.Errorf(directory.KindTooLarge, "email", "too many")
 	env := newTestEnv(t)

@@ -17,14 +17,14 @@ import (
 	"domicile/mail"
 )
 
-// Deps holds the dependencies of the jobs. A field is required unless its comment describes the zero value.
+// Deps holds the dependencies of the jobs. A field is required unless its comment says what happens when it is unset.
 type Deps struct {
 	Viewer    state.Viewer
 	Proposer  command.Proposer
 	IsLeader  func() bool  // reports whether this node is currently the leader; must not block
 	Quiet     func() bool  // reports whether the region is in quiet mode after a restore; must not block; nil means never
 	Mailer    *mail.Sender // nil if email is disabled
-	Operators []string     // email addresses of the reviewers of connection requests; if empty, new requests are not emailed
+	Operators []string     // addresses that are notified of new connection requests; if empty, no such emails are sent
 	Region    directory.Region
 	Language  *ui.Language // language of the emails
 	Now       func() time.Time
@@ -37,7 +37,7 @@ type Deps struct {
 	// Setup emails a passkey enrollment link to an address in an organization (see directory.MessageSetup). If it is
 	// nil, no email is sent.
 	Setup func(ctx context.Context, organization directory.OrganizationID, address string) error
-	// Moved notifies the root user's previous email address that the address was changed (see
+	// Moved sends a notice to the root user's previous email address after the address is changed (see
 	// directory.MessageRootEmailChanged). If it is nil, no email is sent.
 	Moved func(ctx context.Context, organization directory.OrganizationID, seq uint64) error
 	// Webhooks delivers the event feed to webhooks. If it is nil, the job is disabled.
@@ -61,13 +61,13 @@ type Scheduler struct {
 	poll time.Duration // maximum time between leadership checks
 }
 
-// job is a task that the leader runs periodically. It also runs immediately when the node becomes leader or the
-// region's level rises.
+// job is a task that the leader runs periodically. It also runs immediately when the node becomes the leader or when
+// the region's level increases.
 type job struct {
 	name     string
 	interval time.Duration // time between runs, with 10% jitter
 	run      func(context.Context) error
-	wait     func() // waits for background work that run started, after its context is canceled; may be nil
+	wait     func() // called after cancellation to wait for the job's background work; may be nil
 }
 
 // jobPollInterval is the time between runs of a job that polls for work.
@@ -165,8 +165,8 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 	}
 }
 
-// level returns the region's level from this node's local view, or 0 if it is unknown. Jobs run again when the level
-// rises, to catch up on work that they skipped while it was too low, for example in a new region.
+// level returns the region's level from this node's local view, or 0 if it is unknown. When the level increases, jobs
+// run again to catch up on work that required the higher level. This happens in a new region, for example.
 func (s *Scheduler) level(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -184,7 +184,8 @@ func (s *Scheduler) runOnce(ctx context.Context, j job) {
 	}
 }
 
-// runWithRecover calls run and converts a panic into an error, so that a broken job cannot crash each leader in turn.
+// runWithRecover runs a job and converts a panic into an error. Otherwise, a broken job would crash one leader after
+// another.
 func runWithRecover(ctx context.Context, run func(context.Context) error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {

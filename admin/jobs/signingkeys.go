@@ -11,8 +11,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// signingKeys is the job that creates a signing key if none exists or the newest is due for rotation. If several
-// leaders create a key for the same rotation, the ledger accepts only one.
+// signingKeys is the job that creates a signing key if none exists or if the newest key is due for rotation. If several
+// leaders create a key for the same rotation, the ledger accepts only one of the keys.
 type signingKeys struct{ Deps }
 
 func (k signingKeys) run(ctx context.Context) error {

@@ -28,7 +28,7 @@ func (env *testEnv) newSigningKeysJob(created *int) signingKeys {
 
 func (env *testEnv) keyCount(use directory.KeyUse) int { return len(env.FSM.View().SigningKeys(use)) }
 
-// A key is created immediately for each use, and again whenever the newest key is due for rotation.
+// A key is created immediately for each key use. A new one is created whenever the newest key is due for rotation.
 func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
@@ -74,7 +74,7 @@ func TestSigningKeys_keepsKeyOfOtherLeader(t *testing.T) {
 	}
 }
 
-// A failure for one key use is reported and does not delay the other uses.
+// If creating a key fails for one use, the failure is reported and the keys for other uses are still created.
 func TestSigningKeys_continuesAfterFailure(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
@@ -91,7 +91,7 @@ func TestSigningKeys_continuesAfterFailure(t *testing.T) {
 	}
 }
 
-// A key is not created while the region has nodes whose release does not support its use.
+// A key is not created until all nodes in the region run a release that supports that kind of key.
 func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
 	env := newTestEnv(t)
 	env.resetLedger(1)

@@ -21,7 +21,7 @@ type Ledger struct {
 // Try applies a command to a temporary copy of a view. See fsm.DryRun.
 type Try = func(*state.View, command.Command) (command.Result, *state.View)
 
-// maxAttempts limits the attempts of a change that conflicts with concurrent changes.
+// maxAttempts limits how many times a change is attempted if it conflicts with concurrent changes.
 const maxAttempts = 5
 
 // Organization returns the operation's organization. The data includes every write that was acknowledged before the
@@ -41,7 +41,8 @@ func (l Ledger) Read(ctx context.Context, call api.Call) (*state.View, *state.Or
 	return view, o, err
 }
 
-// WithOrganization returns an API method that looks up the operation's organization and passes it to run.
+// WithOrganization returns an API method that looks up the operation's organization and passes it to the given
+// function.
 func WithOrganization[I, O any](
 	l Ledger, run func(context.Context, api.Call, *state.Organization, I) (O, error),
 ) api.Method[I, O] {
@@ -66,8 +67,8 @@ func FindOrganization(view *state.View, call api.Call) (*state.Organization, err
 	return nil, OrganizationNotFound(id)
 }
 
-// FindMoved returns the move of an organization that has moved out of this cluster, according to this node's local
-// view. See state.View.Left.
+// FindMoved returns the move record of an organization that has left this cluster. It reads this node's local view. See
+// state.View.Left.
 func (l Ledger) FindMoved(ctx context.Context, name string) (*directory.Move, bool) {
 	if name == "" {
 		return nil, false
@@ -124,8 +125,8 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	return result, result.Err()
 }
 
-// protectOwnersBelowLevelTen enforces c.ProtectOwners below level 10, where the log cannot store that flag. It runs the
-// ledger's check on a copy of the view and then clears the flag.
+// protectOwnersBelowLevelTen enforces c.ProtectOwners for ledgers below level 10, whose log cannot store that flag. It
+// runs the ledger's check on a copy of the view and then clears the flag.
 func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Command) error {
 	view, err := l.Viewer.View(ctx, state.Local())
 	if err == nil && view.Level() >= command.TenthLevel {
@@ -139,8 +140,8 @@ func (l Ledger) protectOwnersBelowLevelTen(ctx context.Context, c *command.Comma
 	return result.Err()
 }
 
-// RetryIfStale calls change until it returns something other than a KindStale error, at most maxAttempts times. Each
-// call of change must read a fresh view.
+// RetryIfStale runs the given function and retries it on KindStale errors, for at most maxAttempts attempts. The
+// function must read a fresh view on every call.
 func RetryIfStale(change func() error) error {
 	var err error
 	for range maxAttempts {
@@ -151,7 +152,7 @@ func RetryIfStale(change func() error) error {
 	return directory.Unavailable(time.Second, err, "the resource is being modified by other requests; try again")
 }
 
-// Change calls change with the result of Read, and retries both steps as RetryIfStale does.
+// Change calls Read and passes the result to the given function. It retries both steps in the same way as RetryIfStale.
 func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.View, *state.Organization) error) error {
 	return RetryIfStale(func() error {
 		view, o, err := l.Read(ctx, call)
@@ -162,7 +163,7 @@ func (l Ledger) Change(ctx context.Context, call api.Call, change func(*state.Vi
 	})
 }
 
-// ApplyPatch returns current with the fields from the patch applied.
+// ApplyPatch applies a patch to the current value and returns the result.
 func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	next, err := patch.Apply(current)
 	if err != nil {
@@ -173,20 +174,19 @@ func ApplyPatch[T any](patch api.Patch[T], current T) (T, error) {
 	return next, nil
 }
 
-// OrganizationNotFound returns the error for an organization that does not exist or that the caller is not allowed to
-// see.
+// OrganizationNotFound returns the error for an organization that does not exist or is not visible to the caller.
 func OrganizationNotFound(id directory.OrganizationID) error {
 	return NotFound("organization", string(id))
 }
 
 // NotFound returns the error for a missing resource of the given kind.
 func NotFound(kind, id string) error {
-	const maxIDLen = 128 // bytes of the ID that the error includes
+	const maxIDLen = 128 // maximum length of the ID in the error, in bytes
 	return directory.Errorf(directory.KindNotFound, "", "%s %q not found", kind, directory.Truncate(id, maxIDLen))
 }
 
-// RetryIfUnversioned is like RetryIfStale if version is 0. If the caller specified an expected version, it calls change
-// only once.
+// RetryIfUnversioned is like RetryIfStale if version is 0. If the caller specified an expected version, it does not
+// retry.
 func RetryIfUnversioned(version uint64, change func() error) error {
 	if version != 0 {
 		return change()

@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// outgoingArchive is an organization that is prepared for writing to an archive.
+// outgoingArchive holds an organization that is ready to be written to an archive.
 type outgoingArchive struct {
 	view  *state.View
 	o     *state.Organization
@@ -47,7 +47,7 @@ func (s *Service) createArchive(ctx context.Context, call api.Call, in api.Archi
 	}}, err
 }
 
-// prepareArchive prepares an organization for another cluster, working on a copy of the ledger.
+// prepareArchive prepares an organization for transfer to another cluster. It works on a copy of the ledger.
 func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *command.NoteArchive) (*outgoingArchive, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -86,8 +86,8 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 	}
 	a.view = fork.Publish()
 	if a.index.Frozen == 0 {
-		// Check the size while the response can still be an error. Skip this for a frozen organization to keep the
-		// downtime short.
+		// Check the size now, while it is still possible to respond with an error. Skip the check for a frozen
+		// organization to keep the downtime short.
 		_, err = Parts(a.view, o, a.scope, func(directory.PartID, []byte) error { return ctx.Err() })
 	}
 	return a, err
@@ -104,12 +104,12 @@ func archiveScope(from, to *directory.Region) state.Scope {
 	return state.FullScope
 }
 
-// StaleCursor is a position that exists in no feed. A webhook at this position instructs its receiver to read a
+// StaleCursor is a position that does not exist in any feed. A webhook with this cursor tells its receiver to read a
 // snapshot.
 var StaleCursor = directory.EventPosition{Ordinal: 1}
 
-// prepareWebhooks resets the cursor of each webhook that is up to date, and sets the others to StaleCursor. The pause
-// argument is true for a move to another region, because the receivers may be located in this region.
+// prepareWebhooks resets the cursors of webhooks that are up to date, and sets all other cursors to StaleCursor. For a
+// move to another region, the webhooks are also paused, because their receivers may be located in the old region.
 func prepareWebhooks(fork *state.State, o *state.Organization, pause bool) {
 	for _, webhook := range slices.Collect(fork.WebhooksOf(o.Record().ID)) {
 		next := *webhook

@@ -13,9 +13,9 @@ import (
 // maxListedConflicts is the maximum number of conflicting IDs that an error lists.
 const maxListedConflicts = 20
 
-// explainIDConflict returns a clearer error if the ledger rejected an archive because users were imported with the same
-// ID in both clusters. The ledger reports this as a conflict of clients or credentials, and its error messages cannot
-// change. Other errors are returned unchanged.
+// explainIDConflict returns a clearer error if the ledger rejected an archive because both clusters imported users with
+// the same ID. The ledger reports this case as a conflict between clients or credentials, and its error messages cannot
+// be changed. Other errors are returned unchanged.
 func explainIDConflict(view *state.View, c command.Command, refusal error) error {
 	arr, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {

@@ -1,5 +1,5 @@
-// Package move transfers an organization to another cluster, or a copy of it to a test region, as an encrypted archive
-// that operators carry between the clusters.
+// Package move transfers an organization to another cluster, or copies it to a test region. The data is written to an
+// encrypted archive, which operators transfer between the clusters.
 //
-// It never contacts another cluster, and never deletes an organization without a receipt from the destination.
+// The package never contacts another cluster, and never deletes an organization without a receipt from the destination.
 package move

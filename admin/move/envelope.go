@@ -12,7 +12,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// formatVersion is the version of envelopes and their content. Released versions must remain readable (see
+// formatVersion is the format version of envelopes and their content. Released versions must remain readable (see
 // TestArchive_golden).
 const formatVersion = 1
 
@@ -29,8 +29,8 @@ type index struct {
 	Tasks   []api.MoveTask  `json:"tasks"`
 }
 
-// secret is a decrypted secret in the index. Secrets are sent separately and the records are left unmodified, so that a
-// part changes only when its records change.
+// secret is a decrypted secret in the index. Secrets are sent separately instead of being re-encrypted inside their
+// records, so that a part changes only when its records change.
 type secret struct {
 	Row    string `json:"row"`
 	Field  string `json:"field"`
@@ -80,7 +80,7 @@ func (s sender) sealJSON(kind string, value any) (*api.Envelope, error) {
 	return s.seal(kind, "", content), err
 }
 
-// open decrypts an envelope of the given kind. The error explains why this cluster cannot read it.
+// open decrypts an envelope of the given kind. If this cluster cannot read the envelope, the error explains why.
 func (s *Service) open(e *api.Envelope, kind string) ([]byte, error) {
 	local := s.localCluster()
 	switch {

@@ -104,8 +104,8 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug s
 
 const startOverHint = "to start over, unfreeze the organization in the source cluster and move it again"
 
-// checkImportable rejects an archive that this cluster cannot read yet, or that would restore data that has been erased
-// or revoked since the archive was created.
+// checkImportable rejects an archive that this cluster cannot read yet. It also rejects an outdated archive that would
+// bring back erased or revoked data.
 func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *index) error {
 	created := directory.Time(x.Created.UnixMicro())
 	o, exists := view.Organization(id)
@@ -133,7 +133,7 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 }
 
 // previewImport applies the command to a copy of the view and validates the resulting organization. Anyone can encrypt
-// an archive for a cluster, so only archives that pass this check may enter the log.
+// an archive for this cluster, so an archive is untrusted and must pass this check before it is written to the log.
 func (s *Service) previewImport(view *state.View, c command.Command) (*state.Organization, error) {
 	result, after := s.Try(view, c)
 	if err := result.Err(); err != nil {

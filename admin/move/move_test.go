@@ -60,7 +60,8 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// wantError returns a function that checks that a call failed with an error that contains substr.
+// wantError returns a function that checks a call's result. The call must have failed with an error that contains
+// substr.
 func wantError(t *testing.T, substr string) func(any, error) {
 	return func(_ any, err error) {
 		t.Helper()
@@ -78,7 +79,7 @@ func createUserCommand(id string) *command.CreateUser {
 	}}
 }
 
-// newSourceCluster returns a cluster whose organization has one resource of each kind, plus extraUsers additional
+// newSourceCluster returns a cluster whose organization has one resource of each kind and the given number of extra
 // users.
 func newSourceCluster(t *testing.T, extraUsers int) *cluster {
 	c := newCluster(t, "us", "one")
@@ -320,8 +321,8 @@ func TestMove_needsConsent(t *testing.T) {
 	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "eu"}))
 }
 
-// No write is lost in a move. Writes are rejected after the final archive, and unfreezing the organization invalidates
-// the receipt for that archive.
+// A move never loses writes. Writes are rejected once the final archive has been created. Unfreezing the organization
+// invalidates the receipt for that archive.
 func TestMove_freezePreventsLostWrites(t *testing.T) {
 	ctx := t.Context()
 	one := newSourceCluster(t, 0)
@@ -356,8 +357,8 @@ func TestMove_freezePreventsLostWrites(t *testing.T) {
 	}
 }
 
-// If the source cluster never got its receipt, it cannot send its stale data again after the organization has moved on
-// to a third cluster.
+// The source cluster never gets its receipt, and the organization then moves on to a third cluster. The source must not
+// be able to send its stale data again.
 func TestMove_rejectsStaleArchiveAfterSecondMove(t *testing.T) {
 	one := newSourceCluster(t, 0)
 	two := newCluster(t, "us", "two")
@@ -505,7 +506,7 @@ func TestArchive_golden(t *testing.T) {
 	}
 }
 
-// A cluster can only open an unmodified envelope that was sealed for it.
+// A cluster can open an envelope only if the envelope is unmodified and was sealed for that cluster.
 func FuzzEnvelope(f *testing.F) {
 	s := &Service{
 		Keyring:  must(seal.ParseKeyring(must(os.ReadFile("testdata/keyring.json")))),

@@ -14,7 +14,7 @@ import (
 const (
 	minPartSize = 32 << 10
 	maxPartSize = 256 << 10
-	cutBits     = 15 // number of leading hash bits that are zero at a boundary, which happens once per 32 KiB on average
+	cutBits     = 15 // a boundary occurs where this many leading hash bits are zero, on average once per 32 KiB
 )
 
 // gear maps each byte value to a pseudorandom number for the rolling hash.
@@ -26,8 +26,8 @@ var gear = func() (table [256]uint64) {
 	return table
 }()
 
-// Parts splits an organization's archive into parts, calls emit for each, and returns the part IDs in order. The emit
-// function must not retain the bytes.
+// Parts splits an organization's archive into parts and returns the part IDs in order. It passes each part to the emit
+// function, which must not retain the bytes.
 func Parts(
 	view *state.View, o *state.Organization, scope state.Scope, emit func(directory.PartID, []byte) error,
 ) ([]directory.PartID, error) {

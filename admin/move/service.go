@@ -11,8 +11,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// Service implements moves for one cluster, as source or destination. All fields are required. It is safe for
-// concurrent use, and its errors have the type *directory.Error.
+// Service implements moves into and out of one cluster. All fields are required. It is safe for concurrent use, and its
+// errors have the type *directory.Error.
 type Service struct {
 	ledger.Ledger
 	Keyring  *seal.Keyring

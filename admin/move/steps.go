@@ -11,7 +11,8 @@ import (
 	"domicile/internal/api"
 )
 
-// findMove returns the move of an organization that is in this cluster or has moved away. In the latter case, o is nil.
+// findMove returns an organization's move record. If the organization has already left this cluster, the returned
+// organization is nil.
 func (s *Service) findMove(
 	ctx context.Context, call api.Call,
 ) (view *state.View, o *state.Organization, move *directory.Move, err error) {
@@ -84,7 +85,7 @@ func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent
 	if err != nil {
 		return api.MoveStatus{}, err
 	}
-	// The operator can create API keys that act as owners, so check who originally created the key.
+	// The operator can create API keys that act as owners, so trace the key back to its original creator.
 	origin := call.Actor
 	if key, ok := view.KeyOfActor(directory.OrganizationID(call.Organization), call.Actor); ok {
 		origin = view.CreatorsOf(key)[0]

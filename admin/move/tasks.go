@@ -18,7 +18,7 @@ func manualTasks(view *state.View, o *state.Organization, from, to *directory.Re
 	}
 	id, scope := o.Record().ID, archiveScope(from, to)
 	crossRegion, usesSCIM := scope&state.WithTokens == 0, o.Record().SCIM == directory.SCIMActive
-	// if so, its existing tokens and API keys were created after the move
+	// If the organization has already arrived, any tokens and API keys that it has were created after the move.
 	arrived := view.Move(id).State == directory.MoveArrived
 	for c := range o.Connections() {
 		add(from.RedirectURI(c) != to.RedirectURI(c), "owner",

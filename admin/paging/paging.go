@@ -15,7 +15,7 @@ const (
 	maxPageSize     = 200
 )
 
-// Parse returns the requested page size and the position after which the page starts. The position is empty for the
+// Parse returns the requested page size and the position of the previous page's last row. The position is empty for the
 // first page. Invalid input results in a KindInvalid error.
 func Parse(p api.Paging) (size int, after string, err error) {
 	if p.PageSize < 0 || p.PageSize > maxPageSize {
@@ -46,7 +46,8 @@ func ParseNumber(p api.Paging) (size int, after uint32, err error) {
 func FormatNumber(n uint32) string { return directory.FormatPair(0, n) }
 
 // ParseNewestFirst is like Parse, but for rows that are listed by descending seq and ordinal. The returned function
-// reports whether a row is older than the last row of the previous page. For the first page, it is always true.
+// reports whether a row is older than the last row of the previous page. For the first page, the function always
+// returns true.
 func ParseNewestFirst(p api.Paging) (size int, older func(seq uint64, ordinal uint32) bool, err error) {
 	size, after, err := Parse(p)
 	if err != nil || after == "" {
@@ -64,8 +65,8 @@ func InvalidToken() error {
 		"page_token must be the next_page_token of a previous response")
 }
 
-// Take returns the first size rows. If more rows follow, it also returns the token for the next page, which encodes the
-// position of the last returned row.
+// Take returns one page of rows of the given size. If more rows follow, it also returns the token for the next page.
+// The token encodes the position of the last returned row.
 func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T, next api.NextPage) {
 	for row := range rows {
 		if len(page) == size {
@@ -77,7 +78,7 @@ func Take[T any](rows iter.Seq[T], size int, position func(T) string) (page []T,
 	return page, next
 }
 
-// NextAfter returns the token for the page that starts after position.
+// NextAfter returns the token for the page that starts after the given position.
 func NextAfter(position string) api.NextPage {
 	return api.NextPage{NextPageToken: base64.RawURLEncoding.EncodeToString([]byte(position))}
 }

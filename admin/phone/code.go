@@ -86,7 +86,7 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	return s.sealChallenge(call, &c), api.PhoneCode{Number: number, Expires: expires.UTC().Truncate(time.Second)}, nil
 }
 
-// formatMessage returns the text of the message that contains code. It omits the organization's name, because owners
+// formatMessage returns the text message for a confirmation code. It omits the organization's name, because owners
 // choose that name and could use it to send arbitrary text to any phone number.
 func (s *Service) formatMessage(code string) string {
 	return fmt.Sprintf("%s %s is your code to confirm this phone number at %s. It expires in %d minutes. Do not share it.",
@@ -110,8 +110,8 @@ func (s *Service) send(ctx context.Context, m Message) error {
 	return directory.Unavailable(time.Minute, nil, "the code could not be sent; try again in a minute")
 }
 
-// Confirm checks the code that the user entered against the challenge from SendCode, and marks the phone number as
-// confirmed.
+// Confirm verifies the user's code using the challenge from SendCode. If the code is correct, it marks the phone number
+// as confirmed.
 func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in api.PhoneConfirmation) (api.OwnPhone, error) {
 	code := strings.Map(func(r rune) rune {
 		if r == ' ' || r == '-' || r == '\u00a0' || r == '\t' || r == '\n' || r == '\r' {

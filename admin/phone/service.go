@@ -46,8 +46,8 @@ type Deps struct {
 	Registry prometheus.Registerer
 }
 
-// Service manages the phone number of the signed-in user who makes the call. It is safe for concurrent use. Its errors
-// are of type *directory.Error.
+// Service lets signed-in users manage their own phone numbers. It is safe for concurrent use. Its errors are of type
+// *directory.Error.
 type Service struct {
 	Deps
 	box       *seal.Box

@@ -13,7 +13,7 @@ import (
 )
 
 // Webhook is a Sender that posts each message as JSON to a URL that the operator configures. Requests are signed
-// according to Standard Webhooks, so existing libraries can verify them.
+// according to the Standard Webhooks specification, so existing libraries can verify them.
 type Webhook struct {
 	url    string
 	key    webhook.Key
@@ -21,8 +21,8 @@ type Webhook struct {
 	now    func() time.Time
 }
 
-// NewWebhook returns a Webhook that posts to address. The secret is base64-encoded, like the output of `openssl rand
-// -base64 32`, and may have the prefix whsec_. The client determines the timeout of each request.
+// NewWebhook returns a Webhook that posts to the given URL. The secret is base64-encoded, like the output of `openssl
+// rand -base64 32`, and may have the prefix whsec_. The client determines the timeout of each request.
 func NewWebhook(address string, secret seal.Secret, client *egress.Client, now func() time.Time) (*Webhook, error) {
 	key, err := webhook.ParseKey(secret)
 	if err != nil {

@@ -54,7 +54,8 @@ func TestWebhook_signsAndRetries(t *testing.T) {
 	}
 }
 
-// However the receiver fails, Send returns in time, and its error reveals neither the message nor the URL.
+// For every kind of receiver failure, Send returns before the deadline, and its error reveals neither the message nor
+// the URL.
 func TestWebhook_handlesReceiverFailures(t *testing.T) {
 	secret := seal.RandomText(32)
 	var requests atomic.Int32

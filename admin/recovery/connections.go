@@ -52,7 +52,7 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 	}
 	wanted, now := connectionFields(old), connectionFields(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
-		// Re-encryption changes a secret's bytes, but not the version.
+		// Re-encryption changes a secret's bytes without changing the version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
@@ -69,7 +69,8 @@ func (p *planner) restoreConnection(old, current *directory.Connection) {
 		newSafeguard(string(old.ID), "this connection is disabled", func(c *fields) *bool { return &c.Enabled }, turnsOn),
 	}
 	latest := func() *directory.Connection {
-		// If the connection was just deleted, use its last version, so that the ledger rejects the step.
+		// If the connection was deleted in the meantime, keep its last known version, so that the ledger rejects the
+		// step.
 		if c, ok := p.now.Connection(old.ID); ok {
 			return c
 		}

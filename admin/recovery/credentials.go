@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// restoreCredentials plans steps for revoked API keys, SCIM tokens and SCIM clients. Each is restored only if it is
-// selected.
+// restoreCredentials plans the steps that restore revoked API keys, SCIM tokens and SCIM clients. Each credential is
+// restored only if it is explicitly selected.
 func (p *planner) restoreCredentials() {
 	const reason = "this credential was revoked or replaced"
 	id, at := p.now.Record().ID, p.now.region.At()
@@ -64,8 +64,8 @@ func clientStep(change string, client *directory.SCIMClient, payload command.Pay
 	})
 }
 
-// tokenStep returns a step for a SCIM token. The step lists all tokens, because a restored token replaces the others if
-// the organization allows only one.
+// tokenStep returns a step for a SCIM token. The step lists all tokens, because restoring one token replaces the others
+// if the organization allows only a single token.
 func (p *planner) tokenStep(change string, token *directory.Token, payload command.Payload) step {
 	s := newStep(change, token.ID, token.Name, payload)
 	if p.now.Record().SingleToken {
@@ -80,9 +80,9 @@ func (p *planner) tokenStep(change string, token *directory.Token, payload comma
 	})
 }
 
-// keysOfRevokedCreators returns the API keys and setup links of a deleted organization that descend from a region-level
-// API key that was revoked after the deletion. A cascading revocation could not reach them, because the organization no
-// longer existed.
+// keysOfRevokedCreators finds the API keys and setup links that a cascading revocation missed because their
+// organization was deleted at the time. These keys descend from a region-level API key that was revoked after the
+// deletion.
 func keysOfRevokedCreators(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
 	deleted := now.Tombstone(id).Deleted
 	revoked := make(map[string]bool)

@@ -14,8 +14,8 @@ import (
 	"domicile/internal/api"
 )
 
-// findDeleted returns the tombstone of a deleted organization for which a copy was saved. The name is an ID or a slug.
-// A slug refers to the most recently deleted organization that had it.
+// findDeleted returns the tombstone of a deleted organization that has a saved copy. The organization can be specified
+// by ID or by slug. If several deleted organizations had the same slug, the most recently deleted one is used.
 func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	exists := func(id directory.OrganizationID) bool {
 		_, ok := view.Organization(id)
@@ -45,9 +45,9 @@ func findDeleted(view *state.View, name string) (*directory.Tombstone, error) {
 	}
 }
 
-// undelete recreates a deleted organization from its copy, or from the backup if there is no copy. If the deadline
-// passes before all parts are staged, it records how many remain and returns a view that does not contain the
-// organization yet.
+// undelete recreates a deleted organization from its copy, or from the backup if there is no copy. The deadline may
+// pass before all parts are staged. In that case, undelete records how many parts remain, and the returned view does
+// not contain the organization yet.
 func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *state.View) (*state.View, error) {
 	id := then.Record().ID
 	if refusal := now.Move(id).CheckWritable(); refusal != nil {
@@ -73,7 +73,7 @@ func (r *recovery) undelete(ctx, readCtx context.Context, then orgView, now *sta
 	if err := checkBackupUsable(then, tombstone); err != nil {
 		return nil, err
 	}
-	r.WithoutUndo = true // A deleted organization has nothing to lose.
+	r.WithoutUndo = true // A deleted organization has no current state to back up.
 	fork, o := then.region.ForkOrganization(then.Organization)
 	r.result.Doubts = applyTombstone(fork, o, tombstone, now)
 	return r.recreate(ctx, fork, o, now)
@@ -190,8 +190,9 @@ const (
 	restoredSlug = "-restored"
 )
 
-// dropConflicts removes from a draft the slug, domains, reference ID and connections that other organizations now use.
-// The draft's slug gets a suffix instead. It returns the conflicting values, with the client ID for each connection.
+// dropConflicts removes values from a draft if other organizations now use them: domains, the reference ID and
+// connections. If the slug is taken, it gets a suffix. The conflicting values are returned, with each connection
+// identified by its client ID.
 func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (lost []string) {
 	record := *o.Record()
 	if _, taken := now.OrganizationBySlug(record.Slug); taken {
@@ -223,8 +224,8 @@ func dropConflicts(fork *state.State, o *state.Organization, now *state.View) (l
 	return lost
 }
 
-// dropMissingRolesAndPlan removes from a draft the plan and the roles that no longer exist in the region, and returns
-// their names.
+// dropMissingRolesAndPlan removes a draft's plan and roles if they no longer exist in the region. It returns the names
+// of those that it removed.
 func dropMissingRolesAndPlan(fork *state.State, o *state.Organization, now *state.View) (missing []string) {
 	if record := *o.Record(); !now.Settings().HasPlan(record.Plan) {
 		missing, record.Plan = append(missing, record.Plan), ""

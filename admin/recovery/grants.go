@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreGrants restores manual team memberships and role assignments. Each has its own step, so that one that fails
-// does not block the others. It never lowers a role or shortens an assignment.
+// restoreGrants restores manual team memberships and role assignments. Each grant has its own step, so that a failure
+// does not block the other grants. It never lowers a role or shortens an assignment.
 func (p *planner) restoreGrants() {
 	for old := range p.then.AllUsers() {
 		for grant := range p.then.GrantsOf(old.Number) {
@@ -17,8 +17,8 @@ func (p *planner) restoreGrants() {
 			if !exists || grant.Converted || grant.Expired(p.now.region.At()) {
 				continue
 			}
-			// The ledger would replace a converted grant, which preserves access from former groups and may give a
-			// higher role.
+			// A converted grant preserves the access that the user had through former groups. Keep it if its role is at
+			// least as high, because the restored grant would replace it.
 			if converted, ok := p.findGrant(p.now, user, grant, true); ok && converted.Role.Rank() >= grant.Role.Rank() {
 				continue
 			}
@@ -50,7 +50,7 @@ func (p *planner) removeGrants() {
 	}
 }
 
-// grantInBackup returns the user's grant in the backup that corresponds to the current one.
+// grantInBackup looks in the backup for the counterpart of a user's current grant.
 func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) (*directory.Grant, bool) {
 	old, _ := p.userInBackup(user.ID)
 	if old == nil {
@@ -66,7 +66,7 @@ func (p *planner) grantInBackup(user *directory.User, current *directory.Grant) 
 	return grant, ok && !stays && grant.Loss == 0 && old.Source == user.Source && grant.Role.Rank() <= current.Role.Rank()
 }
 
-// findGrant returns the user's unexpired grant that has the same target as like.
+// findGrant returns the user's unexpired grant with the same target as the given grant.
 func (p *planner) findGrant(org orgView, user *directory.User, like *directory.Grant, converted bool) (*directory.Grant, bool) {
 	grant, ok := org.Grant(&directory.Grant{
 		User: user.Number, Team: like.Team, Override: like.Override, Role: like.Role, Converted: converted,

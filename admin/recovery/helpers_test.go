@@ -13,8 +13,8 @@ import (
 
 var asOperator = api.Call{Organization: string(acme), Caller: api.Caller{Actor: "operator"}}
 
-// restore previews a recovery and then runs it. It checks that the preview wrote nothing and matched the result, and
-// that no step was rejected.
+// restore previews a recovery and then runs it. It checks that the preview wrote nothing, that the preview matched the
+// result, and that no step was rejected.
 func (w *world) restore(in api.Recovery) api.Recovered {
 	w.t.Helper()
 	seq := w.view().Seq()

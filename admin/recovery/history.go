@@ -8,15 +8,15 @@ import (
 	"domicile/fsm/directory"
 )
 
-// This file uses the audit log and the event feed to find out what happened since the backup, in cases where comparing
-// the two states is not enough.
+// Comparing the backup with the current state does not always show what happened in between. For those cases, the
+// functions in this file consult the audit log and the event feed.
 
 func (p *planner) auditSinceBackup() iter.Seq[*directory.AuditRow] {
 	return p.now.AuditFrom(p.then.region.Seq() + 1)
 }
 
-// auditReachesBackup reports whether the audit log still contains all rows about settings and resources that were
-// written since the backup.
+// auditReachesBackup reports whether the audit log goes back as far as the backup, so that it has every later change to
+// settings and resources.
 func (p *planner) auditReachesBackup() bool {
 	for row := range p.now.AuditFrom(0) {
 		if row.Chain() == directory.ChainOther {
@@ -26,9 +26,9 @@ func (p *planner) auditReachesBackup() bool {
 	return false
 }
 
-// unchangedUntilDeleted returns the audit row for the deletion of a resource. ok is true only if the log proves that
-// the resource did not change between the backup and its deletion; otherwise, its secret may have been replaced. kind
-// is "connection" or "webhook".
+// unchangedUntilDeleted returns the audit row for the deletion of a resource. The kind must be "connection" or
+// "webhook". ok is true only if the log proves that the resource did not change between the backup and the deletion.
+// Without that proof, the resource's secret may have been replaced.
 func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.AuditRow, ok bool) {
 	for row := range p.auditSinceBackup() {
 		switch {
@@ -44,13 +44,13 @@ func (p *planner) unchangedUntilDeleted(kind, id string) (deletion *directory.Au
 	return deletion, deletion != nil && p.auditReachesBackup()
 }
 
-// wasSet reports whether a boolean field was true before the change that row records.
+// wasSet reports whether a boolean field was true before the change in the given audit row.
 func wasSet(row *directory.AuditRow, field string) bool {
 	return slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return c.Field == field && c.Old == "true" })
 }
 
-// manuallyActivatedUsers returns the users whose last activation since the backup was manual rather than by the
-// identity provider.
+// manuallyActivatedUsers returns the users who were activated manually since the backup. Only a user's most recent
+// activation counts, and it must not have come from the identity provider.
 func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	last := make(map[directory.ResourceID]uint64)
 	for row := range p.auditSinceBackup() { // The audit log does not record changes by the identity provider.
@@ -71,9 +71,9 @@ func (p *planner) manuallyActivatedUsers() map[directory.ResourceID]bool {
 	return activated
 }
 
-// usersRestoredAfterIdPDeletion returns the users who were restored since the backup without a preceding manual
-// deletion, which suggests that the identity provider deleted them. If such a user is deleted again, for example by an
-// undo, the first deletion still applies.
+// usersRestoredAfterIdPDeletion returns the users who were restored since the backup although no manual deletion was
+// recorded first. Such users were probably deleted by the identity provider. If one of them is deleted again, for
+// example by an undo, the user still counts as deleted by the identity provider.
 func (p *planner) usersRestoredAfterIdPDeletion() map[directory.ResourceID]bool {
 	restored := make(map[directory.ResourceID]bool)
 	for row := range p.auditSinceBackup() {

@@ -18,9 +18,9 @@ type orgView struct {
 	region *state.View
 }
 
-// planner computes the steps that take an organization from its current state to its state in a backup. Each step is
-// based on the state after the previous step. The commands carry the versions that the planner read, so they never
-// overwrite a concurrent change.
+// planner computes the steps that return an organization to its state in a backup. Each step is based on the result of
+// the previous step. Every command includes the record version that the planner read, so it never overwrites a
+// concurrent change.
 type planner struct {
 	then, now orgView
 	parts     []string // parts to restore; empty means all
@@ -117,8 +117,8 @@ func (p *planner) restoreSchemas() {
 		if current.Version == 0 {
 			s.Change = changeRestore
 		}
-		// From level 10 on, the ledger rejects a change that shrinks a schema. Skip the step instead of failing,
-		// because the current schema has more than the one in the backup.
+		// Starting at level 10, the ledger rejects a change that shrinks a schema. The current schema is larger than
+		// the one in the backup, so skip the step instead of failing.
 		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
 			s.payload, s.Why = nil, refusal.Detail
 		}
@@ -221,8 +221,8 @@ func (p *planner) restoreMappings() {
 	}))
 }
 
-// dropInvalidMappings returns the settings without the mappings that refer to a deleted role or team, so that the rest
-// can be applied.
+// dropInvalidMappings returns a copy of the settings that omits mappings to deleted roles or teams, so that the
+// remaining mappings can be applied.
 func dropInvalidMappings(old *directory.AccessSettings, now orgView) directory.AccessSettings {
 	next := *old
 	for _, rules := range []*directory.AccessRules{&next.Auto, &next.Manual} {

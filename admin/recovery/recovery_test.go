@@ -265,8 +265,8 @@ func TestRecover_failsIfTheUndoBackupFails(t *testing.T) {
 	}
 }
 
-// Credentials that were revoked between the backup and the deletion of the organization are restored only if they are
-// selected.
+// Credentials were revoked after the backup, and then the organization was deleted. They are restored only if the
+// caller selects them.
 func TestRecover_deletedOrganizationKeepsRevocations(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describe(), w.backup()
@@ -339,8 +339,8 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 	}
 }
 
-// A recovery keeps changes by the identity provider, and does not take back a client that another organization now
-// uses.
+// A recovery keeps the changes made by the identity provider. It also does not reclaim a client ID that another
+// organization now uses.
 func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
@@ -392,8 +392,8 @@ func TestRecover_restoresDeletedOrganization(t *testing.T) {
 	w.wantState(before)
 }
 
-// After a deleted organization is restored, a second recovery does not undo later revocations, as for any other
-// organization.
+// Once a deleted organization is restored, it is treated like any other: a second recovery does not undo later
+// revocations.
 func TestRecover_secondRestoreKeepsLaterRevocations(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply(acme, &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})

@@ -32,15 +32,15 @@ type recovery struct {
 	call     api.Call
 	preview  bool
 	deadline time.Time
-	// heldBackDeadline limits the time spent describing steps that were not selected. Every request encounters these
-	// steps again, so without a limit they could use up the time for the other steps.
+	// heldBackDeadline limits the time spent on describing steps that were not selected. Every request encounters those
+	// steps again, so without a limit they could leave no time for the other steps.
 	heldBackDeadline time.Time
 
 	result  api.Recovered
-	copy    string          // name of the copy that this request used to undo the deletion
+	copy    string          // name of the copy from which this request recreated the organization
 	touched map[string]bool // keys of the steps that were applied
 	retry   bool            // whether a rejected step may succeed in the next pass
-	err     error           // an error that aborts the recovery; a rejected step does not
+	err     error           // aborts the recovery; not set when a single step is rejected
 }
 
 func (s *Service) preview(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
@@ -55,7 +55,7 @@ func (s *Service) recover(ctx context.Context, call api.Call, in api.Recovery) (
 	return r.result, err
 }
 
-// run recreates the organization if it was deleted, and then applies the steps that take it to its state in the backup.
+// run recreates the organization if it was deleted, and then applies the steps that restore it from the backup.
 func (r *recovery) run(ctx context.Context) error {
 	s := r.service
 	r.deadline = s.Now().Add(requestTimeout)
@@ -129,8 +129,8 @@ func (s *Service) latestView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }
 
-// sweepExpired returns the view as the next command would see it, without the records that have expired since the last
-// command.
+// sweepExpired returns the view without the records that have expired since the last command. This is the state that
+// the next command would see.
 func (s *Service) sweepExpired(view *state.View) *state.View {
 	fork := view.Fork()
 	fork.Begin(directory.Time(s.Now().UnixMicro()))
@@ -147,8 +147,8 @@ func (r *recovery) extendDeadline() {
 
 func (r *recovery) isPastDeadline() bool { return r.service.Now().After(r.deadline) }
 
-// maxPasses limits how often the plan is run. Several passes may be needed because a step can remove what blocked an
-// earlier step, such as a team with the same name.
+// maxPasses limits how many times the plan is run. Several passes may be needed, because a later step can unblock an
+// earlier one, for example by removing a team with the same name.
 const maxPasses = 3
 
 // runSteps runs the plan, and returns the resulting state of the organization.
@@ -183,8 +183,8 @@ func (r *recovery) runSteps(ctx context.Context, then, now orgView) orgView {
 	return p.now
 }
 
-// runStep dry-runs a step to find out what it changes, and then commits it unless it is held back. It returns the
-// resulting state of the organization.
+// runStep performs a dry run of a step to find out what it changes. It then commits the step, unless the step is held
+// back. It returns the resulting state of the organization.
 func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 	heldBack := s.optIn && !slices.Contains(r.Also, s.ID)
 	switch {
@@ -197,7 +197,7 @@ func (r *recovery) runStep(ctx context.Context, now orgView, s step) orgView {
 		r.recordStep(s.RecoveryStep, outcomeHeldBack, s.Why)
 		return now
 	case !heldBack && r.isPastDeadline() && (r.preview || len(r.touched) > 0):
-		// Outside a preview, each request applies at least one step.
+		// Except in a preview, each request applies at least one step.
 		r.postpone(s)
 		return now
 	}
@@ -261,8 +261,8 @@ func (r *recovery) dryRun(view *state.View, p command.Payload) (command.Result, 
 	return r.service.Try(view, r.newCommand(p))
 }
 
-// newCommand builds the command for a payload, for both previews and real recoveries. It does not restrict changes to
-// owners, because the permission to restore an organization includes its owners.
+// newCommand builds the command for a payload, for both previews and real recoveries. The command is allowed to modify
+// owners, because the permission to restore an organization also covers its owners.
 func (r *recovery) newCommand(p command.Payload) command.Command {
 	return command.Command{Organization: directory.OrganizationID(r.call.Organization), Actor: r.call.Actor, Payload: p}
 }
@@ -300,8 +300,8 @@ func (r *recovery) prepareUndo(ctx context.Context, now *state.View) error {
 	return nil
 }
 
-// undoSelections returns the IDs that a request must list in "also" to undo this recovery. It omits items that this
-// request did not change, because another caller revoked those.
+// undoSelections returns the IDs that a later request must list in "also" to undo this recovery. Items that this
+// request did not change are omitted, because they were revoked by another caller.
 func (r *recovery) undoSelections(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
 		if s.optIn && r.touched[s.key()] {

@@ -8,7 +8,7 @@ import (
 )
 
 // safeguard describes a field of T that may have been changed to tighten security. If the value in the backup is less
-// strict, it is restored only if it is selected.
+// strict, the field is restored only if the caller selects it.
 type safeguard[T any] struct {
 	id      string // ID of the step that restores the field
 	reason  string
@@ -28,8 +28,8 @@ func newSafeguard[T, V any](id, reason string, field func(*T) *V, weakens func(c
 // reasonStricter is the usual reason for holding back a step that restores a safeguard.
 const reasonStricter = "this setting is stricter now"
 
-// restoreFields plans one step that restores all fields of a record that do not weaken security, and a separate step,
-// which must be selected, for each field that does.
+// restoreFields plans the steps that restore a record. All fields that do not weaken security are restored in a single
+// step. Each field that weakens security gets its own step, which the caller must select.
 func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], current func() T, put func(T) command.Payload) {
 	base.item = base.ID
 	now, next := current(), old
@@ -53,15 +53,15 @@ func restoreFields[T any](p *planner, base step, old T, guards []safeguard[T], c
 func turnsOn(current, old bool) bool  { return old && !current }
 func turnsOff(current, old bool) bool { return current && !old }
 
-// raisesLimit reports whether restoring old would raise the limit. Zero means no limit.
+// raisesLimit reports whether restoring the old value would raise the limit. Zero means no limit.
 func raisesLimit[N ~int64](current, old N) bool { return current != 0 && (old == 0 || old > current) }
 
-// addsItems reports whether old contains an item that is not in current.
+// addsItems reports whether the old list contains an item that is not in the current list.
 func addsItems(current, old []string) bool {
 	return slices.ContainsFunc(old, func(item string) bool { return !slices.Contains(current, item) })
 }
 
-// allowsMore reports whether the allowlist old permits anything that current does not. An empty list permits
+// allowsMore reports whether the old allowlist permits anything that the current one does not. An empty list permits
 // everything.
 func allowsMore(current, old []string) bool {
 	return len(current) > 0 && (len(old) == 0 || addsItems(current, old))

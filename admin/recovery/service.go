@@ -45,8 +45,8 @@ type backupRead struct {
 
 const (
 	cacheTTL = 10 * time.Minute
-	// requestTimeout limits how long one request works on a recovery or waits for a backup to be read. When it passes,
-	// the response reports the progress so far.
+	// requestTimeout limits how long one request works on a recovery or waits for a backup to be read. After the
+	// timeout, the response reports the progress so far.
 	requestTimeout = 10 * time.Second
 	// maxCachedReads is large enough for one backup and the copy of a deleted organization.
 	maxCachedReads = 2
@@ -95,8 +95,8 @@ func Unavailable(cause error) error {
 	return directory.Unavailable(api.BackupLocationRetry, nil, "the backup location is not available: %s", cause)
 }
 
-// findBackup returns the backup or copy with the given name. If wanted is a time, it returns the last backup before
-// that time.
+// findBackup returns the backup or copy with the given name. If a time is given instead of a name, it returns the last
+// backup before that time.
 func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup, error) {
 	found, err := s.listBackups(ctx)
 	if err != nil {
@@ -123,7 +123,7 @@ func (s *Service) open(ctx context.Context, from backup.Backup, name string) (or
 		return orgView{}, directory.Unavailable(time.Second, nil, "the backup is still being read; try again")
 	}
 	if read.err != nil {
-		s.evict(read) // the backup location may be available next time
+		s.evict(read) // Do not cache the failure, because the backup location may recover.
 	}
 	switch {
 	case errors.Is(read.err, fs.ErrNotExist) && backup.IsCopy(from.Name):

@@ -9,8 +9,8 @@ import (
 
 type settings = directory.OrganizationFields
 
-// restoreSettings restores the organization's settings. It keeps the current values of the settings that the operator
-// controls (slug, plan, suspension, SCIM and reference ID), the root user's address, and the break-glass addresses.
+// restoreSettings restores the organization's settings, with these exceptions: the root user's address, the break-glass
+// addresses, and the settings that the operator controls (slug, plan, suspension, SCIM and reference ID).
 func (p *planner) restoreSettings() {
 	old, current := p.then.Record().OrganizationFields, p.now.Record().OrganizationFields
 	old.Slug = current.Slug
@@ -74,8 +74,8 @@ func removeString(list []string, item string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other == item })
 }
 
-// restoreDomains restores domain claims with their DNS challenges, which are then verified again. A domain itself would
-// be restored without verification, so it is restored only if it is selected.
+// restoreDomains restores domain claims with their DNS challenges, so that the claims are verified again. Adding a
+// domain directly to the organization would bypass verification, so that step runs only if the caller selects it.
 func (p *planner) restoreDomains() {
 	for old := range p.then.Domains() {
 		if _, exists := p.now.Domain(old.Name); !exists {

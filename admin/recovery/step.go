@@ -18,7 +18,7 @@ type step struct {
 	remark  string          // reported if the step is applied
 	item    string          // the item that the step changes, if different from ID
 
-	values func(orgView) []fieldValue       // returns fields that the command's audit row lacks
+	values func(orgView) []fieldValue       // returns fields that are missing from the command's audit row
 	widens func(before, after orgView) bool // nil if the planner sets Widens directly
 }
 

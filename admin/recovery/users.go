@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreUsers restores manually deleted users whose records the ledger still retains, and the data of invited users.
-// Deactivated users are reactivated only if they are selected.
+// restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores the
+// data of invited users. Deactivated users are reactivated only if the caller selects them.
 func (p *planner) restoreUsers() {
 	deprovisioned := p.deprovisionedAddresses()
 	restoredBefore := p.usersRestoredAfterIdPDeletion()
@@ -39,7 +39,7 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 		s = s.requireOptIn("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
-	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // After an erasure, it is unknown who deleted that user.
+	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // An erasure also removes the record of who deleted the erased user.
 		s = s.requireOptIn("a user with this address was erased")
 	}
 	p.applyStep(s)
@@ -54,7 +54,8 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 		}
 		p.applyStep(userStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited:
-		// The identity provider may have changed the data before the user was converted.
+		// The user was converted to an invited user after the backup. Keep the data, because the identity provider may
+		// have changed it before the conversion.
 	case !slices.Equal(old.Emails, current.Emails):
 		p.applyStep(userStep(changeRevert, old,
 			replaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
@@ -63,7 +64,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	}
 }
 
-// removeUsers reverts the manual activations, restores and invitations of users since the backup.
+// removeUsers undoes what was done manually since the backup to activate, restore or invite users.
 func (p *planner) removeUsers() {
 	activated := p.manuallyActivatedUsers()
 	for user := range p.now.AllUsers() {
@@ -76,7 +77,8 @@ func (p *planner) removeUsers() {
 			continue
 		}
 		if deleted && current.Source == directory.SourceInvited {
-			// Revert the data first, so that a later restore finds it as it was when the user was deleted.
+			// Revert the user's data first, so that a later restore gets the data from the time of the original
+			// deletion.
 			p.restoreInvitedUser(old, current)
 			if current, ok = p.now.User(user.ID); !ok {
 				continue
@@ -157,8 +159,8 @@ func gainsAccess(id directory.ResourceID) func(before, after orgView) bool {
 	}
 }
 
-// replaceUserCommand returns a command that replaces the current user's fields with those of data, and sets whether the
-// user is active.
+// replaceUserCommand returns a command that overwrites the current user's fields with the given data, and sets whether
+// the user is active.
 func replaceUserCommand(current, data *directory.User, active bool) command.Payload {
 	return &command.ReplaceUser{
 		ID: current.ID, ExpectVersion: current.Version, UserFields: command.FieldsOf(data).WithActive(active),

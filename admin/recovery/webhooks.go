@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// restoreWebhooks restores deleted and changed webhooks. If a receiver has missed events because its webhook was
-// deleted or had a different URL, it is told to read a snapshot.
+// restoreWebhooks restores deleted and changed webhooks. A receiver may have missed events while its webhook was
+// deleted or had a different URL. In that case, the receiver is told to read a snapshot.
 func (p *planner) restoreWebhooks() {
 	for old := range p.then.region.WebhooksOf(p.now.Record().ID) {
 		if current, exists := p.now.region.Webhook(old.Organization, old.ID); exists {
@@ -38,7 +38,7 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	}
 	wanted, now := webhookFields(old), webhookFields(current)
 	if old.Version == current.Version || !secret.weakens(&now, &wanted) {
-		// Re-encryption changes a secret's bytes, but not the version.
+		// Keep the current secret if it was only re-encrypted, which changes its bytes but not the webhook's version.
 		secret.copy(&wanted, &now)
 	}
 	guards := []safeguard[fields]{
@@ -66,8 +66,8 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 	})
 }
 
-// sendsMore reports whether the list old subscribes to event types that current does not. An empty list means all types
-// except log events.
+// sendsMore reports whether the old list includes event types that the current list does not. An empty list means all
+// types except log events.
 func sendsMore(current, old []string) bool {
 	now := directory.Webhook{WebhookFields: directory.WebhookFields{Types: current}}
 	return len(old) == 0 && len(current) > 0 ||
@@ -86,8 +86,8 @@ func webhookFields(w *directory.Webhook) command.PutWebhook {
 	return command.PutWebhook{ID: w.ID, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous}
 }
 
-// webhookStep returns a step for a webhook. It also reports that the URL changed if only the path differs. The audit
-// log omits the path, because it may contain a secret.
+// webhookStep returns a step for a webhook. The step reports a URL change even if only the path differs. The audit log
+// would not show that change, because it omits the path, which may contain a secret.
 func webhookStep(change string, w *directory.Webhook, payload command.Payload) step {
 	return newStep(change, w.ID, w.Name, payload).withFields(func(org orgView) []fieldValue {
 		return []fieldValue{hiddenField("url", orZero(org.region.Webhook(w.Organization, w.ID)).URL)}

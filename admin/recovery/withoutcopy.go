@@ -10,9 +10,9 @@ import (
 	"domicile/fsm/state"
 )
 
-// draft is a deleted organization that is recreated from a backup because it has no copy. Everything that was or may
+// draft is a deleted organization that is being recreated from a backup because no copy of it exists. Any item that may
 // have been revoked since the backup is removed from the draft. The regular plan then offers those items as steps that
-// must be selected.
+// the caller can select.
 type draft struct {
 	fork      *state.State
 	o         *state.Organization
@@ -32,8 +32,8 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	return nil
 }
 
-// applyTombstone removes from a draft what the tombstone shows to be revoked. It returns warnings about what may have
-// changed since the backup.
+// applyTombstone removes items from a draft if the tombstone shows that they were revoked. It returns warnings about
+// what may have changed since the backup.
 func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombstone, now *state.View) []string {
 	d := draft{fork: fork, o: o, tombstone: t, now: now, unchanged: make(map[directory.Hash]bool, len(t.Credentials))}
 	for _, hash := range t.Credentials {
@@ -111,7 +111,8 @@ func (d *draft) reconcileUsers() {
 }
 
 // isAddressUncertain reports whether a user's email address in the backup may now belong to someone else. Tombstones
-// from before level 10 lack this information, so for them it returns true only for owners and administrators.
+// from before level 10 lack this information. With such a tombstone, the result is true only for owners and
+// administrators.
 func (d *draft) isAddressUncertain(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {
 		return false
@@ -122,8 +123,8 @@ func (d *draft) isAddressUncertain(user *directory.User) bool {
 	return d.o.Access(user, d.now.At()).Role.Rank() > directory.RoleMember.Rank()
 }
 
-// endRestoredAccess ends a user's access that was restored from a loss. Such access is temporary and may have ended
-// since the backup.
+// endRestoredAccess revokes any access that was given back to a user after a loss. Such access is temporary and may
+// have ended since the backup.
 func (d *draft) endRestoredAccess(user *directory.User) {
 	ended := d.o.RemoveRestoredFromLoss(0, user.Number)
 	if d.fork.DropRestoredGrants(d.o, 0, user.Number, func(*directory.Grant) bool { return true }) || ended {
@@ -176,7 +177,7 @@ func (d *draft) reconcileSettings() {
 	d.fork.PutOrganization(&org)
 }
 
-// withholdAll extends a list of withheld attributes with every attribute that one of the recipients would receive.
+// withholdAll adds every attribute that any recipient would receive to the list of withheld attributes.
 func withholdAll(withheld []string, recipients []state.Recipient) []string {
 	withheld = slices.Clip(withheld)
 	for _, recipient := range recipients {

@@ -86,8 +86,8 @@ func (w *world) replaceUser(name, title string, active bool) {
 	}})
 }
 
-// A deactivated user stays deactivated at a receiver that drops duplicates, because the early copy of the event has its
-// own ID and the event is sent again in order.
+// A deactivated user stays deactivated even if the receiver drops duplicates. This works because the early copy of the
+// event has its own ID, and the event is later sent again in order.
 func TestWebhook_deactivationWinsAtDeduplicatingReceiver(t *testing.T) {
 	w := newWorld(t)
 	d, r := newDedupReceiver(t)
@@ -146,8 +146,9 @@ func TestWebhook_expeditedEventIDIsAValidCursor(t *testing.T) {
 	}
 }
 
-// newFixedReceiver returns a receiver that always sends the given status and headers, and a channel that gets the time
-// of each request. A header value that is a duration is sent as a date that far in the future.
+// newFixedReceiver returns a receiver that always responds with the given status and headers. The returned channel
+// receives the time of each request. If a header value is a duration, it is added to the current time and sent as a
+// date.
 func newFixedReceiver(t *testing.T, status int, header ...string) (*receiver, chan time.Time) {
 	requests := make(chan time.Time, 100)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

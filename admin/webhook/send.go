@@ -17,16 +17,16 @@ import (
 
 const (
 	requestTimeout = 15 * time.Second // per attempt
-	minRetryDelay  = time.Second      // the retry delay is the time since the first failure, within these limits
+	minRetryDelay  = time.Second      // the retry delay equals the time since the first failure, clamped to the minimum and maximum
 	maxRetryDelay  = 10 * time.Minute
-	maxRetryAfter  = time.Hour        // capped because Retry-After also delays events that end access
+	maxRetryAfter  = time.Hour        // limits Retry-After, because it also delays events that end access
 	batchSize      = 100              // events read and acknowledged together
 	ackInterval    = time.Second      // time after which a partial batch is acknowledged
 	idleTimeout    = 30 * time.Second // longest wait for new events
 )
 
-// typeSnapshot is the type of the event that tells a receiver to read a snapshot, because events that it missed have
-// expired.
+// typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired before they
+// could be delivered.
 const typeSnapshot = "snapshot.needed"
 
 // senders tracks the webhooks that this node is delivering to. Each has its own goroutine, so a failing receiver does
@@ -99,8 +99,8 @@ func (s *Service) runSender(ctx context.Context, key hookKey, isLeader func() bo
 	}
 }
 
-// waitForRetry waits until the next attempt is due or the webhook is changed. While it waits, it sends events that end
-// access, as long as the receiver responds and has not sent Retry-After.
+// waitForRetry waits until the next attempt is due or the webhook is changed. Events that end a user's access are still
+// sent during the wait, as long as the receiver responds and has not sent Retry-After.
 func (s *Service) waitForRetry(
 	ctx context.Context, w *directory.Webhook, wait time.Duration, expedited *expediteState, isLeader func() bool,
 ) {
@@ -190,8 +190,8 @@ func (s *Service) nextEvents(ctx context.Context, w *directory.Webhook) (events.
 	return events.Page{Events: []events.PositionedEvent{needed}}, err
 }
 
-// expediteState tracks the events that were sent out of order because they end access and were queued behind a rejected
-// event. It also holds the receiver's Retry-After deadline.
+// expediteState tracks expedited events. An event is expedited, or sent out of order, if it ends a user's access and is
+// queued behind a rejected event. expediteState also holds the receiver's Retry-After deadline.
 type expediteState struct {
 	upTo      directory.EventPosition  // position of the last scanned event
 	rejected  []events.PositionedEvent // expedited events that were also rejected; retried during the next wait
@@ -202,7 +202,7 @@ type expediteState struct {
 
 func (s *expediteState) isThrottled(now time.Time) bool { return now.Before(s.retryAt.UTC()) }
 
-// prepareScan sets up the scan for events to expedite after the event at the given position was rejected.
+// prepareScan prepares to scan for events to expedite. It is called with the position of the event that was rejected.
 func (s *expediteState) prepareScan(rejected directory.EventPosition) {
 	if s.rescanEnd.Before(s.upTo) {
 		s.rescanEnd = s.upTo
@@ -212,7 +212,8 @@ func (s *expediteState) prepareScan(rejected directory.EventPosition) {
 	}
 }
 
-// visit advances the scan to event. It reports whether the event is new to the scan or must be sent again.
+// visit advances the scan to the given event. It reports whether the event has not been scanned before or must be sent
+// again.
 func (s *expediteState) visit(event *events.PositionedEvent) bool {
 	s.upTo = event.Position
 	if s.rescanEnd.Before(event.Position) {
@@ -222,9 +223,9 @@ func (s *expediteState) visit(event *events.PositionedEvent) bool {
 	return event.User != nil && s.outdated[event.User.ID]
 }
 
-// endsAccess reports whether an event ends a user's access and that access has not been restored since. The second
-// condition matters because the event that restored access may already have been delivered, and would not be sent
-// again. The view must be at least as new as the event.
+// endsAccess reports whether an event ends a user's access. It returns false if the access has been restored since,
+// because the event that restored it may already have been delivered and would not be sent again. The view must be at
+// least as new as the event.
 func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 	if event.Kind == directory.SessionEnded {
 		return true
@@ -243,10 +244,10 @@ func endsAccess(view *state.View, event *events.PositionedEvent) bool {
 // maxExpeditedRetries limits how many rejected expedited events are kept for retrying.
 const maxExpeditedRetries = 100
 
-// expedite sends the events that end access and are queued behind a rejected event. If retry is set, it first retries
+// expedite sends queued events that end a user's access, bypassing a rejected event. If retry is set, it first retries
 // the expedited events that were rejected earlier. It reports whether the receiver is still responding.
 //
-// Every expedited event is sent again later, in order. The early copy has its own ID; otherwise the receiver would drop
+// Every expedited event is sent again later, in order. The early copy has its own ID. Otherwise the receiver would drop
 // the later copy as a duplicate, and an older event would take effect last.
 func (s *Service) expedite(
 	ctx context.Context, w *directory.Webhook, view *state.View, expedited *expediteState, retry bool,
@@ -309,7 +310,7 @@ func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().Uni
 
 func isAccepted(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
 
-// deliver makes one attempt to send an event, and stores the receiver's Retry-After deadline in expedited.
+// deliver makes one attempt to send an event. It stores the receiver's Retry-After deadline in the expediteState.
 func (s *Service) deliver(
 	ctx context.Context, w *directory.Webhook, event *events.PositionedEvent, expedited *expediteState,
 ) directory.Delivery {

@@ -190,8 +190,8 @@ func TestWebhook_deliversInOrder(t *testing.T) {
 	r.await(t, "user.created ada", "user.created alan", "user.deleted ada", "user.created grace", "user.deleted ada")
 }
 
-// An event that ends access is sent immediately, no matter how many events are queued behind a rejected one. Skipping
-// the rejected event resumes delivery immediately.
+// An event that ends a user's access is sent immediately, no matter how many events are queued behind a rejected one.
+// Delivery resumes as soon as the rejected event is skipped.
 func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	tries := 0
@@ -228,7 +228,7 @@ func TestWebhook_expeditesEventsThatEndAccess(t *testing.T) {
 	}
 }
 
-// hookedViewer calls do before each read of the ledger.
+// hookedViewer calls a hook before each read of the ledger.
 type hookedViewer struct {
 	state.Viewer
 	do func()
@@ -239,7 +239,7 @@ func (v hookedViewer) View(ctx context.Context, fresh state.Freshness) (*state.V
 	return v.Viewer.View(ctx, fresh)
 }
 
-// A deletion is expedited even if it happens after the sender has read the webhook and before it reads the feed.
+// A deletion is expedited even if it happens between the sender's read of the webhook and its read of the feed.
 func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	r.reject = func(e api.Event) int {
@@ -260,8 +260,8 @@ func TestWebhook_expeditesConcurrentDeletion(t *testing.T) {
 	r.await(t, "user.deleted ada")
 }
 
-// An event that ends one user's access is not blocked by a rejected event that ends another user's access. Expedited
-// attempts appear in the delivery log.
+// If the receiver rejects one expedited event, the expedited events for other users are still sent. Expedited attempts
+// appear in the delivery log.
 func TestWebhook_rejectedExpeditedEventDoesNotBlockOthers(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	healed := false
@@ -334,8 +334,8 @@ func TestWebhook_failingReceiverDoesNotBlockOthers(t *testing.T) {
 	up.await(t, "user.created ada")
 }
 
-// During a rotation, events are signed with both secrets. A replay sends events again, and a skip requires a rejected
-// event.
+// During a rotation, events are signed with both secrets. A replay sends events again. Skipping is allowed only if an
+// event was rejected.
 func TestWebhook_rotatesSecretAndReplays(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	created := w.create(t, r, "user.created")

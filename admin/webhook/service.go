@@ -118,7 +118,7 @@ func (s *Service) find(ctx context.Context, call api.Call) (*directory.Webhook, 
 	return w, nil
 }
 
-// Create creates a webhook that receives events from now on. It fails with KindInvalid if a field is invalid,
+// Create creates a webhook, which receives only future events. It fails with KindInvalid if a field is invalid,
 // KindNotFound if the organization does not exist, and KindTooLarge if there are too many webhooks.
 func (s *Service) Create(ctx context.Context, call api.Call, in api.WebhookFields) (api.CreatedWebhook, error) {
 	w := &directory.Webhook{ID: directory.WebhookID(s.NewID()), Organization: directory.OrganizationID(call.Organization)}
@@ -184,7 +184,8 @@ func (s *Service) secretLocation(w *directory.Webhook) seal.Scope {
 	return w.ID.SecretRow().SealContext(s.Identity.Region, s.Identity.Cluster, w.Organization)
 }
 
-// put stores a webhook if its version is still current. If from is not nil, it also moves the webhook's cursor there.
+// put stores a webhook if its version is still current. If a position is given, put also moves the webhook's cursor to
+// that position.
 func (s *Service) put(
 	ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition,
 ) (command.Result, error) {
@@ -197,7 +198,8 @@ func (s *Service) put(
 	return s.Propose(ctx, call, p)
 }
 
-// modify applies change to a copy of the current webhook and stores the result. It retries on a version conflict.
+// modify calls the change function on a copy of the current webhook and stores the result. It retries on a version
+// conflict.
 func (s *Service) modify(
 	ctx context.Context, call api.Call, change func(*directory.Webhook) (*directory.EventPosition, error),
 ) (api.Webhook, error) {
@@ -220,8 +222,8 @@ func (s *Service) modify(
 	return s.Get(ctx, call, api.None{})
 }
 
-// Update changes the fields of a webhook that are set in the patch. It fails with KindInvalid if a field is invalid,
-// and KindNotFound if the webhook does not exist.
+// Update applies a patch to a webhook. It fails with KindInvalid if a field is invalid, and KindNotFound if the webhook
+// does not exist.
 func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.WebhookFields]) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
 		fields, err := ledger.ApplyPatch(in, api.WebhookFields(w.WebhookFields))

@@ -75,14 +75,15 @@ func (p Poll) SilentVoters() (voters []string) {
 	return voters
 }
 
-// CanDemote reports whether enough voters responded to commit the demotion of a voter that did not respond.
+// CanDemote reports whether an unresponsive voter can be demoted. That requires enough responding voters to commit the
+// change.
 func (p Poll) CanDemote() bool { return len(p.Votes)-len(p.SilentVoters()) >= majority(len(p.Votes)-1) }
 
 // NextDemotion returns the next voter to demote so that this node's checksum gains a majority. The verdict must be
 // Split or Inconclusive, and this node must be a voter.
 //
-// A voter with a different checksum is demoted first, as long as the responding voters remain a majority that can
-// commit the change. A silent voter is demoted only as a last resort, because removing it could give the majority to
+// A voter with a different checksum is demoted first, provided that the responding voters still form a majority to
+// commit the change. A silent voter is demoted only as a last resort, because its demotion could give the majority to
 // another checksum. Among silent voters, one that is down is preferred over one that is merely slow.
 func (p Poll) NextDemotion(down []string) string {
 	silent := p.SilentVoters()

@@ -243,9 +243,9 @@ func (c *Cluster) WaitReady() {
 	}
 }
 
-// WaitIdle waits until all running nodes are ready and have applied the commands that a leader proposes automatically:
-// raising the ledger to the highest level and recording the node names. After that, every new command in the log comes
-// from the test.
+// WaitIdle waits until all running nodes are ready and have applied the leader's automatic commands. Those commands
+// raise the ledger to the highest level and record the node names. After that, every new command in the log comes from
+// the test.
 func (c *Cluster) WaitIdle() {
 	c.t.Helper()
 	c.WaitReady()

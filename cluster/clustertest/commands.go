@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// CreateOrganization returns a command that creates an organization whose ID and slug are derived from number. The
-// command succeeds only once, because both must be unique.
+// CreateOrganization returns a command that creates an organization. The ID and slug are derived from the given number.
+// Both must be unique, so the command succeeds only once.
 func CreateOrganization(number int) command.Command {
 	return command.Command{
 		Organization: directory.OrganizationID(fmt.Sprintf("organization-%d", number)),

@@ -69,7 +69,7 @@ func (n *MemoryNetwork) Dial(ctx context.Context, from, to string) (net.Conn, er
 	return near, nil
 }
 
-// Refuse makes address refuse new connections for the duration d.
+// Refuse makes an address refuse new connections for the given duration.
 func (n *MemoryNetwork) Refuse(address string, d time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -182,8 +182,8 @@ func (c *memoryConn) Read(p []byte) (int, error) {
 	}
 }
 
-// tryRead reads data that has already arrived. If there is none, it returns the time to retry: the next arrival or the
-// deadline, whichever is earlier, or the zero time if there is neither.
+// tryRead reads data that has already arrived. If there is none, it returns the time at which to retry. That is the
+// next arrival or the deadline, whichever is earlier, or the zero time if there is neither.
 func (c *memoryConn) tryRead(p []byte) (n int, retry time.Time, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

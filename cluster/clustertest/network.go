@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Network injects faults between nodes, which dial all their connections through it. Nodes are identified by their
+// Network injects faults between nodes. The nodes dial all their connections through it, and are identified by their
 // index in the Cluster.
 type Network struct {
 	mu      sync.Mutex

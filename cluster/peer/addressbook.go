@@ -22,7 +22,7 @@ type addressBook struct {
 
 // dnsEntry caches the DNS results for one host name.
 type dnsEntry struct {
-	ips  []string      // latest result, with the IP address that last worked first
+	ips  []string      // latest result; the IP address that last worked comes first
 	err  error         // error of the latest lookup
 	done chan struct{} // closed when the running lookup finishes; nil if none is running
 }
@@ -165,8 +165,8 @@ func (b *addressBook) runLookup(host string, n *dnsEntry) {
 	n.done = nil
 }
 
-// recordRemoteIP uses the source IP address of an incoming connection as a fallback for the node's host name, until DNS
-// returns a result for that name.
+// recordRemoteIP records the source IP address of an incoming connection as a fallback for the node's host name. The
+// fallback is used until DNS returns a result for that name.
 func (b *addressBook) recordRemoteIP(node Address, from net.Addr) {
 	host, _, err := net.SplitHostPort(node.Host)
 	ip, _, remoteErr := net.SplitHostPort(from.String())

@@ -126,7 +126,7 @@ func TestDial_findsMovedNodeAtAnnouncedAddress(t *testing.T) {
 	}
 }
 
-// After a node's disk is replaced, peers keep dialing its old incarnation until that is removed from the cluster. These
+// After a node's disk is replaced, peers keep dialing the old incarnation until it is removed from the cluster. These
 // calls must not be counted as rejected connections.
 func TestLink_doesNotCountCallsToOldIncarnationAsRejected(t *testing.T) {
 	eu, us := newTestCA(t, "eu"), newTestCA(t, "us")

@@ -21,17 +21,17 @@ type certificateState struct {
 	untrusted  dialFailure // this node rejected a peer's certificate; guarded by mu
 }
 
-// dialFailure is the latest failure of one kind on an outgoing connection. Incoming connections are ignored, because
-// anyone who can reach the port can make a handshake fail.
+// dialFailure is the most recent certificate failure of one kind on an outgoing connection. Incoming connections are
+// ignored, because anyone who can reach the port can make a handshake fail.
 type dialFailure struct {
 	err error
 	at  time.Time
 	own *x509.Certificate // this node's certificate at the time of the failure
 }
 
-// CertificateProblem returns an error that describes a problem with this node's certificate, or with the certificate of
-// a peer that it dialed within the given duration, and how to fix it. It returns nil if there is no problem. It never
-// blocks.
+// CertificateProblem returns an error if there is a problem with this node's certificate or with that of a recently
+// dialed peer. The duration sets how far back to look. The error describes the problem and how to fix it.
+// CertificateProblem never blocks.
 func (l *Link) CertificateProblem(within time.Duration) error {
 	own := l.config.Credentials.Certificate()
 	s := &l.certificates

@@ -16,8 +16,8 @@ var (
 	ErrAbandoned = errors.New("the leader changed") // the stop channel passed to Call was closed
 )
 
-// unresponsiveTimeout is how long a call must have waited, with nothing received on its connection, for the connection
-// to be closed when the call's context ends.
+// unresponsiveTimeout is used to detect dead connections. When a call's context ends, the connection is closed if the
+// call has waited at least this long and nothing was received in that time.
 const unresponsiveTimeout = time.Second
 
 // Client makes calls to other nodes. It keeps one connection per peer, which it opens on first use.
@@ -32,8 +32,9 @@ type Client struct {
 // NewClient returns a Client that dials through link.
 func NewClient(link *Link) *Client { return &Client{link: link, conns: make(map[string]*callConn)} }
 
-// Call sends a request to a peer and waits for the response until ctx is done or stop is closed. stop may be nil. The
-// request body is the concatenation of parts, which are copied before Call waits for the response.
+// Call sends a request to a peer and waits for the response. It gives up when ctx is done or the stop channel is
+// closed. The channel may be nil. The request body is the concatenation of the parts, which are copied before Call
+// waits for the response.
 func (c *Client) Call(ctx context.Context, to Address, stop <-chan struct{}, kind Kind, parts ...[]byte) ([]byte, error) {
 	conn := c.conn(to)
 	select {
@@ -94,8 +95,8 @@ type callConn struct {
 	pending map[uint32]chan callResult
 }
 
-// run opens the connection and reads responses until it fails. It does not use a caller's context, because the
-// connection is shared between callers.
+// run opens the connection and reads responses until the connection fails. It does not use a caller's context, because
+// the connection is shared between callers.
 func (c *callConn) run(link *Link, to Address) {
 	conn, err := link.Dial(context.Background(), ProtocolCall, to)
 	if err != nil {

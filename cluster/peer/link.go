@@ -42,8 +42,8 @@ var (
 	errFenced = errors.New("this node has disconnected from its peers")
 	// errWrongNode means that the caller expected a different node at this address.
 	errWrongNode = errors.New("the caller expected a different node at this address")
-	// errOldIncarnation means that the caller expected this node, but with the incarnation of a data directory that it
-	// no longer has.
+	// errOldIncarnation means that the caller expected a previous incarnation of this node. The node's data directory
+	// has since been replaced.
 	errOldIncarnation = errors.New("the caller expected a previous incarnation of this node")
 )
 
@@ -64,8 +64,8 @@ type Config struct {
 	Resolve  func(ctx context.Context, host string) ([]string, error)
 	Logger   *slog.Logger
 	OnReject func() // called for each incoming connection that is rejected during the handshake
-	// CheckBlocked, if set, returns nil if a node of this cluster may connect. Otherwise it returns the response to
-	// send to that node's first call.
+	// CheckBlocked is optional. It returns nil if the given node may connect. For a blocked node, it returns the
+	// response to send to that node's first call.
 	CheckBlocked func(from Address) []byte
 }
 
@@ -111,7 +111,7 @@ func (l *Link) KnownAddresses() []string { return l.book.list() }
 // LastAddress returns the last known host:port of a node, or "" if there is none.
 func (l *Link) LastAddress(id raft.ServerID) string { return l.book.lastAddress(id) }
 
-// Serve accepts connections in the background until Fence is called. The handlers onCall and onWatch own the connection
+// Serve accepts connections in the background until Fence is called. The onCall and onWatch handlers own the connection
 // that they receive, and must not return until they are done with it.
 func (l *Link) Serve(onCall, onWatch func(Conn)) {
 	l.onCall, l.onWatch = onCall, onWatch
@@ -187,8 +187,8 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	}
 }
 
-// rejectBlocked responds to the first call of a blocked node, so that its operator can see the reason, and then closes
-// the connection.
+// rejectBlocked responds to the first call from a blocked node and then closes the connection. The response tells that
+// node's operator why it is blocked.
 func rejectBlocked(conn *tls.Conn, response []byte) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
@@ -200,8 +200,9 @@ func rejectBlocked(conn *tls.Conn, response []byte) {
 	}
 }
 
-// reportRejection counts and logs a rejected connection. Broken connections are not counted. Neither are calls to a
-// previous incarnation of this node, which peers keep making until they learn that this node has lost its data.
+// reportRejection counts and logs a rejected connection. Broken connections are not counted. Calls to a previous
+// incarnation of this node are not counted either, because peers keep making them until they learn that this node has
+// lost its data.
 func (l *Link) reportRejection(remote net.Addr, err error) {
 	var netErr net.Error
 	switch {
@@ -222,7 +223,7 @@ func (l *Link) reportRejection(remote net.Addr, err error) {
 }
 
 // serverHandshake performs the TLS handshake, verifies the hello message, and returns the caller's address. The hello
-// message names both the caller and the node that it expects.
+// message identifies both the caller and the node that the caller expects to reach.
 func (l *Link) serverHandshake(conn *tls.Conn) (Address, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
@@ -390,8 +391,8 @@ func readHello(r io.Reader) (target, caller Address, err error) {
 	return target, caller, fields.Done()
 }
 
-// Fence closes the listener and all connections and prevents new ones, so that the node appears to be down. When the
-// disk hangs, this is the only way to make the peers elect another leader, because shutting down raft would wait for
+// Fence closes the listener and all connections, and prevents new connections. The node then appears to be down. If the
+// disk is hung, this is the only way to make the peers elect another leader, because shutting down Raft would wait for
 // the disk.
 func (l *Link) Fence() {
 	l.mu.Lock()
@@ -459,7 +460,7 @@ func (c *trackedConn) Close() error {
 
 // These timeouts close a connection when sent data stays unacknowledged or the peer stops reading. Without them, TCP
 // would back off for minutes and keep waiting long after a partition has healed. Raft connections have a longer timeout
-// because they carry snapshots, which a peer with a slow disk may be slow to read.
+// because they carry snapshots, and a peer with a slow disk may take a long time to read one.
 const (
 	peerAckTimeout = time.Second
 	raftAckTimeout = 5 * time.Second

@@ -7,14 +7,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// admitCandidate makes raft consider a candidate that is not a voter in this node's configuration (possibly raft issue
-// 472).
+// admitCandidate makes Raft consider a candidate even if it is not a voter in this node's configuration (possibly raft
+// issue 472).
 //
-// raft rejects such a candidate. However, this node may have been down when the candidate was promoted, and can learn
-// of the promotion only from a leader, so a live majority might never elect one. According to the Raft thesis (section
-// 4.1), servers process vote requests without consulting their configuration. raft uses the ID in the header only for
-// this check and records the vote by address, so admitCandidate replaces the ID with that of a known voter. Terms and
-// logs are compared as usual.
+// Raft normally rejects such a candidate. However, this node may have been down when the candidate was promoted, and
+// only a leader can tell it about the promotion. A majority of running voters might then never elect a leader.
+// According to the Raft thesis (section 4.1), servers process vote requests without consulting their configuration.
+//
+// admitCandidate replaces the ID in the request header with that of a known voter. This works because Raft uses the ID
+// only for this check, and records the vote by address. Terms and logs are compared as usual.
 func (t *Transport) admitCandidate(rpc raft.RPC) {
 	var header *raft.RPCHeader
 	switch args := rpc.Command.(type) {
@@ -37,8 +38,9 @@ func (t *Transport) admitCandidate(rpc raft.RPC) {
 
 var errNotVoter = errors.New("this node is not a voter")
 
-// checkVoter prevents a nonvoter from requesting votes, since admitCandidate disables that check on the receiving side.
-// A late TimeoutNow request can turn even a nonvoter into a candidate (raft issue 727).
+// checkVoter prevents a non-voter from requesting votes. The sender has to check this, because admitCandidate disables
+// the check on the receiving side. A late TimeoutNow request can turn even a non-voter into a candidate (raft issue
+// 727).
 func (t *Transport) checkVoter(header raft.RPCHeader) error {
 	isSelf := func(s raft.Server) bool { return s.Suffrage == raft.Voter && string(s.ID) == string(header.ID) }
 	if r := t.raft.Load(); r == nil || !slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, isSelf) {

@@ -6,8 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A former leader may rejoin with entries that were never committed. It must not apply them just because the new
-// leader, which has not sent it any entries yet, has committed different entries at the same indexes.
+// A former leader may rejoin with entries that were never committed. Meanwhile, the new leader has committed different
+// entries at the same indexes, but has not sent them yet. The former leader must not apply its own entries because of
+// the new commit index.
 func TestLimitCommitIndex_stopsAtLastEntryOfRequest(t *testing.T) {
 	for _, test := range []struct{ prev, last, commit, want uint64 }{
 		{prev: 3, commit: 7, want: 3}, {prev: 3, last: 5, commit: 7, want: 5}, {prev: 3, last: 9, commit: 7, want: 7},

@@ -14,8 +14,8 @@ const maxElectionTimeout = 5 * time.Second
 // BackOffElections doubles the election timeout whenever the term increases without a leader, and resets the timeout
 // once a leader is elected. It runs until ctx is done. There is no upstream issue.
 //
-// An election requires eight sequential fsyncs, so with a fixed timeout it would never finish on slow disks. A
-// partitioned node keeps its timeout, because pre-vote prevents its term from increasing.
+// An election requires eight sequential fsyncs. With a fixed timeout, an election on slow disks would never finish. A
+// partitioned node does not back off, because pre-vote prevents its term from increasing.
 func BackOffElections(ctx context.Context, r *raft.Raft) error {
 	changes := make(chan raft.Observation, 1)
 	observer := raft.NewObserver(changes, false, func(o *raft.Observation) bool {

@@ -12,11 +12,11 @@ func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {
 	t.Network.SetHeartbeatHandler(t.handleHeartbeat)
 }
 
-// handleHeartbeat handles a heartbeat and leaves all state changes to raft's main loop.
+// handleHeartbeat handles a heartbeat and leaves all state changes to Raft's main loop.
 //
-// The main loop blocks on disk writes, and a leader must not lose its lease just because its followers have slow disks.
-// A heartbeat for the current term is therefore acknowledged here, and raft receives a copy later, as if the network
-// had delayed it.
+// The main loop blocks on disk writes, but a leader must not lose its lease just because its followers have slow disks.
+// A heartbeat for the current term is therefore acknowledged here. Raft receives a copy later, as if the network had
+// delayed the heartbeat.
 func (t *Transport) handleHeartbeat(rpc raft.RPC) {
 	args, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if !ok || args.Term != t.currentTerm() || t.raft.Load().State() == raft.Shutdown {

@@ -36,9 +36,10 @@ func (t *Transport) RequestPreVote(
 	return redial(func() error { return t.Network.RequestPreVote(id, to, args, resp) })
 }
 
-// redial retries a request that failed on a pooled connection to a process that has exited. There is no upstream issue.
+// redial retries a request that failed because a pooled connection was broken, which happens after the peer's process
+// has exited. There is no upstream issue.
 //
-// raft sends each vote request only once, so a lost request costs an election timeout. Each failed attempt removes one
+// Raft sends each vote request only once, so a lost request costs an election timeout. Each failed attempt removes one
 // connection from the pool.
 func redial(request func() error) error {
 	start := time.Now()

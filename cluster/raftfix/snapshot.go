@@ -28,10 +28,10 @@ func (t *Transport) handleSnapshot(rpc raft.RPC) {
 	}()
 }
 
-// installSnapshot lets raft install a snapshot, and stops the node if its log conflicts with that snapshot (raft issue
+// installSnapshot lets Raft install a snapshot, and stops the node if the log conflicts with that snapshot (raft issue
 // 697).
 //
-// raft keeps the conflicting log and then rejects all new entries. The log is deleted at the next startup, and nothing
+// Raft would keep the conflicting log and reject all new entries. The log is deleted at the next startup, and nothing
 // may be appended to it before then.
 func (t *Transport) installSnapshot(rpc raft.RPC, args *raft.InstallSnapshotRequest) {
 	response := t.call(rpc)

@@ -29,8 +29,9 @@ type Transport struct {
 	closeOnce sync.Once
 }
 
-// NewTransport returns a Transport that wraps network. The caller must call Attach after raft.NewRaft, and Close when
-// done. onStaleLog is called if the log conflicts with an installed snapshot, and must restart the node.
+// NewTransport returns a Transport that wraps the given network. The caller must call Attach after raft.NewRaft, and
+// Close when done. The onStaleLog function is called if the log conflicts with an installed snapshot. That function
+// must restart the node.
 func NewTransport(network Network, logs raft.LogStore, onStaleLog func()) *Transport {
 	// The channel's buffer holds one heartbeat while the main loop is busy; see handleHeartbeat.
 	t := &Transport{

@@ -9,10 +9,11 @@ const (
 	keyVoteCandidate = "LastVoteCand"
 )
 
-// OrderVotes returns a store that writes the candidate of a vote before its term (raft issues 746 and 661).
+// OrderVotes returns a store that saves a vote in a safe order: first the candidate, then the term (raft issues 746 and
+// 661).
 //
-// raft writes the term first. A crash between the two writes then leaves a vote for the previous candidate in the new
-// term, and raft later grants that vote without comparing logs. In the reverse order, a crash only leaves a vote in a
+// Raft writes the term first. A crash between the two writes then leaves a vote for the previous candidate in the new
+// term, and Raft later grants that vote without comparing logs. In the reverse order, a crash only leaves a vote in a
 // past term, which is harmless.
 func OrderVotes(store raft.StableStore) raft.StableStore { return &orderedVotes{StableStore: store} }
 

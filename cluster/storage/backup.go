@@ -74,9 +74,10 @@ func ReadBackupLabel(r io.Reader) (BackupLabel, error) {
 	return l, nil
 }
 
-// WriteBackup writes an encrypted backup of the whole ledger to w. A backup is a label line followed by a sealed stream
-// of the snapshot and its SHA-256 hash, with the label line as additional authenticated data (AAD). The view must
-// belong to the region and cluster of id. If WriteBackup fails, the partial output must be discarded.
+// WriteBackup writes an encrypted backup of the whole ledger to w. A backup consists of a label line and a sealed
+// stream, which contains the snapshot and its SHA-256 hash. The label line is used as additional authenticated data
+// (AAD). The view must belong to the same region and cluster as the given identity. If WriteBackup fails, the partial
+// output must be discarded.
 func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.Identity) error {
 	if have := view.Identity(); !id.SameCluster(seal.Identity{Region: have.Region, Cluster: have.Cluster}) {
 		return fmt.Errorf("write backup: the ledger belongs to region %q cluster %s, expected region %q cluster %s",
@@ -116,8 +117,8 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 // ID.
 //
 // The reader returns only authenticated bytes, but the backup is not known to be complete until the reader returns
-// io.EOF. Before restoring into a running cluster, call VerifyBackupOf: it returns the size, and raft panics if a
-// snapshot fails to restore.
+// io.EOF. Before restoring into a running cluster, call VerifyBackupOf, because Raft panics if a snapshot fails to
+// restore. VerifyBackupOf also returns the size that Raft needs.
 func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader, error) {
 	reader, _, err := openBackup(r, keyring, id)
 	if err != nil {
@@ -144,8 +145,8 @@ func VerifyBackup(r io.Reader, keyring *seal.Keyring) (BackupSummary, error) {
 	return VerifyBackupOf(whole, keyring, seal.Identity{Region: found.Region, Cluster: found.Cluster})
 }
 
-// VerifyBackupOf is like VerifyBackup, but rejects a backup of any other region or cluster than the given one before
-// decrypting anything.
+// VerifyBackupOf is like VerifyBackup, but requires the backup to belong to the given region and cluster. It checks
+// this before decrypting anything.
 func VerifyBackupOf(r io.Reader, keyring *seal.Keyring, id seal.Identity) (BackupSummary, error) {
 	reader, found, err := openBackup(r, keyring, id)
 	if err != nil {

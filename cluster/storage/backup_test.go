@@ -17,7 +17,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// newBackupView returns a ledger with n organizations, each of which contains marker.
+// newBackupView returns a ledger with n organizations. Each organization contains the marker string.
 func newBackupView(t *testing.T, id seal.Identity, n int) *state.View {
 	t.Helper()
 	s := state.New(state.Identity{Region: id.Region, Cluster: id.Cluster})
@@ -226,7 +226,7 @@ func TestWriteBackup_returnsWriteError(t *testing.T) {
 	}
 }
 
-// shortWriter accepts up to room bytes and then fails, like a disk that fills up.
+// shortWriter accepts a limited number of bytes and then fails, like a disk that fills up.
 type shortWriter struct{ room int64 }
 
 func (w *shortWriter) Write(p []byte) (int, error) {
@@ -276,8 +276,8 @@ func FuzzReadLabel(f *testing.F) {
 	})
 }
 
-// The copy of a deleted organization is sealed like a backup. Its label identifies the ledger and the keys that its
-// secrets need.
+// The copy of a deleted organization is sealed like a backup. Its label identifies the ledger and lists the keys that
+// are needed to decrypt the organization's secrets.
 func TestBackup_supportsSingleOrganization(t *testing.T) {
 	old := seal.GenerateKeyring()
 	s := newBackupView(t, testIdentity, 3).Fork()

@@ -17,8 +17,8 @@ const (
 	boltFile    = "raft.db"
 	compactFile = "raft.db.compact" // temporary file for compaction and resealing
 
-	// boltMmapSize is the initial size of the memory map. It reserves address space, not memory. As long as raft.db is
-	// smaller, growing the file does not have to wait for readers.
+	// boltMmapSize is the initial size of the memory map. It reserves address space, not memory. While raft.db is below
+	// this size, the file can grow without waiting for readers.
 	boltMmapSize = 1 << 30
 
 	// compactBatch is the number of bytes that compaction copies per transaction.
@@ -60,7 +60,7 @@ func openBolt(settings Settings, dir string, logger *slog.Logger) (*raftboltdb.B
 	}
 	start := time.Now()
 	if err := compact(dir, settings.lockTimeout); err != nil {
-		// The old file is intact, and it is better to start with a large log than not to start at all.
+		// The old file is intact, so start with the uncompacted log instead of failing.
 		logger.Warn("cannot compact the log", "error", err, "file_bytes", file.Size(), "free_bytes", free)
 		_ = os.Remove(filepath.Join(dir, compactFile))
 	} else {

@@ -16,10 +16,12 @@ import (
 // KiB each.
 const maxScratch = 10 << 20
 
-// sealedLog wraps a raft.LogStore and encrypts its entries. Index, term, type and time stay in plaintext, because
-// raft-boltdb needs them. Data is sealed with the index, term, type and sealed Extensions as additional authenticated
-// data (AAD), so an entry cannot be moved, stripped of its extensions, or substituted for another. Data is sealed even
-// if it is empty. Extensions is sealed only if it is not empty.
+// sealedLog wraps a raft.LogStore and encrypts its entries. The index, term, type and time stay in plaintext, because
+// raft-boltdb needs them. The Data field is always sealed, even if it is empty. The Extensions field is sealed only if
+// it is not empty.
+//
+// The additional authenticated data (AAD) for Data consists of the index, term, type and sealed extensions. An entry
+// therefore cannot be moved, stripped of its extensions, or substituted for another.
 type sealedLog struct {
 	raft.LogStore
 	box     *seal.Box
@@ -44,7 +46,7 @@ func newSealedLog(inner raft.LogStore, keyring *seal.Keyring, id seal.Identity, 
 // StoreLog implements raft.LogStore.
 func (s *sealedLog) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements raft.LogStore. It does not modify logs.
+// StoreLogs implements raft.LogStore. It does not modify the given entries.
 func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	start := time.Now()
 	s.mu.Lock()
@@ -64,7 +66,7 @@ func (s *sealedLog) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// seal fills s.refs with encrypted copies of logs and returns their total encrypted size.
+// seal fills s.refs with encrypted copies of the entries and returns their total encrypted size.
 func (s *sealedLog) seal(logs []*raft.Log) int64 {
 	size := 0
 	for _, log := range logs {
@@ -127,9 +129,9 @@ func (s *sealedLog) open(index uint64, entry *raft.Log) error {
 	return nil
 }
 
-// entryAAD returns the additional authenticated data for an entry's Data or, if extensions is true, for its Extensions.
-// AppendedAt is not included, because it is only informational and the inner store does not guarantee nanosecond
-// precision.
+// entryAAD returns the additional authenticated data for an entry's Data field. If the extensions argument is true, the
+// result is for the Extensions field instead. AppendedAt is not included, because it is only informational and the
+// inner store does not guarantee nanosecond precision.
 func entryAAD(log *raft.Log, sealedExtensions []byte, extensions bool) []byte {
 	aad := make([]byte, 0, 18+len(sealedExtensions))
 	aad = binary.BigEndian.AppendUint64(aad, log.Index)

@@ -15,7 +15,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// Each step of a log copy is one transaction, which ends when it reaches either of these limits.
+// A log is copied in steps of one transaction each. A step ends when it reaches either of these limits.
 const (
 	copyEntries = 1024
 	copyBytes   = 4 << 20
@@ -24,7 +24,7 @@ const (
 // progressInterval is how often a long-running copy logs its progress.
 const progressInterval = 10 * time.Second
 
-// journal records the writes to a logFile that a running copy must replay.
+// journal records the writes to a logFile while the file is being copied, so that they can be replayed on the copy.
 type journal struct {
 	mu      sync.Mutex
 	keys    map[string]bool // all keys of the stable store; guarded by mu

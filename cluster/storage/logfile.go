@@ -39,8 +39,9 @@ func openLogFile(config Config) (*logFile, error) {
 	return &logFile{store: store, replaced: make(chan struct{}), journal: &journal{keys: keys}}, nil
 }
 
-// readStableStoreKeys returns the keys of the stable store in the file at path, which must not be open. A log copy must include
-// keys that this process has never written, and raft-boltdb has no method to list them.
+// readStableStoreKeys returns all keys in the stable store of the given file, which must not be open. It reads the file
+// directly, because raft-boltdb has no method to list keys. A log copy needs the list to include keys that this process
+// has never written.
 func readStableStoreKeys(path string, lockTimeout time.Duration) (map[string]bool, error) {
 	keys := make(map[string]bool)
 	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {

@@ -16,8 +16,8 @@ const (
 	nodeFile       = "node.json"
 	nodeFileFormat = 1
 
-	// restoringFile is the temporary name of node.json during a restore. It prevents a node from starting with the
-	// directory.
+	// restoringFile is the temporary name of node.json during a restore. A node cannot start while the file has this
+	// name.
 	restoringFile = "node.json.restoring"
 )
 
@@ -114,8 +114,8 @@ func ReadNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, nil
 }
 
-// SuspendNodeFile renames node.json, so that no node can start with the data directory until NodeFile.Write stores a
-// new incarnation.
+// SuspendNodeFile renames node.json. No node can then start with the data directory until NodeFile.Write stores a new
+// incarnation.
 func SuspendNodeFile(dir string) error {
 	err := os.Rename(filepath.Join(dir, nodeFile), filepath.Join(dir, restoringFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // an interrupted restore may have renamed it already
@@ -135,7 +135,8 @@ func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
 	return record, record.Write(dir)
 }
 
-// checkNewDirectory returns an error if a directory without node.json contains a log or an interrupted restore.
+// checkNewDirectory checks that a directory without node.json is really new. It returns an error if the directory
+// contains a log or an interrupted restore.
 func checkNewDirectory(dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, restoringFile)); err == nil {
 		return errors.New("a restore of this directory was interrupted, and the directory may hold the only copy of the region's data; repeat the restore (domicile restore --from-data)")

@@ -8,11 +8,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// repairLog makes the log consistent with the newest snapshot. newest is nil if there is no snapshot.
+// repairLog makes the log consistent with the newest snapshot. The snapshot is nil if there is none.
 //
-// If the entry at the snapshot's index has a different term, then neither it nor any later entry was committed. The
-// snapshot covers all earlier entries, so the whole log is deleted. Without this, raft would install the leader's
-// snapshot repeatedly and never catch up (hashicorp/raft issue 697).
+// If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
+// was committed. The snapshot covers all earlier entries, so the whole log is deleted. Otherwise Raft would install the
+// leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
 func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logger) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
@@ -52,12 +52,13 @@ func repairLog(logs raft.LogStore, newest *raft.SnapshotMeta, logger *slog.Logge
 // size.
 var maxStaleTail = uint64(raft.DefaultConfig().MaxAppendEntries)
 
-// truncateStaleTail deletes entries at the end of the log whose term is lower than that of an earlier entry. covered
-// and coveredTerm are the last index and term of the newest snapshot.
+// truncateStaleTail deletes stale entries from the end of the log. An entry is stale if its term is lower than that of
+// an earlier entry, which never happens in a valid log. The covered and coveredTerm arguments are the last index and
+// term of the newest snapshot.
 //
-// Terms never decrease in a valid log. Such entries come from a write that reached the disk although it returned an
-// error, after which raft overwrote only the first few of them. None of them was committed. If they were kept, the next
-// election would compare logs by the last stale entry, and could elect a leader that lacks acknowledged writes.
+// Stale entries arise when a write reaches the disk but returns an error, and Raft then overwrites only the first few
+// of its entries. None of them was committed. If they were kept, the next election would compare logs by the last stale
+// entry, and could elect a leader that lacks acknowledged writes.
 func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, logger *slog.Logger) error {
 	from := covered + 1
 	if last > covered+maxStaleTail {

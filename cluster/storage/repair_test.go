@@ -60,8 +60,8 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 	}
 }
 
-// Stale entries that a failed write left after newer ones must be removed, because elections compare logs by their last
-// entry.
+// A failed write can leave stale entries at the end of the log. They must be removed, because elections compare logs by
+// their last entry.
 func TestOpen_truncatesLogTailWithLowerTerm(t *testing.T) {
 	log := func(terms ...uint64) (entries []*raft.Log) {
 		for i, term := range terms {

@@ -19,21 +19,21 @@ import (
 	"domicile/internal/seal"
 )
 
-// sealedWithKey is the stable store key for the sealing marker. Its value is the ID of the key that all data on disk is
-// sealed with, or severalKeys if more than one key may be in use.
+// sealedWithKey is the stable store key of the sealing marker. The marker holds the ID of the encryption key for all
+// data on disk, or severalKeys if more than one encryption key may be in use.
 const (
 	sealedWithKey = "SealedWith"
 	severalKeys   = "several"
 )
 
-// maxResealDelay is the maximum delay before a failed attempt to reseal is retried.
+// maxResealDelay is the maximum delay before a failed reseal is retried.
 const maxResealDelay = time.Minute
 
-// resealer keeps the log and the snapshots sealed with the active key of the node's key ring. The data directory can be
-// opened after a crash at any step.
+// resealer keeps the log and the snapshots sealed with the node's active key. A crash at any step leaves the data
+// directory usable.
 //
-// The disk uses its own copy of the key ring, which is updated only after the marker in sealedWithKey has been reset.
-// Otherwise, a crash could leave a marker that names one key on a disk that already needs two.
+// The disk uses its own copy of the key ring. That copy is updated only after the sealedWithKey marker has been reset.
+// Otherwise, after a crash, the marker could name a single key although the disk already needs two.
 type resealer struct {
 	config    Config        // config.Keyring is the disk's copy of the key ring
 	nodeRing  *seal.Keyring // the node's key ring, whose keys may change at any time
@@ -50,7 +50,8 @@ type resealer struct {
 func (r *resealer) isResealed() bool { return r.soleKey.Load() == r.nodeRing.ActiveID() }
 
 // start reseals the disk if the active key has changed since the last run, and then watches the node's key ring until
-// Close is called. While raft is running, the marker is written through stable, which stops the node if a write fails.
+// Close is called. While Raft is running, the marker is written through the given stable store, which stops the node if
+// a write fails.
 func (r *resealer) start(stable raft.StableStore) {
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
@@ -117,7 +118,7 @@ func (r *resealer) warn(err error) {
 	r.config.Logger.Warn("cannot reseal the disk with the active key; older keys are still needed until a retry succeeds", "error", err)
 }
 
-// reseal switches the disk to the node's active key, and rewrites what is sealed with other keys.
+// reseal switches the disk to the node's active key, and rewrites all data that is sealed with other keys.
 func (r *resealer) reseal(ctx context.Context, stable raft.StableStore) error {
 	start := time.Now()
 	r.soleKey.Store("")
@@ -168,8 +169,8 @@ func (r *resealer) resealLog(ctx context.Context) error {
 	return rewriteLog(ctx, r.file, r.config)
 }
 
-// resealSnapshots deletes all snapshots that are not sealed with the active key. If the newest snapshot is one of them,
-// it is first copied under the active key.
+// resealSnapshots deletes all snapshots that are not sealed with the active key. If that includes the newest snapshot,
+// it first makes a copy that is sealed with the active key.
 func (r *resealer) resealSnapshots(ctx context.Context) error {
 	if err := r.waitForPendingSnapshots(ctx); err != nil {
 		return err
@@ -199,7 +200,7 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 }
 
 // waitForPendingSnapshots waits for snapshots that are currently being written, because they may use the previous key.
-// None can be missed, because a snapshot's directory is created before its key is chosen.
+// It cannot miss such a snapshot, because a snapshot's directory is created before its key is chosen.
 func (r *resealer) waitForPendingSnapshots(ctx context.Context) error {
 	entries, err := os.ReadDir(r.snapshots.dir)
 	for _, entry := range entries {
@@ -230,7 +231,7 @@ func (s *sealedSnapshots) keyID(id string) string {
 	return seal.StreamKeyID(file)
 }
 
-// copy writes a copy of a snapshot that is sealed with the active key.
+// copy copies a snapshot and seals the copy with the active key.
 func (s *sealedSnapshots) copy(ctx context.Context, id string) error {
 	meta, plain, err := s.Open(id)
 	if err != nil {

@@ -62,8 +62,8 @@ func waitUntil(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// filesSealedWith returns the files in dir that contain the header of a message or stream sealed with key, including in
-// free pages.
+// filesSealedWith returns the files in dir that contain data sealed with the given key. It searches for message and
+// stream headers, even in free pages.
 func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	t.Helper()
 	id, _ := hex.DecodeString(key)
@@ -83,7 +83,7 @@ func filesSealedWith(t *testing.T, dir, key string) (paths []string) {
 	return paths
 }
 
-// assertLogsEqual fails the test if got differs from want, an in-memory store that received the same calls.
+// assertLogsEqual fails the test if a log differs from an in-memory store that received the same calls.
 func assertLogsEqual(t *testing.T, got raft.LogStore, want *raft.InmemStore, last uint64) {
 	t.Helper()
 	for index := uint64(1); index <= last; index++ {
@@ -106,7 +106,7 @@ func TestReseal_handlesKeyRotationDuringWrites(t *testing.T) {
 	bench := newResealFixture(t)
 	s, model := bench.open(t), raft.NewInmemStore()
 	requireNoError(t, s.Stable.Set([]byte("LastVoteCand"), []byte("eu-2")))
-	closeStorage(t, s) // reopen, so that the vote is a key that the open store has never written
+	closeStorage(t, s) // Reopen the storage, so that the vote was written only by a previous run.
 	s, old := bench.open(t), bench.ring.ActiveID()
 	last := uint64(2 * copyEntries)
 	requireNoError(t, s.Logs.StoreLogs(newLogEntries(1, last, 1)), model.StoreLogs(newLogEntries(1, last, 1)))

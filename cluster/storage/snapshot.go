@@ -23,9 +23,9 @@ const (
 	temporarySuffix   = ".tmp" // marks a snapshot that is still being written or was interrupted
 )
 
-// sealedSnapshots wraps a raft.FileSnapshotStore and encrypts its files. Each file is a label line followed by a sealed
-// stream, with the label line as additional authenticated data (AAD). Callers see only plaintext data and sizes: raft
-// sends the output of Open to a follower over the encrypted peer link, and the follower's store seals it again.
+// sealedSnapshots wraps a raft.FileSnapshotStore and encrypts its files. Each file consists of a label line and a
+// sealed stream. The label line is used as additional authenticated data (AAD). Callers see only plaintext data and
+// sizes. Raft sends that plaintext to a follower over the encrypted peer link, and the follower's store seals it again.
 type sealedSnapshots struct {
 	inner   *raft.FileSnapshotStore
 	dir     string // snapshot directory
@@ -75,8 +75,8 @@ func snapshotBox(keyring *seal.Keyring, id seal.Identity) *seal.Box {
 	return keyring.Box("raft-snapshot", id.Region, id.Cluster)
 }
 
-// labelLine returns the first line of a snapshot file. For a given store it depends only on index and term, so its
-// length is known without reading the file.
+// labelLine returns the first line of a snapshot file. Within one store, the line depends only on the index and term,
+// so its length is known without reading the file.
 func (s *sealedSnapshots) labelLine(index, term uint64) []byte {
 	return label{Region: s.id.Region, Cluster: s.id.Cluster, Index: index, Term: term}.encode(labelSnapshot)
 }
@@ -137,8 +137,8 @@ func (s *sealedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, er
 	}{plain, file}, nil
 }
 
-// openFile opens the encrypted file of a snapshot. It bypasses raft's store, which would first read the whole file to
-// verify a checksum that authenticated encryption makes redundant.
+// openFile opens the encrypted file of a snapshot. It bypasses Raft's store, which would first read the whole file to
+// verify a checksum. Authenticated encryption makes that check redundant.
 func (s *sealedSnapshots) openFile(id string) (*raft.SnapshotMeta, *os.File, error) {
 	metas, err := s.inner.List()
 	if err != nil {
@@ -172,9 +172,9 @@ func (s *sealedSnapshots) unseal(meta *raft.SnapshotMeta, file io.Reader) (plain
 	return plain, size, err
 }
 
-// readNewest passes the newest snapshot to restore and returns its metadata, or nil if there is no snapshot. It reads
-// the snapshot to the end to verify that it is complete. Without this check, raft would silently fall back to an older
-// snapshot and miss the log entries between the two.
+// readNewest calls the restore function with the newest snapshot. It returns the snapshot's metadata, or nil if there
+// is no snapshot. It reads the snapshot to the end to verify that it is complete. Without this check, Raft would
+// silently fall back to an older snapshot and miss the log entries between the two.
 func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.SnapshotMeta, error) {
 	metas, err := s.List()
 	if err != nil {
@@ -207,8 +207,8 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	return meta, nil
 }
 
-// newestName returns the name of the newest snapshot directory, even if it is unreadable, or "" if there is none. raft
-// names the directories {term}-{index}-{milliseconds} and sorts them by these numbers.
+// newestName returns the name of the newest snapshot directory, even if that directory is unreadable. It returns "" if
+// there is no snapshot. Raft names the directories {term}-{index}-{milliseconds} and sorts them by these numbers.
 func (s *sealedSnapshots) newestName() (string, error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -239,7 +239,7 @@ type sealedSink struct {
 	start  time.Time
 	mark   int64 // logTally count when the snapshot started
 
-	file          *os.File // the file that inner writes, opened for fsync
+	file          *os.File // the inner sink's file, opened separately for fsync
 	plain, sealed int64
 	closed        bool
 	err           error // result of Close
@@ -249,8 +249,8 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// snapshotSyncBytes is the number of bytes written to a snapshot between fsyncs. With a single fsync at the end, the
-// log's fsyncs, and therefore all writes, would have to wait for the whole snapshot.
+// snapshotSyncBytes is the number of bytes written to a snapshot between fsyncs. If there were only one fsync at the
+// end, the log's fsyncs would have to wait for the whole snapshot, which would delay all writes.
 const snapshotSyncBytes = 4 << 20
 
 func (ss *sealedSink) writeSealed(p []byte) (int, error) {

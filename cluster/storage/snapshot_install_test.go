@@ -210,8 +210,8 @@ func readNewestSnapshot(t *testing.T, s *Storage) (*raft.SnapshotMeta, []byte) {
 	return readSnapshot(t, s.Snapshots, metas[0].ID)
 }
 
-// A follower whose uncommitted log tail conflicts with the leader's snapshot installs that snapshot in an endless loop.
-// The repair at startup ends the loop.
+// If a follower's uncommitted entries conflict with the leader's snapshot, the follower installs that snapshot in an
+// endless loop. The repair at startup ends the loop.
 func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	leader := startLeader(t, newFixture(t))
 	bench := newFixture(t)
@@ -230,8 +230,8 @@ func TestRepair_endsSnapshotInstallLoop(t *testing.T) {
 	follower = startRaft(t, bench, "b", 10240)
 	leader.join(t, follower)
 	waitForEqualStates(t, leader, follower)
-	// The follower restores its own snapshot at startup, and one more if the leader's next message is still the
-	// snapshot.
+	// The follower restores its own snapshot at startup. It restores a second one if the leader sends its snapshot once
+	// more.
 	if got := follower.machine.restoreCount(); got > 2 {
 		t.Errorf("%d restores after the repair", got)
 	}

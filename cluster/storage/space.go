@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ErrLowSpace means that the disk is nearly full. Writes are rejected while some space is left, because bbolt does not
-// handle a full disk well.
+// ErrLowSpace means that the disk is nearly full. Writes are rejected before the disk fills up completely, because
+// bbolt does not handle a full disk well.
 var ErrLowSpace = errors.New("storage_low")
 
 // spaceMonitor measures free disk space in the background, so that requests do not have to wait for it.
@@ -102,13 +102,13 @@ func (s *spaceMonitor) measure() {
 	}
 }
 
-// MinFreeBytes returns the free space that a disk of the given total size must have for the node to accept writes.
+// MinFreeBytes returns how much free space the node needs to accept writes, given the total size of the disk.
 func (s Settings) MinFreeBytes(total uint64) uint64 {
 	return min(s.minFree, total/100*s.minFreePercent)
 }
 
-// checkFreeSpace returns an error if writing size more bytes would leave the disk nearly full. All nodes reseal their
-// disks at the same time, so running low on space would stop writes in the whole region.
+// checkFreeSpace returns an error if writing the given number of bytes would leave the disk nearly full. All nodes
+// reseal their disks at the same time, so running low on space would stop writes in the whole region.
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {

@@ -52,8 +52,8 @@ type Settings struct {
 	tick        time.Duration // how often the watchdog checks running calls
 	lockTimeout time.Duration // how long to wait for another process to release the directory
 
-	// raft.db is compacted at startup if its free pages exceed both compactFree bytes and compactRatio times the used
-	// bytes. bbolt reuses free pages, but never shrinks the file.
+	// raft.db is compacted at startup if its free space exceeds two thresholds: compactFree bytes, and compactRatio
+	// times the used space. bbolt reuses free pages, but never shrinks the file.
 	compactFree  int64
 	compactRatio int64
 
@@ -66,8 +66,9 @@ type Settings struct {
 	Faults             Faults // nil if no faults are injected
 }
 
-// Faults lets a test delay, hang or fail a disk operation while the watchdog is timing it. Call may run the operation
-// or skip it, and its result is returned to the caller. op is one of the Op constants, such as OpStoreLogs.
+// Faults lets a test delay, hang or fail a disk operation while the watchdog is timing it. The Call method may run the
+// operation or skip it, and its result becomes the result of the operation. The operation is identified by one of the
+// Op constants, such as OpStoreLogs.
 type Faults interface {
 	Call(op string, call func() error) error
 }
@@ -94,20 +95,22 @@ type Config struct {
 	Identity seal.Identity
 	Reseal   bool // reseal data under the active key, at startup and after Keyring.Replace
 
-	// Restore is called with the newest snapshot, if there is one, while Open reads it. The restored state must be
-	// discarded if Open fails.
+	// Restore is called by Open to load the newest snapshot, if there is one. The restored state must be discarded if
+	// Open fails.
 	Restore func(io.Reader) error
 
 	// OnStall is called once, from another goroutine, when a disk operation has been running for longer than Stall. The
-	// node must then disconnect from its peers and exit. The operation itself is never abandoned, because a write that
-	// reaches the disk after an error was reported would corrupt the log.
+	// node must then disconnect from its peers and exit. The operation is never abandoned with an error, because the
+	// write could still reach the disk later and corrupt the log.
 	OnStall func(op string, d time.Duration)
 	Stall   time.Duration
 
-	// OnFailure is called on the writing goroutine when a write to the log or the stable store has failed, and it is
-	// unknown how much of it reached the disk. The node must then disconnect from its peers and exit. Until OnFailure
-	// returns, the failed write does not return and no other write starts. If a log write fails because the disk is
-	// full and raft can safely continue, the write only returns an error.
+	// OnFailure is called when a write to the log or the stable store has failed and may have partly reached the disk.
+	// The node must then disconnect from its peers and exit. OnFailure runs on the writing goroutine. Until it returns,
+	// the failed write stays blocked and no other write starts.
+	//
+	// OnFailure is not called if a log write fails because the disk is full and Raft can safely continue. Such a write
+	// only returns an error.
 	OnFailure func(op string, err error)
 
 	Logger   *slog.Logger // must not block on the disk
@@ -173,7 +176,7 @@ func (s *Storage) open(config Config) (*sealedSnapshots, error) {
 		return nil, err
 	}
 	if err := syncDirectory(config.Dir); err != nil {
-		// a stored vote would be lost if raft.db's directory entry were not durable
+		// raft.db's directory entry must be durable, or a stored vote could be lost.
 		return nil, err
 	}
 	return snapshots, repairLog(s.bolt, newest, config.Logger)
@@ -216,8 +219,9 @@ func (s *Storage) IsResealed() bool { return s.resealer.isResealed() }
 // It never blocks.
 func (s *Storage) IsLowOnSpace() bool { return s.space.Healthy() != nil }
 
-// NextIndexAndTerm returns an index that is higher than those of the last log entry and the newest snapshot, and a term
-// that is higher than any term this node has seen. In an empty directory, both are 1.
+// NextIndexAndTerm returns an index and a term that this node has never used. The index is beyond both the last log
+// entry and the newest snapshot. The term is higher than any that this node has seen. In an empty directory, both are
+// 1.
 func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 	snapshots, err := s.Snapshots.List()
 	if err != nil {

@@ -45,7 +45,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	settings := DefaultSettings()
-	// independent of the real disk
+	// Report a fixed amount of free space, so that tests do not depend on the real disk.
 	settings.DiskSpace = func(string) (free, total uint64, err error) { return 1 << 40, 1 << 41, nil }
 	return &fixture{
 		dir:      t.TempDir(),
@@ -103,7 +103,8 @@ func (l *logBuffer) String() string {
 	return l.buf.String()
 }
 
-// newLogEntries returns log entries with indexes first through last in the given term. Each entry contains marker.
+// newLogEntries returns log entries for the given index range (inclusive) and term. Each entry contains the marker
+// string.
 func newLogEntries(first, last, term uint64) []*raft.Log {
 	var logs []*raft.Log
 	for i := first; i <= last; i++ {
@@ -152,7 +153,7 @@ func assertErrorContains(t *testing.T, err error, parts ...string) {
 	}
 }
 
-// pollUntil polls ok until it returns true, and fails the test after 20 seconds.
+// pollUntil polls a condition until it is true, and fails the test after 20 seconds.
 func pollUntil(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -174,7 +175,7 @@ func metricValue(t *testing.T, metric prometheus.Metric) float64 {
 	return read.GetCounter().GetValue() + read.GetGauge().GetValue()
 }
 
-// assertNoPlaintext fails the test if any file under dir contains marker.
+// assertNoPlaintext fails the test if any file under dir contains the marker string.
 func assertNoPlaintext(t *testing.T, dir string) {
 	t.Helper()
 	files := 0

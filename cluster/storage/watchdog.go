@@ -25,8 +25,8 @@ const (
 
 var ops = [...]string{OpStoreLogs, OpGetLog, OpDeleteRange, OpBounds, OpSet, OpGet}
 
-// watchdog tracks the disk calls in progress and reports a call that hangs. raft does not detect this: a leader whose
-// disk hangs keeps sending heartbeats and remains the leader.
+// watchdog tracks the disk calls in progress and reports any call that hangs. Raft does not detect this: a leader with
+// a hung disk keeps sending heartbeats and remains the leader.
 type watchdog struct {
 	slow    time.Duration
 	stall   time.Duration
@@ -85,7 +85,7 @@ func (w *watchdog) Healthy() error {
 	return fmt.Errorf("%w: %s has been running for %s", ErrStalled, call.op, time.Since(call.start).Round(time.Millisecond))
 }
 
-// begin records the start of a call and returns an ID to pass to end.
+// begin records the start of a call. It returns an ID that must be passed to the end method.
 func (w *watchdog) begin(op string) uint64 {
 	call := &diskCall{op: op, start: time.Now()}
 	w.mu.Lock()
@@ -128,8 +128,8 @@ func (w *watchdog) run() {
 	}
 }
 
-// discountPause subtracts a pause of the whole process from the elapsed time of the running calls, because the disk did
-// not cause it.
+// discountPause is called after the whole process was paused. It subtracts the pause from the elapsed time of the
+// running calls, because the disk did not cause that delay.
 func (w *watchdog) discountPause(pause time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

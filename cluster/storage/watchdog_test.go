@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// hangingDisk blocks the operation op until it receives from release.
+// hangingDisk blocks one kind of operation until it receives a value from the release channel.
 type hangingDisk struct {
 	op      string
 	release chan struct{}

@@ -16,8 +16,8 @@ type watchedStore struct {
 	faults    Faults
 	onFailure func(op string, err error)
 
-	// writing is a semaphore that is held during a write, and during shutdown if the write fails. It is not a mutex,
-	// because a goroutine that is blocked on a mutex stops the fake clock in simulation tests.
+	// writing is a semaphore that is held during a write. If the write fails, it remains held while the node shuts
+	// down. It is not a mutex, because a goroutine that is blocked on a mutex stops the fake clock in simulation tests.
 	writing     chan struct{}
 	afterDelete bool // the last change to the log was a deletion; guarded by writing
 }
@@ -39,10 +39,10 @@ func (s *watchedStore) runTimed(op string, call func() error) error {
 	return call()
 }
 
-// write runs a call that modifies the disk. An error does not mean that the disk is unchanged: bbolt writes the page
-// that commits a transaction and then syncs it, so if only the sync fails, the transaction is still committed. raft
-// treats every error as "not written", and would store different entries at the same indexes. To keep raft from seeing
-// such an error, the node exits first, and no other write starts in the meantime.
+// write runs a call that modifies the disk. An error does not mean that the disk is unchanged. bbolt first writes the
+// page that commits a transaction and then syncs it. If only the sync fails, the transaction is still committed. Raft
+// assumes after any error that nothing was written, and would store different entries at the same indexes. The node
+// therefore exits before Raft sees such an error, and no other write starts in the meantime.
 func (s *watchedStore) write(op string, call func() error) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()
@@ -56,16 +56,17 @@ func (s *watchedStore) write(op string, call func() error) error {
 	return err
 }
 
-// isRecoverable reports whether raft can safely continue after a write error. That is the case if the disk is full and
-// nothing was written, with two exceptions. raft panics if it cannot store a term or vote. And if it cannot store
-// entries that replace deleted ones, it still counts the deleted entries as part of its log.
+// isRecoverable reports whether Raft can safely continue after a write error. It can if the disk is full and nothing
+// was written, with two exceptions:
+//   - If a term or vote cannot be stored, Raft panics.
+//   - If the new entries replace deleted ones, Raft still counts the deleted entries as part of its log.
 func (s *watchedStore) isRecoverable(op string, err error) bool {
 	return isDiskFull(err) && (op == OpDeleteRange || op == OpStoreLogs && !s.afterDelete)
 }
 
-// isDiskFull reports whether a write system call failed because the disk is full. bbolt writes data pages before the
-// page that commits them, so in that case nothing was committed. A failed sync gives no such guarantee, and does not
-// match because its error is not an fs.PathError.
+// isDiskFull reports whether a write system call failed because the disk is full. In that case nothing was committed,
+// because bbolt writes the data pages before the page that commits them. A failed sync gives no such guarantee.
+// isDiskFull returns false for a failed sync, whose error is not an fs.PathError.
 func isDiskFull(err error) bool {
 	pathErr, ok := errors.AsType[*fs.PathError](err)
 	return ok && pathErr.Op == "write" && (errors.Is(pathErr, syscall.ENOSPC) || errors.Is(pathErr, syscall.EDQUOT))

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// failingDisk maps operations to the errors that they return. The operation is still executed, as when only the sync
-// fails.
+// failingDisk maps operations to the errors that they return. Each operation is still executed, which simulates a write
+// whose sync fails.
 type failingDisk map[string]error
 
 func (d failingDisk) Call(op string, call func() error) error {

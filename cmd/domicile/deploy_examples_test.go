@@ -20,8 +20,8 @@ func lowercaseHeaders() []string {
 	return names
 }
 
-// The example must overwrite every identity header from the client with the value from Domicile's response, and must
-// not forward headers that contain underscores.
+// The example must replace every client-supplied identity header with the value from Domicile's response. It must not
+// forward headers whose names contain underscores.
 func TestDeployExamples_nginx(t *testing.T) {
 	text := regexp.MustCompile(`(?m)#.*$`).ReplaceAllString(readDeployFile(t, "examples/nginx.conf"), "")
 	if strings.Count(text, "{") != strings.Count(text, "}") {
@@ -53,8 +53,8 @@ func TestDeployExamples_nginx(t *testing.T) {
 	}
 }
 
-// The example must remove client-supplied identity headers, spelled with hyphens or underscores, before the auth check,
-// and then copy all identity headers from the response.
+// Before the auth check, the example must remove client-supplied identity headers, whether they are spelled with
+// hyphens or underscores. It must then copy all identity headers from the response.
 func TestDeployExamples_traefik(t *testing.T) {
 	type server struct {
 		URL string `yaml:"url"`
@@ -114,8 +114,8 @@ func TestDeployExamples_traefik(t *testing.T) {
 	}
 }
 
-// The example must remove client-supplied identity headers before the auth check, copy all identity headers from the
-// response, and report an unavailable node as 503 rather than as denied access.
+// The example must remove client-supplied identity headers before the auth check, and then copy all identity headers
+// from the response. If a node is unavailable, it must return 503 rather than deny access.
 func TestDeployExamples_envoy(t *testing.T) {
 	type patterns struct {
 		Patterns []struct {

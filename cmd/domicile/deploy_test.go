@@ -126,7 +126,7 @@ func TestDeploy_containerfile(t *testing.T) {
 	checkCommandLine(t, strings.Join(command, " "))
 }
 
-// Keys stored in the directories that the manual suggests must not end up in a commit or a container image.
+// The manual suggests directories for storing keys. Their contents must not end up in a commit or a container image.
 func TestDeploy_keysAreIgnored(t *testing.T) {
 	for file, wanted := range map[string][]string{
 		"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"},

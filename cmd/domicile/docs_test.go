@@ -124,7 +124,7 @@ func TestDocs_dialects(t *testing.T) {
 	}
 }
 
-// In tables of the manual whose last column is "quirk", every name in that column must be a known quirk.
+// Some tables in the manual have a last column named "quirk". Every name in that column must be a known quirk.
 func TestDocs_quirks(t *testing.T) {
 	name := regexp.MustCompile("`([A-Za-z]+)`")
 	for path, text := range readManual(t) {

@@ -31,8 +31,8 @@ func readNginxConfig(t *testing.T) string {
 	return string(text)
 }
 
-// nginx reuses connections to the region and the application only with HTTP/1.1 and a cleared Connection header. Every
-// location that sets headers must clear that header again.
+// nginx reuses its upstream connections only if it uses HTTP/1.1 and clears the Connection header. Every location that
+// sets headers must clear that header again.
 func TestNginx_configEnablesKeepAlive(t *testing.T) {
 	text := readNginxConfig(t)
 	if !strings.Contains(text, "proxy_http_version 1.1;") {
@@ -160,8 +160,8 @@ func serveEventStream(w http.ResponseWriter, r *http.Request) {
 	<-r.Context().Done()
 }
 
-// checkEventStream checks that the first event arrives while the stream is still open, along with the header that
-// disables buffering in any other nginx in front.
+// checkEventStream checks that the first event arrives while the stream is still open. It also checks for the header
+// that disables buffering, in case there is another nginx in front of this one.
 func checkEventStream(t *testing.T, client *http.Client, url string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)

@@ -34,8 +34,8 @@ type PutTeam struct {
 	ExpectVersion uint64 // 0 if the team must not exist yet
 	directory.TeamFields
 	NameKey string
-	// ShareName allows a name that another team already has. A restore needs this, because groups can have any name and
-	// their teams can outlive them.
+	// ShareName allows a name that another team already has. Restoring a team needs this, because a team can outlive
+	// its group, and group names need not differ from team names.
 	ShareName bool
 }
 

@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutBrand replaces the organization's brand. Empty fields remove the brand.
+// PutBrand replaces the organization's brand. If all fields are empty, the brand is removed.
 type PutBrand struct {
 	ExpectVersion uint64 // 0 if the organization must not have a brand yet
 	directory.BrandFields

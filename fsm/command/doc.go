@@ -1,6 +1,6 @@
 // Package command defines the commands of the replicated log: their kinds, their common header, their encoding and
 // their results. A released kind never changes, except that fields can be appended.
 //
-// The package does not apply commands, and commands never contain protocol text. Services compile SCIM requests and
-// HTML forms into them.
+// The package does not apply commands. Commands never contain raw protocol data, because services translate SCIM
+// requests and HTML forms into commands.
 package command

@@ -21,8 +21,8 @@ const (
 const entryFormat = 1
 
 // Entry is a Raft log entry: a batch of commands with a common header. Region and Cluster are checked before any
-// command is applied. At is the leader's time when it proposed the entry. If the previous entry has a later time, the
-// FSM uses that one, so time never goes backward.
+// command is applied. At is the time at which the leader proposed the entry. If the previous entry has a later time,
+// the FSM uses that time instead, so time never goes backward.
 type Entry struct {
 	Region   string
 	Cluster  string

@@ -33,8 +33,8 @@ func (imp *Import) fields(f wire.Fields) {
 	})
 }
 
-// PutSCIMID records the ID that a user or group had in the previous SCIM service, which the identity provider still
-// uses. The ID must be unique among the organization's users, or among its groups.
+// PutSCIMID records the ID that a user or group had in the previous SCIM service. The identity provider still uses this
+// ID. Within the organization, no two users and no two groups can have the same SCIM ID.
 type PutSCIMID struct {
 	ID     directory.ResourceID
 	SCIMID string
@@ -52,7 +52,7 @@ type PutSCIMPath struct{ Path string }
 func (*PutSCIMPath) Kind() Kind             { return KindPutSCIMPath }
 func (p *PutSCIMPath) fields(f wire.Fields) { wire.Text(f, &p.Path) }
 
-// PutLink links an account at a connection's identity provider to a user, as the first sign-in would.
+// PutLink links a user to an account at a connection's identity provider, as the user's first sign-in would.
 type PutLink struct {
 	Connection directory.ConnectionID
 	Subject    string

@@ -14,8 +14,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// Each sample must require exactly the level that introduced it. If it required a lower level, nodes of an older
-// release would halt on it.
+// Each sample must require exactly the level that introduced it. If a sample required a lower level, nodes that run an
+// older release would receive it and halt.
 func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range samples() {
 		want := uint64(command.SecondLevel)
@@ -47,8 +47,9 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	}
 }
 
-// releasedLevels describes the released levels: the last kind of each, and the functions that append fields at them.
-// Golden files and replays pin their behavior. A new kind or group of fields needs an unreleased level.
+// releasedLevels lists the last command kind of each released level, and the functions that append fields at those
+// levels. Golden files and replays pin the behavior of released levels. New kinds and fields must be added to an
+// unreleased level.
 var releasedLevels = struct {
 	lastKind map[uint64]command.Kind
 	appends  []string

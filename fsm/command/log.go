@@ -37,11 +37,12 @@ func readNote(r *wire.Reader) (*directory.SyncNote, error) {
 	return note, part.Done()
 }
 
-// AppendSyncLog adds rows to the organization's sync log, for requests that no command's note has recorded.
+// AppendSyncLog adds rows to the organization's sync log. It is for requests that were not already logged through
+// Command.Note.
 //
-// The ledger sets Seq and Ordinal, replaces a missing or future time with its own, and uses the command's Actor for
-// rows that have none. Strings are truncated by directory.SyncRow.Fit. A command with more than directory.MaxSyncBatch
-// rows fails with KindTooLarge.
+// The ledger sets Seq and Ordinal, and replaces a missing or future time with the current time. Rows without an actor
+// get the command's Actor. Strings are shortened by directory.SyncRow.Truncate. A command with more than
+// directory.MaxSyncBatch rows fails with KindTooLarge.
 type AppendSyncLog struct{ Rows []directory.SyncRow }
 
 func (*AppendSyncLog) Kind() Kind { return KindAppendSyncLog }
@@ -61,16 +62,16 @@ func (a *AppendSyncLog) fields(f wire.Fields) {
 	})
 }
 
-// MarkNotified records how many sync failures the organization's owners have been notified of, counted as in
-// directory.SyncCounts.Failures. A count below the previous one is a no-op, and a count above the actual number of
-// failures fails with KindInvalid.
+// MarkNotified records that the organization's owners were notified of sync failures. Failures is the value of
+// directory.SyncCounts.Failures that the notification covered. The command is a no-op if Failures is lower than the
+// recorded value. It fails with KindInvalid if Failures exceeds the actual number of failures.
 type MarkNotified struct{ Failures uint64 }
 
 func (*MarkNotified) Kind() Kind             { return KindMarkNotified }
 func (n *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &n.Failures) }
 
-// RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets At, Way, Reason, Reference,
-// More, Connection, User, Email, Agent, Address and Measures, and the ledger sets the other fields.
+// RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets At, Method, Reason,
+// Reference, More, Connection, User, Email, Agent, Address and Measures. The ledger sets the other fields.
 //
 // At is clamped so that it is neither in the future nor older than directory.MaxRefusalAge. Rows about users who no
 // longer exist are skipped. Below level 6, Email is cleared unless it is the root address or a break-glass address.

@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// RestoreLoss restores the access that users lost. Group memberships are stored separately from the identity provider's
-// data, and everything else is restored as manual grants.
+// RestoreLoss restores the access that users lost. Restored group memberships are stored separately from the identity
+// provider's data. Teams and roles are restored as manual grants.
 type RestoreLoss struct {
 	Loss     uint64
 	Users    []directory.ResourceID

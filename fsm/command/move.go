@@ -46,15 +46,16 @@ func (p *StagePart) fields(f wire.Fields) {
 	wire.Text(f, &p.Content)
 }
 
-// DropParts discards the organization's staged archive parts and invalidates its final archives.
+// DropParts abandons a move to this cluster. It discards the organization's staged archive parts, and invalidates any
+// final archives that were created for the move.
 type DropParts struct{}
 
 func (*DropParts) Kind() Kind         { return KindDropParts }
 func (*DropParts) fields(wire.Fields) {}
 
 // Arrive atomically creates the organization from its staged archive parts. The ledger checks only that the
-// organization is compatible with the region. The proposer must use a dry run to check that its records are consistent
-// (see state.View.CheckOrganization).
+// organization is compatible with the region. The proposer must first check in a dry run that the organization's
+// records are consistent (see state.View.CheckOrganization).
 type Arrive struct {
 	Reason  directory.ArrivalKind
 	From    directory.Cluster

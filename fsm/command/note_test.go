@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// A note requires level 3 only if LeftOut is set.
+// A note requires level 3 only if its Ignored field is set.
 func TestNote_ignoredFieldNeedsLevelThree(t *testing.T) {
 	c := sampleCommand(&command.DeleteUser{ID: "user-1"})
 	_, without := c.EncodeWithLevel()

@@ -12,8 +12,8 @@ type RaiseLevel struct{ Level uint64 }
 func (*RaiseLevel) Kind() Kind             { return KindRaiseLevel }
 func (r *RaiseLevel) fields(f wire.Fields) { wire.Uint(f, &r.Level) }
 
-// OrganizationFields holds the configurable fields of an organization. The SCIM state can change only as
-// directory.ProvisioningState.May allows.
+// OrganizationFields holds the configurable fields of an organization. A change of the SCIM state must satisfy
+// directory.ProvisioningState.CanTransitionTo.
 type OrganizationFields directory.OrganizationFields
 
 func (o *OrganizationFields) fields(f wire.Fields) {
@@ -65,7 +65,7 @@ func (u *UpdateOrganization) fields(f wire.Fields) {
 // sessions.
 type DeleteOrganization struct {
 	Copy   string // name of the file that holds a copy of the organization, if any
-	Frozen uint64 // the freeze during which Copy was saved; it must still be active
+	Frozen uint64 // seq of the freeze during which the copy was saved; that freeze must still be active
 }
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
@@ -83,7 +83,8 @@ type FreezeOrganization struct{}
 func (*FreezeOrganization) Kind() Kind         { return KindFreezeOrganization }
 func (*FreezeOrganization) fields(wire.Fields) {}
 
-// StepProvisioning moves a request for SCIM to its next state (see directory.ProvisioningState.May).
+// StepProvisioning changes the organization's SCIM provisioning state (see
+// directory.ProvisioningState.CanTransitionTo).
 type StepProvisioning struct {
 	From directory.ProvisioningState // must match the current state
 	To   directory.ProvisioningState
@@ -97,9 +98,9 @@ func (p *StepProvisioning) fields(f wire.Fields) {
 	wire.Text(f, &p.Note)
 }
 
-// MoveRoot changes the root user's address to one that was confirmed by email, and keeps the root user's credentials.
-// If Back is set, it instead reverts such a change (see directory.RootEmailChange) and deletes the credentials. In both cases
-// the root user's sessions end.
+// MoveRoot changes the root user's email address, and keeps the root user's credentials. The new address must have been
+// confirmed by email. If RevertSeq is set, the command instead reverts an earlier change (see
+// directory.RootEmailChange) and deletes the credentials. In both cases, the root user's sessions end.
 type MoveRoot struct {
 	From string // the current address
 	To   string // case-folded; must not be a user name or a break-glass address

@@ -18,11 +18,12 @@ type RemoveNode struct{ Name string }
 // AllowNode allows a removed node to join again.
 type AllowNode struct{ Name string }
 
-// KeepNode records in the audit log that an operator chose to keep one node's data instead of the other nodes'.
+// KeepNode records in the audit log that an operator chose to keep this node's data and discard the data of the other
+// nodes.
 type KeepNode struct{ Name string }
 
-// EndQuiet confirms that a restored region is the real one, so that it leaves quiet mode and resumes deliveries. If
-// Drop is set, pending emails and logouts are discarded.
+// EndQuiet confirms that a restored region is the live one. The region then leaves quiet mode and resumes deliveries.
+// If Drop is set, pending emails and logout messages are discarded.
 type EndQuiet struct{ Drop bool }
 
 func (*NoteNodes) Kind() Kind             { return KindNoteNodes }
@@ -109,8 +110,8 @@ func (m *AckMessages) fields(f wire.Fields) {
 	})
 }
 
-// Reseal replaces sealed secrets of the organization, or of the region, with re-encrypted ones. Secrets that have
-// changed in the meantime are skipped.
+// Reseal replaces the sealed secrets of an organization or the region with re-encrypted ones. It skips secrets that
+// have changed in the meantime.
 type Reseal struct{ Secrets []directory.Resealed }
 
 func (*Reseal) Kind() Kind             { return KindReseal }

@@ -12,7 +12,7 @@ import (
 // are append-only.
 type Result struct {
 	Seq      uint64         // the command's position in the ledger
-	Version  uint64         // version of the affected resource: Seq, or an older one if nothing changed
+	Version  uint64         // version of the affected resource; equals Seq unless nothing changed
 	Changed  bool           // false if the command was a no-op
 	Created  directory.Time // creation time of the affected resource
 	Modified directory.Time

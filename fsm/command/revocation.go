@@ -3,15 +3,15 @@ package command
 import "domicile/fsm/directory"
 
 // RevokesAccess reports whether the command may revoke access, for example by removing a session, token, connection or
-// membership. Such a command is acknowledged only when no node can grant that access anymore. Other commands do not
-// wait for this.
+// membership. Such a command is not acknowledged until every node has stopped granting that access. Other commands are
+// acknowledged without this wait.
 func (c *Command) RevokesAccess() bool { return table[c.Payload.Kind()].revokes(c.Payload) }
 
 func always(Payload) bool { return true }
 func never(Payload) bool  { return false }
 
 // deactivatesOrAdopts reports whether a ReplaceUser deactivates the user or hands the user over to the identity
-// provider. The latter may remove links and end their sessions.
+// provider. A handover may remove identity links and end the sessions that were opened through them.
 func deactivatesOrAdopts(p Payload) bool { return !p.(*ReplaceUser).Active || p.(*ReplaceUser).Adopt }
 
 func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }

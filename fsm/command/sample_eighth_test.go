@@ -12,7 +12,7 @@ var importedFields = command.UserFields{
 	Attributes: `{"userName":"kim@acme.example"}`,
 }
 
-// eighthLevelSamples need level 8, except for the command that raises it.
+// eighthLevelSamples contains the command that raises the level to 8, and the samples that require that level.
 var eighthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.EighthLevel},
 	&command.PutApplication{ID: "application-1", ApplicationFields: directory.ApplicationFields{

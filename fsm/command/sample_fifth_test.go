@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// fifthLevelSamples need level 5, except for the command that raises it.
+// fifthLevelSamples contains the command that raises the level to 5, and the samples that require that level.
 var fifthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.FifthLevel},
 	&command.CreateKey{ID: "key-1", Hash: hash(50), KeyFields: directory.KeyFields{

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// fourthLevelSamples need level 4, except for the command that raises it.
+// fourthLevelSamples contains the command that raises the level to 4, and the samples that require that level.
 var fourthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.FourthLevel},
 	&command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing", Description: "Sees invoices"}},
@@ -27,7 +27,7 @@ var fourthLevelSamples = []command.Payload{
 		},
 	}},
 	&command.DeleteTeam{ID: "team-2"},
-	// the loss caused by deleting the group in package fsm's replays
+	// In the replay tests of package fsm, deleting the group causes this loss.
 	&command.RestoreLoss{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.EndRestored{Loss: 15, Users: []directory.ResourceID{"user-1"}},
 	&command.PutRole{ID: "unused", RoleFields: directory.RoleFields{Name: "Unused"}},

@@ -17,7 +17,7 @@ var otherCluster = directory.Cluster{
 const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" +
 	"\x02\x1a\x0eorganization-1\x01\x04acme\x04Acme" + "\x0b\x01\x02"
 
-// seventhLevelSamples need level 7, except for the command that raises it.
+// seventhLevelSamples contains the command that raises the level to 7, and the samples that require that level.
 var seventhLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.SeventhLevel},
 	&command.StepMove{To: directory.MoveRequested, Destination: otherCluster},

@@ -6,7 +6,7 @@ import (
 	"domicile/fsm/command"
 )
 
-// sixthLevelSamples need level 6, except for the command that raises it.
+// sixthLevelSamples contains the command that raises the level to 6, and the samples that require that level.
 var sixthLevelSamples = slices.Concat([]command.Payload{
 	&command.RaiseLevel{Level: command.SixthLevel},
 }, sixthLevelConnections, sixthLevelLosses, sixthLevelWebhooks, regionSamples)

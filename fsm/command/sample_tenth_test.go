@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// tenthLevelSamples need level 10, except for the command that raises it.
+// tenthLevelSamples contains the command that raises the level to 10, and the samples that require that level.
 var tenthLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.TenthLevel},
 	&command.Import{Steps: []command.Payload{

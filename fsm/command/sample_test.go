@@ -145,7 +145,7 @@ func sampleNumber(p command.Payload) int {
 	return n
 }
 
-// sampleName returns the name of p's kind. From the second sample of a kind on, a number is appended.
+// sampleName returns the name of p's kind. If p is not the first sample of its kind, its number is appended.
 func sampleName(p command.Payload) string {
 	if n := sampleNumber(p); n > 1 {
 		return fmt.Sprintf("%s_%d", p.Kind(), n)

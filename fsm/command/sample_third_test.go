@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// thirdLevelSamples need level 3, except for the command that raises it.
+// thirdLevelSamples contains the command that raises the level to 3, and the samples that require that level.
 var thirdLevelSamples = []command.Payload{
 	&command.RaiseLevel{Level: command.ThirdLevel},
 	&command.PutApplication{

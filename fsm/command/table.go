@@ -6,8 +6,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// The levels of the ledger. A feature is available from the level that introduced it, which services check with
-// View.Level. A released level never changes, so new kinds, fields and rules need an unreleased level.
+// The levels of the ledger. Each feature requires the level that introduced it, and services check the level with
+// View.Level. A released level never changes, so new kinds, fields and rules must be added to an unreleased level.
 const (
 	FirstLevel  = wire.FirstLevel
 	SecondLevel = wire.SecondLevel
@@ -136,7 +136,7 @@ var table = [...]kindInfo{
 	KindNoteArchive: {"note_archive", wire.SeventhLevel, never, newPayload[NoteArchive]},
 	KindStagePart:   {"stage_part", wire.SeventhLevel, never, newPayload[StagePart]},
 	KindDropParts:   {"drop_parts", wire.SeventhLevel, never, newPayload[DropParts]},
-	// revokes keys left over from an earlier stay
+	// revokes keys that remain from when the organization was last in this cluster
 	KindArrive: {"arrive", wire.SeventhLevel, always, newPayload[Arrive]},
 	KindReseal: {"reseal", wire.SeventhLevel, never, newPayload[Reseal]},
 	// applications may trust the old ID

@@ -6,8 +6,9 @@ import (
 	"domicile/fsm/wire"
 )
 
-// PutWebhook creates or updates a webhook of the organization, or of the region if the command has no organization. A
-// new webhook receives only later events. If Moves is set, delivery continues from the position From instead.
+// PutWebhook creates or updates a webhook. The webhook belongs to the organization, or to the region if the command has
+// no organization. By default, a new webhook receives only events that occur after its creation. If SetCursor is true,
+// the webhook's cursor is set to From, and delivery continues from there.
 type PutWebhook struct {
 	ID            directory.WebhookID
 	ExpectVersion uint64 // 0 if the webhook must not exist yet
@@ -35,15 +36,15 @@ type DeleteWebhook struct{ ID directory.WebhookID }
 func (*DeleteWebhook) Kind() Kind             { return KindDeleteWebhook }
 func (w *DeleteWebhook) fields(f wire.Fields) { wire.Text(f, &w.ID) }
 
-// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor is no longer at Before, for
-// example because a caller has moved it.
+// AckWebhook records a webhook's delivery progress. It is a no-op if the webhook's cursor no longer equals Before, for
+// example because a caller has moved the cursor.
 type AckWebhook struct {
 	ID       directory.WebhookID
 	Before   directory.EventPosition // the cursor before these deliveries
 	Cursor   directory.EventPosition
 	Failing  directory.Time
 	Attempts []directory.Delivery
-	Resume   directory.Time // the receiver asked for no deliveries before this time
+	Resume   directory.Time // earliest time of the next delivery, as requested by the receiver
 }
 
 func (*AckWebhook) Kind() Kind { return KindAckWebhook }

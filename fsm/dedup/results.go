@@ -19,7 +19,7 @@ type Result struct {
 type Results struct {
 	rows  []Result
 	first int              // total number of rows removed from the head
-	index map[[16]byte]int // position by request ID, including removed rows; used only by the writer
+	index map[[16]byte]int // position by request ID, counting removed rows; used only by the writer
 	peak  int              // peak row count since index was allocated (maps never shrink); used only by the writer
 }
 

@@ -45,7 +45,7 @@ type Reason struct {
 type Membership struct {
 	Group    *Group
 	Since    uint32 // Unix time in seconds; 0 if unknown
-	Restored uint64 // seq of the loss that an owner restored it from; 0 if it comes from the identity provider
+	Restored uint64 // seq of the loss if an owner restored the membership; 0 if it comes from the IdP
 }
 
 // Facts provides the data of one organization that Derive reads.
@@ -125,8 +125,8 @@ func (a *accessBuilder) addTeam(id TeamID, name string, reason Reason) {
 	a.Teams = append(a.Teams, TeamAccess{ID: id, Name: name, Role: reason.Role, Reasons: a.reasonBuf[n : n+1 : n+1]})
 }
 
-// addStoredTeam adds a membership in a stored team. While the team is also a group's automatic team, it uses the
-// group's name.
+// addStoredTeam adds a membership in a stored team. If the team is also the automatic team of a group, the group's name
+// is used as the team name.
 func (a *accessBuilder) addStoredTeam(id TeamID, reason Reason) {
 	team, ok := a.facts.StoredTeam(id)
 	if !ok {
@@ -155,7 +155,7 @@ func (a *accessBuilder) addGroup(m Membership) {
 	}
 }
 
-// addGrant adds a manual grant. Overrides are deferred until all sources of a team membership are known.
+// addGrant adds a manual grant. Overrides are applied later, after all team memberships have been collected.
 func (a *accessBuilder) addGrant(g *Grant) {
 	switch {
 	case g.Team == "":

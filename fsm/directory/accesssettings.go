@@ -35,10 +35,10 @@ func ParseAccessMode(name string) (AccessMode, error) {
 }
 
 // AccessSettings holds an organization's settings for teams and roles. Each mode has its own mappings, which are
-// preserved while the other mode is active. The zero value is Auto mode without a filter.
+// preserved while the other mode is active. The zero value is auto mode without a filter.
 type AccessSettings struct {
 	Mode         AccessMode
-	Waiting      bool // groups are synced but grant no access yet, because the first connection was not activated
+	Waiting      bool // groups are synced but grant no access until the first connection is activated
 	OwnerByGroup bool // groups can be mapped to the owner role
 	Auto         AccessRules
 	Manual       AccessRules
@@ -87,7 +87,7 @@ func (s *AccessSettings) ActiveRules() *AccessRules {
 	return &s.Auto
 }
 
-// MapsToTeam reports whether the Manual mode maps any group to the team, even if that mode is not active.
+// MapsToTeam reports whether any manual-mode mapping refers to the team, even if manual mode is not active.
 func (s *AccessSettings) MapsToTeam(team TeamID) bool {
 	return slices.ContainsFunc(s.Manual.Teams, func(m GroupTeam) bool { return m.Team == team })
 }
@@ -117,7 +117,8 @@ func (r *AccessRules) defaultRole() RoleID { return cmp.Or(r.DefaultRole, RoleMe
 
 func (r *AccessRules) teamRole() RoleID { return cmp.Or(r.TeamRole, RoleMember) }
 
-// Validate validates the settings. The caller must check that the groups, teams and roles they refer to exist.
+// Validate validates the settings. It does not check that the referenced groups, teams and roles exist. The caller must
+// do that.
 func (s *AccessSettings) Validate() error {
 	if !s.Mode.Valid() {
 		return Errorf(KindInvalid, "mode", "mode must be auto or manual")

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Equivalent must compare every configurable field, or a change to only that field would be lost. Add new fields to the
-// sample below.
+// Equivalent must compare every configurable field. If it missed a field, a change to that field alone would be lost.
+// Add new fields to the sample below.
 func TestAccessSettings_EquivalentComparesAllFields(t *testing.T) {
 	settings := AccessSettings{
 		Mode: AccessManual, Waiting: true, OwnerByGroup: true, Guard: Guard{People: 3, Percent: 4, Window: 5},

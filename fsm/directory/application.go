@@ -11,8 +11,8 @@ type Application struct {
 	Version      uint64
 }
 
-// ApplicationFields holds the configurable fields of an application. They must match api.ApplicationFields, in the same
-// order.
+// ApplicationFields holds the configurable fields of an application. The fields and their order must match
+// api.ApplicationFields.
 type ApplicationFields struct {
 	Name           string
 	RedirectURIs   []string // see IsRegisteredURI
@@ -23,7 +23,7 @@ type ApplicationFields struct {
 	Description    string   // displayed below the name in a user's list of applications
 	Algorithm      string   // signing algorithm for ID and logout tokens: AlgorithmRSA, or empty for AlgorithmEC
 	RefreshTokens  bool     // whether the application receives refresh tokens
-	Attributes     []string // user attributes that it receives in addition to the standard claims
+	Attributes     []string // user attributes that the application receives in addition to the standard claims
 }
 
 // Signing algorithms that an application can use (RFC 7518 §3.1).

@@ -1,7 +1,7 @@
 package directory
 
-// Attempt counters limit guessing across all nodes of a region. Each counter has a key, which is the hash of the target
-// of the guesses, and allows a fixed number of attempts until it expires.
+// Attempt counters limit the guessing of secrets across all nodes of a region. A counter's key is a hash that
+// identifies what is being guessed. Each counter allows a fixed number of attempts until it expires.
 const (
 	// MaxAttemptLimit is the maximum number of attempts that a counter can allow.
 	MaxAttemptLimit = 100

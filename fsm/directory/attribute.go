@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// standardAttribute maps the name under which applications see a user attribute to the standard SCIM attribute.
+// standardAttribute maps an attribute name that applications use to a standard SCIM attribute.
 type standardAttribute struct {
 	name string
 	path []string // path in the user's SCIM document
@@ -43,13 +43,14 @@ func StandardAttributes() []string {
 var ProfileAttributes = []string{"given_name", "family_name", "locale", "zoneinfo"}
 
 const (
-	// CustomAttributes is a list entry that matches all attributes from an organization's extension schemas.
+	// CustomAttributes is a wildcard in attribute lists. It matches all attributes from an organization's extension
+	// schemas.
 	CustomAttributes = "custom"
 	// MaxAttributes is the maximum length of an attribute list.
 	MaxAttributes = 100
 )
 
-// ValidateAttributes validates a list of attribute names. It does not check that the extension schemas they refer to
+// ValidateAttributes validates a list of attribute names. It does not check whether the referenced extension schemas
 // exist.
 func ValidateAttributes(field string, names []string) error {
 	if len(names) > MaxAttributes {
@@ -75,7 +76,8 @@ func ListsAttribute(list []string, name string) bool {
 	})
 }
 
-// AttributesOverlap reports whether list and item, an entry of another list, match a common attribute.
+// AttributesOverlap reports whether any attribute is matched by both list and item. item is an entry from another
+// attribute list.
 func AttributesOverlap(list []string, item string) bool {
 	return ListsAttribute(list, item) ||
 		slices.ContainsFunc(list, func(listed string) bool { return ListsAttribute([]string{item}, listed) })
@@ -84,8 +86,8 @@ func AttributesOverlap(list []string, item string) bool {
 // Attributes maps the names of a user's attributes to their JSON values.
 type Attributes map[string]json.RawMessage
 
-// Disclose returns the user's attributes that are in list and that the organization does not withhold. It returns nil
-// if there are none.
+// Disclose returns the listed attributes of the user, except those that the organization withholds. It returns nil if
+// there are none.
 func (o *Organization) Disclose(user *User, list []string) (disclosed Attributes) {
 	if len(list) == 0 {
 		return nil

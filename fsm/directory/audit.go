@@ -26,7 +26,8 @@ type AuditRow struct {
 // person.
 type AuditChange struct{ Field, Old, New string }
 
-// Events of the last row about a moved or deleted organization. That row is kept for RegionAuditRetention.
+// Audit events that record the move or deletion of an organization. Rows with these events are kept for
+// RegionAuditRetention.
 const (
 	AuditOrganizationMoved   = "organization.moved"
 	AuditOrganizationDeleted = "organization.deleted"
@@ -35,8 +36,9 @@ const (
 // Erased is the placeholder that replaces the email address of an erased person.
 const Erased = "[erased]"
 
-// PersonalIdentifiers returns the identifiers of everyone whose erasure affects the row: the ID of the user whose
-// values it records, and any email addresses that it contains.
+// PersonalIdentifiers returns the identifiers of everyone whose personal data is in the row. These are any email
+// addresses in the row, and the user's ID if the row records changes to a user. Erasing any of these people affects the
+// row.
 func (r *AuditRow) PersonalIdentifiers() (identifiers []string) {
 	add := func(identifier string) {
 		if !slices.Contains(identifiers, identifier) {
@@ -70,9 +72,9 @@ func (r *AuditRow) erasableFields() []*string {
 	return fields
 }
 
-// Redact returns a copy of the row without a person's data. person must be one of the row's PersonalIdentifiers. If it
-// is the ID of the user that the row is about, the old and new values are cleared. If it is an email address, that
-// address is replaced.
+// Redact returns a copy of the row without one person's data. The person argument must be one of the row's
+// PersonalIdentifiers. If it is a user ID, the old and new values are cleared. If it is an email address, that address
+// is replaced with Erased.
 func (r *AuditRow) Redact(person string) *AuditRow {
 	next := *r
 	next.Changes = slices.Clone(r.Changes)
@@ -89,8 +91,8 @@ func (r *AuditRow) Redact(person string) *AuditRow {
 	return &next
 }
 
-// redactWord replaces each occurrence of word with Erased. It matches whole words only, because a longer word that
-// contains it is another person's address.
+// redactWord replaces each occurrence of word with Erased. It matches whole words only, because one person's email
+// address can be a substring of another's.
 func redactWord(text, word string) string {
 	first, rest := text, ""
 	if i := strings.IndexFunc(text, isWordSeparator); i >= 0 {
@@ -107,10 +109,10 @@ const ActorSetupLink = "set-up link"
 
 // Limits on the audit logs in memory.
 const (
-	MaxAuditRows   = 10_000 // rows about users; the same limit applies to all other rows
+	MaxAuditRows   = 10_000 // applies separately to rows about users and to all other rows
 	MaxAuditDetail = 500    // bytes
 
-	MaxRegionAudit       = 20_000 // rows about organizations in the region's log; the same limit applies to all other rows
+	MaxRegionAudit       = 20_000 // for the region's log; applies separately to rows about organizations and to all other rows
 	RegionAuditRetention = 365 * day
 
 	maxAuditSubject = 320
@@ -118,8 +120,8 @@ const (
 	maxAuditValue   = 400 // bytes
 )
 
-// Truncate returns a copy of the row with its values cut to their limits. The strings are cloned, so that they do not
-// keep larger buffers alive.
+// Truncate returns a copy of the row with its values shortened to their maximum lengths. The strings are cloned, so
+// that they do not keep larger buffers alive.
 func (r AuditRow) Truncate() *AuditRow {
 	r.Actor = strings.Clone(Truncate(r.Actor, maxSyncName))
 	r.Subject = strings.Clone(Truncate(r.Subject, maxAuditSubject))

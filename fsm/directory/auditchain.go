@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// AuditChain identifies a subset of an audit log whose rows are pruned oldest first. Each subset has its own hash
-// chain, so that pruning never leaves a gap in a chain.
+// AuditChain identifies a category of rows in an audit log. Each category is pruned separately, oldest row first. It
+// therefore has its own hash chain, so that pruning never leaves a gap in a chain.
 type AuditChain uint8
 
 // Audit chains.
 const (
 	ChainOther AuditChain = iota
-	ChainBulk             // rows that scale with the number of users or, in the region's log, of organizations
+	ChainBulk             // high-volume rows: those about users or, in the region's log, about organizations
 	ChainFinal            // in the region's log, the last row of each moved or deleted organization
 	NumAuditChains
 )
@@ -38,8 +38,8 @@ type AuditLink struct {
 	Values   []AuditValue // one each for Subject, Detail, and the old and new value of each change
 }
 
-// AuditValue represents an erasable string in a row's hash. Until the string is erased, Bytes holds its salt.
-// Afterward, Bytes holds its salted digest, from which the string cannot be guessed without the salt.
+// AuditValue represents an erasable string in a row's hash. Before the string is erased, Bytes holds its salt.
+// Afterward, Bytes holds its salted digest. The salt is then gone, so the string cannot be guessed from the digest.
 type AuditValue struct {
 	Erased bool
 	Bytes  [20]byte
@@ -57,8 +57,8 @@ func (v AuditValue) digest(text string) [20]byte {
 // toValidUTF8 replaces invalid UTF-8 bytes in text in the same way as a JSON export does.
 func toValidUTF8(text string) string { return string([]rune(text)) }
 
-// LinkTo links a new row to last, the last row of its chain, which is nil if the chain is empty. The row's salts are
-// derived from secret, which must not be retained.
+// LinkTo appends a new row to its chain. The last argument is the chain's newest row, or nil if the chain is empty. The
+// row's salts are derived from secret, which the caller must not retain.
 func (r *AuditRow) LinkTo(last *AuditRow, secret []byte) {
 	r.AuditLink = AuditLink{Number: 1, Values: make([]AuditValue, len(r.erasableFields()))}
 	if last != nil {
@@ -94,7 +94,8 @@ func (r *AuditRow) Hash() Hash {
 	return Hash(h.Sum(nil))
 }
 
-// preserveHash stores the digests of the strings that were erased from before, so that r has the same hash as before.
+// preserveHash keeps the row's hash unchanged after an erasure, by storing the digests of the erased strings. The
+// before argument is the original row.
 func (r *AuditRow) preserveHash(before *AuditRow) {
 	if !before.IsLinked() {
 		return
@@ -108,8 +109,8 @@ func (r *AuditRow) preserveHash(before *AuditRow) {
 	}
 }
 
-// EqualExceptErased reports whether r has the same content as before, apart from erased values. Comparing hashes is not
-// enough, because the hash does not cover the text that remains in a field after an erasure.
+// EqualExceptErased reports whether the two rows have the same content, apart from the values that were erased from r.
+// Comparing hashes is not enough, because the hash does not cover the text that remains in a field after an erasure.
 func (r *AuditRow) EqualExceptErased(before *AuditRow) bool {
 	return r.At == before.At && r.Actor == before.Actor && r.Event == before.Event && r.Organization == before.Organization &&
 		slices.EqualFunc(r.Changes, before.Changes, func(a, b AuditChange) bool { return a.Field == b.Field }) &&

@@ -8,8 +8,8 @@ type Brand struct {
 	Version  uint64
 }
 
-// BrandFields holds the configurable fields of a brand. The zero value means no branding. The fields must match
-// api.BrandFields and ui.BrandSettings, in the same order.
+// BrandFields holds the configurable fields of a brand. The zero value means no branding. The fields and their order
+// must match api.BrandFields and ui.BrandSettings.
 type BrandFields struct {
 	Name    string
 	Color   string // "#1f6153"

@@ -19,8 +19,8 @@ const (
 	AuthBasic AuthMethod = "client_secret_basic"
 	// AuthPost is client_secret_post.
 	AuthPost AuthMethod = "client_secret_post"
-	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). It uses a signing key of the region. The identity provider
-	// either fetches the public key or has an uploaded certificate for it.
+	// AuthPrivateKey is private_key_jwt (RFC 7523 §2.2). It uses one of the region's signing keys. Either the identity
+	// provider fetches the public key, or an owner uploads the key's certificate.
 	AuthPrivateKey AuthMethod = "private_key_jwt"
 )
 
@@ -37,7 +37,7 @@ const (
 	ResponseFormPost ResponseMode = "form_post"
 )
 
-// ConnectionSettings holds the configurable fields of a connection other than its client registration.
+// ConnectionSettings holds the configurable fields of a connection, apart from the issuer and the client credentials.
 type ConnectionSettings struct {
 	AuthMethod     AuthMethod
 	Scopes         []string // in addition to openid, profile and email
@@ -46,10 +46,11 @@ type ConnectionSettings struct {
 	MaxAge         int64    // maximum number of seconds since the user authenticated at the IdP; 0 if not requested
 	ACRValues      []string // the IdP must return one of these values; empty if not requested
 	SharedRedirect bool     // the IdP redirects to /signin-oidc instead of the connection's own redirect URI
-	// with SharedRedirect: the IdP announced RFC 9207 when it was connected, so its responses must always include iss
+	// NamesIssuer means that the IdP's responses must include the iss parameter, because the IdP advertised RFC 9207
+	// when it was connected. It is set only together with SharedRedirect.
 	NamesIssuer   bool
 	JustInTime    bool   // create a user on first sign-in if the email address is in one of the organization's domains
-	Authoritative bool   // treat an email address as verified if the IdP does not state whether it is
+	Authoritative bool   // treat email addresses as verified if the IdP does not report their verification status
 	Name          string // display name of the connection; defaults to the name of the IdP
 }
 
@@ -68,7 +69,7 @@ type Connection struct {
 	ClientID     string
 	ClientSecret seal.Sealed // sealed for the organization, the connection ID and the field "client_secret"
 	ConnectionSettings
-	Domains  []string // folded domains whose users sign in through it; if empty, all that no other connection lists
+	Domains  []string // folded email domains that use this connection; empty means all that no other connection lists
 	Enabled  bool
 	Created  Time
 	Modified Time
@@ -79,15 +80,18 @@ type Connection struct {
 	Reminded       uint8       // number of reminders sent for SecretExpires
 
 	Algorithm        string // signing algorithm of ID and logout tokens; empty until the first successful sign-in
-	AlgorithmOffered string // algorithm of the last token that was rejected only because of its algorithm, if any
+	AlgorithmOffered string // algorithm of the last token that was rejected only because it did not use Algorithm, if any
 }
 
-// TrustFingerprint returns a hash of the settings that a sign-in in progress depends on: the issuer and client that the
-// connection trusts, and the requirements for a response. A sign-in that started with a different fingerprint cannot be
-// completed.
+// TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer
+// and client, and the requirements that a response must meet. If the fingerprint changes, sign-ins that are in progress
+// cannot be completed.
 //
-// The fingerprint excludes the client credentials, parameters that are requested but not verified, and settings whose
-// current value is checked when the sign-in completes.
+// The fingerprint excludes:
+//
+//   - the client credentials
+//   - parameters that are requested but not verified
+//   - settings whose current value is checked when the sign-in completes
 func (c *Connection) TrustFingerprint() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %q %d %q %t %t", c.Organization, c.ID, c.Created, c.Issuer, c.ClientID,
 		c.MaxAge, c.ACRValues, c.SharedRedirect, c.NamesIssuer))
@@ -100,23 +104,23 @@ func (c *Connection) SameClient(next *Connection) bool {
 	return c.Issuer == next.Issuer && c.ClientID == next.ClientID
 }
 
-// SameCredentialType reports whether next is the same client as c and authenticates with the same type of credential: a
-// client secret or a signing key of the region. Only in that case does next inherit the secret and the expiry time of
-// the secret or certificate.
+// SameCredentialType reports whether c and next have the same client and the same type of credential. The credential is
+// either a client secret or one of the region's signing keys. The secret and the credential's expiry time are carried
+// over to next only if the result is true.
 func (c *Connection) SameCredentialType(next *Connection) bool {
 	return c.SameClient(next) && c.AuthMethod.NeedsSecret() == next.AuthMethod.NeedsSecret()
 }
 
-// UsesCertificate reports whether the connection's client assertions are signed with a key whose certificate an owner
-// uploads to the identity provider.
+// UsesCertificate reports whether the connection authenticates with a certificate. An owner must upload that
+// certificate to the identity provider, which uses it to verify client assertions.
 func (c *Connection) UsesCertificate() bool {
 	return c.AuthMethod == AuthPrivateKey && idp.ByIssuer(c.Issuer).Certificate
 }
 
-// secretReminders lists how many days before a client secret expires its owners are reminded.
+// secretReminders lists when owners are reminded that a client secret will expire, in days before the expiry.
 var secretReminders = [...]Time{30, 14, 7, 1}
 
-// RemindersDue returns the number of reminders about the client secret's expiry that should have been sent by now.
+// RemindersDue returns how many expiry reminders should have been sent for the client secret by now.
 func (c *Connection) RemindersDue(now Time) uint8 {
 	if c.SecretExpires == 0 {
 		return 0
@@ -244,7 +248,7 @@ func (s *ConnectionSettings) Validate() error {
 }
 
 // Link maps an identity at an identity provider (connection, issuer and subject) to a user. An existing link is never
-// reassigned based on an email address or a name.
+// moved to another user because of a matching email address or name.
 type Link struct {
 	Connection ConnectionID
 	Issuer     string

@@ -66,7 +66,7 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	}
 }
 
-// inFingerprint lists every field of Connection, and whether a sign-in in progress depends on it.
+// inFingerprint records for every field of Connection whether the field is part of the trust fingerprint.
 var inFingerprint = map[string]bool{
 	"ID": true, "Organization": true, "Created": true, // detect a connection that was replaced
 	"Issuer": true, "ClientID": true, // the trusted IdP and client; the ledger also ends sessions if these change

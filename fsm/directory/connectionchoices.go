@@ -6,8 +6,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// ConnectionRequestChoices holds the settings that an owner requests. Settings that the owner did not change hold the
-// values that were current at the time.
+// ConnectionRequestChoices holds the settings that an owner requests. If the owner did not change a setting, its field
+// holds the value that was current when the request was saved.
 type ConnectionRequestChoices struct {
 	Issuer        string
 	ClientID      string
@@ -15,7 +15,7 @@ type ConnectionRequestChoices struct {
 	SecretExpires Time
 	ConnectionSettings
 	Domains    []string // domains that the connection is for; they must be verified
-	BreakGlass []string // folded email addresses in Domains, in the organization's domains, or in their subdomains
+	BreakGlass []string // folded email addresses; each must be within Domains or the organization's domains
 	Phone      PhonePolicy
 
 	DirectorySync bool // also requests SCIM, which is approved when the request is first activated
@@ -29,13 +29,13 @@ type PhonePolicy struct {
 	MustConfirm bool `audit:"must_confirm"` // a changed number takes effect only after it is confirmed
 }
 
-// UnchangedChoices is a bit set of the settings that a request leaves unchanged, whatever their values are when it is
-// activated. Bit i+1 corresponds to choices[i]. The set is zero for requests from release 0.5, which always specified
-// every setting.
+// UnchangedChoices is a bit set of the settings that a request leaves unchanged. These settings keep whatever values
+// they have when the request is activated. Bit i+1 corresponds to choices[i]. The set is zero for requests from release
+// 0.5, which always specified every setting.
 type UnchangedChoices uint32
 
-// tracksUnchanged is set in every request that can leave settings unchanged. It distinguishes them from requests from
-// release 0.5.
+// tracksUnchanged is a bit that is set in all requests created after release 0.5. Older requests could not leave
+// settings unchanged.
 const tracksUnchanged UnchangedChoices = 1
 
 // choice compares and copies one setting that a request can leave unchanged.
@@ -76,9 +76,9 @@ func listChoice(field func(*ConnectionRequestChoices) *[]string) choice {
 	}
 }
 
-// sameClient reports whether a keeps the identity provider, client and authentication of b. These fields count as a
-// single setting, so that a secret is never sent to a different provider than it was issued for, and trust in one
-// provider never passes to another.
+// sameClient reports whether a and b have the same identity provider, client and authentication settings. These fields
+// count as a single setting. This ensures that a secret is never sent to the wrong provider, and that trust in one
+// provider never carries over to another.
 func sameClient(a, b *ConnectionRequestChoices) bool {
 	return len(a.ClientSecret) == 0 && a.Issuer == b.Issuer && a.ClientID == b.ClientID && a.AuthMethod == b.AuthMethod &&
 		a.SharedRedirect == b.SharedRedirect && a.NamesIssuer == b.NamesIssuer
@@ -92,8 +92,8 @@ func copyClient(c, current *ConnectionRequestChoices) {
 	c.NamesIssuer = current.NamesIssuer
 }
 
-// CurrentChoices returns the current settings in the form of a request that changes nothing. connection is nil if the
-// connection does not exist yet.
+// CurrentChoices returns the current settings in the form of a request that changes nothing. Pass a nil connection if
+// the connection does not exist yet.
 func CurrentChoices(connection *Connection, organization *Organization) *ConnectionRequestChoices {
 	current := &ConnectionRequestChoices{
 		ConnectionSettings: ConnectionSettings{AuthMethod: AuthBasic},
@@ -109,8 +109,8 @@ func CurrentChoices(connection *Connection, organization *Organization) *Connect
 	return current
 }
 
-// MarkUnchanged records in c.Kept which settings are equal to the current ones. The request leaves those settings
-// alone, even if they change before it is activated.
+// MarkUnchanged records in c.Kept which settings are equal to the current ones. Activating the request does not
+// overwrite those settings, even if they have been changed in the meantime.
 func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoices) {
 	c.Kept = tracksUnchanged
 	for i := range choices {
@@ -122,8 +122,8 @@ func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoic
 
 // MergeWith returns a copy of c in which the unchanged settings have their current values.
 //
-// A request from release 0.5 does not record whether an empty break-glass list or phone policy was intended, so these
-// are treated as unchanged.
+// In a request from release 0.5, an empty break-glass list or phone policy may have been unintended. Such empty values
+// are therefore treated as unchanged.
 func (c ConnectionRequestChoices) MergeWith(current *ConnectionRequestChoices) ConnectionRequestChoices {
 	if c.Kept == 0 {
 		if len(c.BreakGlass) == 0 {

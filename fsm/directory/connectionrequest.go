@@ -15,8 +15,8 @@ const (
 	ConnectionRequestReturned ConnectionRequestState = 2
 	// ConnectionRequestApproved means that the request passed review and can be activated.
 	ConnectionRequestApproved ConnectionRequestState = 3
-	// ConnectionRequestActive means that the connection uses the request's settings, until a newer request for it is
-	// activated.
+	// ConnectionRequestActive means that the connection uses the request's settings. The request stays active until a
+	// newer request for the same connection is activated.
 	ConnectionRequestActive ConnectionRequestState = 4
 	// ConnectionRequestDisabled means that the request was active and its connection is now disabled.
 	ConnectionRequestDisabled ConnectionRequestState = 5
@@ -105,8 +105,8 @@ const (
 	MaxNote = 2000
 )
 
-// ConnectionRequest is an owner's request to create or change a connection, together with its review status. On
-// activation, the settings and domains are applied to the connection, and the break-glass addresses to the
+// ConnectionRequest is an owner's request to create or change a connection, together with its review status. Activating
+// the request applies its settings and domains to the connection. Its break-glass addresses are applied to the
 // organization.
 type ConnectionRequest struct {
 	ID           ConnectionRequestID
@@ -115,8 +115,8 @@ type ConnectionRequest struct {
 	ConnectionRequestChoices
 	State    ConnectionRequestState
 	Note     string // the reviewer's latest note
-	Author   string // actor of the last edit
-	Reviewer string // actor of the last review
+	Author   string // actor who last edited the request
+	Reviewer string // actor who last reviewed the request
 	Created  Time
 	Modified Time
 	Version  uint64
@@ -129,9 +129,11 @@ func (r *ConnectionRequest) ToConnection() *Connection {
 	return next
 }
 
-// ValidateBreakGlass checks that there are at most MaxBreakGlass addresses, and that each is unique, folded, ASCII, and
-// in one of the domains or their subdomains. ASCII is required to prevent look-alike addresses, and because the ledger
-// calls this function and must not depend on the toolchain's Unicode tables.
+// ValidateBreakGlass checks that there are at most MaxBreakGlass addresses. Each address must be unique, folded and
+// ASCII-only, and must be in one of the domains or their subdomains.
+//
+// Requiring ASCII prevents look-alike addresses. It also keeps the ledger, which calls this function, independent of
+// the toolchain's Unicode tables.
 func ValidateBreakGlass(addresses, domains []string) error {
 	if len(addresses) > MaxBreakGlass {
 		return Errorf(KindTooLarge, "break_glass", "at most %d break-glass addresses are allowed", MaxBreakGlass)
@@ -154,7 +156,7 @@ func ValidateBreakGlass(addresses, domains []string) error {
 	return nil
 }
 
-// isWithinDomains reports whether domain is one of domains or a subdomain of one.
+// isWithinDomains reports whether domain or one of its parent domains is in the list.
 func isWithinDomains(domain string, domains []string) bool {
 	for _, parent := range domains {
 		if domain == parent || len(domain) > len(parent) && domain[len(domain)-len(parent)-1:] == "."+parent {

@@ -2,13 +2,13 @@ package directory
 
 import "fmt"
 
-// Credentials holds the passkeys, recovery codes and enrollment links of an account that signs in without an identity
-// provider: the root user, a break-glass address or an invited user. The account's access is determined at each sign-in
-// from the current AccountKind of its email address. Empty credentials are equivalent to no credentials.
+// Credentials holds the passkeys, recovery codes and enrollment links of a local account. The root user, break-glass
+// accounts and invited users have such accounts, and can sign in without an identity provider. At each sign-in, the
+// current AccountKind of the email address determines the account's access. An empty record is equivalent to no record.
 type Credentials struct {
 	Organization OrganizationID
 	Email        string     // folded; unique within the organization
-	User         ResourceID // invited user that they belong to; if empty, they belong to the current holder of Email
+	User         ResourceID // invited user who owns the credentials; if empty, whoever currently has Email owns them
 	Handle       string     // random WebAuthn user handle, unique in the region
 	Passkeys     []Passkey
 	Recovery     []Hash // hashes of unused recovery codes
@@ -33,8 +33,8 @@ func (c *Credentials) EnrollmentLink(hash Hash, now Time) (EnrollmentLink, bool)
 	return EnrollmentLink{}, false
 }
 
-// LatestLinkExpiry returns the latest expiry time of the unused enrollment links, which may be in the past. It returns
-// 0 if there are no links.
+// LatestLinkExpiry returns the latest expiry time among the unused enrollment links, or 0 if there are none. The time
+// may be in the past.
 func (c *Credentials) LatestLinkExpiry() Time {
 	var last Time
 	for _, link := range c.Links {
@@ -62,8 +62,8 @@ type Passkey struct {
 	LastUsed  Time // 0 if never used
 }
 
-// Limits on credentials. MaxCredentials applies per organization, and counts every address that was sent an enrollment
-// link.
+// Limits on credentials. MaxCredentials applies per organization. Every address that was sent an enrollment link counts
+// toward it.
 const (
 	MaxCredentials       = 100_000
 	MaxPasskeys          = 10
@@ -71,7 +71,7 @@ const (
 	MaxPasskeyID         = 1023 // bytes, WebAuthn §4
 	MaxPasskeyKey        = 1024 // bytes
 	MaxPasskeyName       = 100
-	MaxEnrollmentLinks   = 3 // valid at the same time, because a user who gets several emails may open any of them
+	MaxEnrollmentLinks   = 3 // several can be valid at once, because a user may open any of several emails
 	MaxEnrollmentLinkTTL = 7 * day
 )
 

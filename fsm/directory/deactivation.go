@@ -2,11 +2,11 @@ package directory
 
 import "strings"
 
-// NotDeactivated is the prefix of a sync log entry's Detail if the failed request would have deactivated or deleted an
-// active user.
+// NotDeactivated marks a failed request to deactivate or delete an active user. It is used as a prefix of
+// SyncRow.Detail.
 const NotDeactivated = "the user was not deactivated: "
 
-// FailedDeactivation reports whether the entry is a failure that left a user active.
+// FailedDeactivation reports whether the row records a failed request to deactivate or delete an active user.
 func (r *SyncRow) FailedDeactivation() bool {
 	return r.Failed() && strings.HasPrefix(r.Detail, NotDeactivated)
 }

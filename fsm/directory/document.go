@@ -11,20 +11,24 @@ import (
 // Document is the compressed in-memory form of a user's SCIM JSON. Common fragments, such as attribute names, are
 // replaced by codes of one or two bytes. This form never appears in the log, in snapshots or in responses, so any
 // release can change the fragments.
-// uvarint length of the JSON, then the packed bytes; a length of 0 means that unpacked JSON follows
+//
+// A document starts with the length of the JSON as a uvarint, followed by the packed bytes. If the length is 0,
+// unpacked JSON follows instead.
 type Document struct{ packed string }
 
-// Codes use bytes that never occur in packable JSON: control characters, and bytes that are invalid in UTF-8. The first
-// fragments have one-byte codes. The rest have two-byte codes.
+// Codes consist of control characters and of bytes that are invalid in UTF-8, because these never occur in packable
+// JSON. Fragments at the start of the list have one-byte codes. The rest have two-byte codes.
 const (
 	lastControl = 0x1f
 	firstHigh   = 0xf5
 	twoBytes    = 0xff
 )
 
-// fragments lists the strings that are replaced by codes. Each starts with a quote, because appendPacked looks for
-// fragments only at quotes, and none ends in the middle of a name. Each string attribute has two consecutive fragments:
-// its name alone, and its name preceded by the end of the previous string value.
+// fragments lists the strings that are replaced by codes. Each fragment starts with a quote, because appendPacked looks
+// for fragments only at quotes. No fragment ends in the middle of a name.
+//
+// Each string attribute has two consecutive fragments. The first is just the attribute's name. The second also includes
+// the end of the preceding string value.
 var fragments = func() (list []string) {
 	addStrings := func(names string) {
 		for _, name := range strings.Fields(names) {
@@ -46,7 +50,7 @@ var fragments = func() (list []string) {
 	return list
 }()
 
-// codeOf returns the code of the fragment with the given index. second is 0 for a one-byte code.
+// codeOf returns the code of the fragment with the given index. For a one-byte code, the second byte is 0.
 func codeOf(fragment int) (first, second byte) {
 	switch low := fragment + 1; {
 	case low <= lastControl:
@@ -140,8 +144,8 @@ func appendDocument(out []byte, text string) []byte {
 	return appendPacked(binary.AppendUvarint(out, uint64(len(text))), text)
 }
 
-// SetDocument packs document into u.Attributes and copies all of the user's strings, so that the user does not keep the
-// buffer of a command or snapshot frame alive. Strings that occur in the packed document share its memory.
+// SetDocument packs a SCIM document into u.Attributes. It also copies all of the user's strings, so that they do not
+// keep the buffer of a command or snapshot frame alive. Strings that occur in the packed document share its memory.
 func (u *User) SetDocument(document string) {
 	var buf [2048]byte
 	out := appendDocument(buf[:0], document)
@@ -233,9 +237,11 @@ func (d Document) Append(out []byte) []byte {
 	return out
 }
 
-// LookupString returns the value of a top-level string attribute without unpacking the document. certain is false if
-// the result cannot be determined that way. The attributes must be in the order that the SCIM service uses, with
-// strings before all objects except "name".
+// LookupString returns the value of a top-level string attribute without unpacking the document. If the value cannot be
+// determined without unpacking, the certain result is false.
+//
+// The document's attributes must be in the order that the SCIM service uses: all strings come before all objects,
+// except for the "name" object.
 func (d Document) LookupString(name string) (text string, ok, certain bool) {
 	packed, length := d.body()
 	codes, known := codesByName[name]
@@ -262,8 +268,8 @@ func (d Document) LookupString(name string) (text string, ok, certain bool) {
 	return packed[pos+1 : end], true, true
 }
 
-// codesByName maps the name of a string attribute to the two codes that can precede its value. It includes only
-// attributes for which both codes are one byte long.
+// codesByName maps the name of a string attribute to the two codes that can precede its value. An attribute is omitted
+// if either code is longer than one byte.
 var codesByName = func() map[string][2]byte {
 	table := make(map[string][2]byte)
 	for i, fragment := range fragments {

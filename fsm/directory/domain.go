@@ -1,8 +1,8 @@
 package directory
 
-// Domain is an organization's claim to an email domain, which is verified with a DNS TXT record. A verified domain is
-// listed in Organization.Domains. It routes sign-ins to the organization, and allows an email address in the domain to
-// be linked to a user once.
+// Domain is an organization's claim to an email domain. The claim is verified with a DNS TXT record, and the domain is
+// then listed in Organization.Domains. Sign-ins from a verified domain are routed to the organization. An identity with
+// an email address in the domain can be linked to a user by that address, but only once.
 type Domain struct {
 	Organization OrganizationID
 	Name         string // lower case, ASCII form
@@ -11,7 +11,7 @@ type Domain struct {
 	Created      Time
 	Verified     Time // 0 if never verified
 	Checked      Time // time of the last check; 0 if never checked
-	Missing      Time // time of the first of the consecutive failed checks; 0 if the last check succeeded
+	Missing      Time // when the current series of failed checks began; 0 if the last check succeeded
 	Misses       int  // number of consecutive checks that did not find the record
 	Version      uint64
 }
@@ -34,14 +34,15 @@ func (s DomainState) String() string { return nameOf(s, []string{"pending", "ver
 const (
 	// DomainRecheckInterval is how often a verified domain is checked again.
 	DomainRecheckInterval = 7 * day
-	// A domain is lost after at least maxDomainMisses consecutive failed checks that span at least domainGracePeriod.
+	// A domain is lost when at least maxDomainMisses checks in a row have failed, and the failures have lasted for at
+	// least domainGracePeriod.
 	maxDomainMisses   = 3
 	domainGracePeriod = 7 * day
 	// domainRetryInterval is the delay before a failed check is repeated.
 	domainRetryInterval = day
 
-	// MaxChallenge is the maximum length of a challenge, which must fit in one string of a TXT record (RFC 1035
-	// §3.3.14).
+	// MaxChallenge is the maximum length of a challenge. A challenge must fit in a single string of a TXT record (RFC
+	// 1035 §3.3.14).
 	MaxChallenge = 255
 )
 

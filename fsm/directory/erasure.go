@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ErasedUser records that a person was erased, so that neither a backup nor an import can recreate them. It holds
-// either the user ID or the hash of one value by which an import would identify the person.
+// ErasedUser records that a person was erased, so that neither a backup nor an import can recreate the person. Each
+// record holds either the user ID or the hash of one identifier that an import could use.
 type ErasedUser struct {
 	User         ResourceID
 	At           Time
@@ -17,8 +17,8 @@ type ErasedUser struct {
 // ErasedRetention is how long the record of an erasure is kept. It is longer than the recommended retention of backups.
 const ErasedRetention = 400 * day
 
-// FormerName is a user name, email address or external ID that a user no longer has. It is used to find log rows when
-// the user is erased.
+// FormerName is a user's previous user name, email address or external ID. When the user is erased, former names are
+// used to find the log rows that mention the user.
 type FormerName struct {
 	User     ResourceID
 	Name     string
@@ -63,7 +63,7 @@ func (r *SyncRow) SearchKeys() []string {
 	var keys []string
 	if r.Resource != "Group" {
 		keys = append(keys, SearchKey(string(r.ID)))
-		if !r.Changed { // The name in a successful write belongs to the user with that ID.
+		if !r.Changed { // Rows of successful writes are found by user ID, so they need no key for the name.
 			keys = append(keys, SearchKey(r.Name))
 		}
 	}
@@ -77,8 +77,8 @@ func (r *SyncRow) SearchKeys() []string {
 	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" || key == Erased })
 }
 
-// appendSearchKeys appends the search keys of the quoted strings and email addresses in text. The text may be JSON, a
-// filter, a message, or a truncated part of one, so it is split at quotes instead of being parsed.
+// appendSearchKeys appends a search key for each quoted string and email address in text. The text may be JSON, a
+// filter or a message, and may be truncated. It is therefore split at quotes instead of being parsed.
 func appendSearchKeys(keys []string, text string) []string {
 	for text != "" {
 		var part string
@@ -100,15 +100,16 @@ func appendSearchKeys(keys []string, text string) []string {
 
 func isEmailDelimiter(c rune) bool { return c <= ' ' || strings.ContainsRune(",;:<>()[]=/?", c) }
 
-// DropRequest removes the row's copy of the request and of the resource.
+// DropRequest removes the copies of the request and the resource from the row.
 func (r *SyncRow) DropRequest() {
 	r.Document = ""
 	r.Operations = ""
 	r.Ignored = nil
 }
 
-// DropMention removes an erased person's value from a row that is about another resource. Owners still need to know why
-// a request failed, so Detail is kept unless it quotes the value.
+// DropMention removes the mention of an erased person from a row about another resource. The key argument is the search
+// key of the value to remove. Detail is kept unless it quotes that value, because owners still need to know why a
+// request failed.
 func (r *SyncRow) DropMention(key string) {
 	r.DropRequest()
 	switch {
@@ -120,7 +121,7 @@ func (r *SyncRow) DropMention(key string) {
 	}
 }
 
-// Anonymize removes all values except the ID from a row about an erased person.
+// Anonymize removes an erased person's data from a row about that person. Only the ID is kept.
 func (r *SyncRow) Anonymize() {
 	r.DropRequest()
 	if r.Detail != "" {
@@ -131,8 +132,8 @@ func (r *SyncRow) Anonymize() {
 	}
 }
 
-// WithoutValues returns a copy of the error whose Detail is in the stored wording, with quoted values and email
-// addresses removed.
+// WithoutValues returns a copy of the error without quoted values and email addresses. The copy's Detail uses the
+// wording that the ledger stores (see StoredDetail).
 func (e *Error) WithoutValues() *Error {
 	next, stored := *e, e.StoredDetail()
 	next.Detail = stored

@@ -55,7 +55,7 @@ var kindNames = [...]string{
 func (k Kind) String() string { return nameOf(k, kindNames[:]) }
 
 // Error is the error type that is passed between packages. Detail is written for the person who can fix the request,
-// and contains no secrets. Err is the underlying cause, and is only logged.
+// and contains no secrets. Err is the underlying cause, which appears only in logs.
 type Error struct {
 	Kind       Kind
 	Field      string        // the invalid attribute or parameter, if any
@@ -81,8 +81,8 @@ func Unavailable(retry time.Duration, cause error, format string, args ...any) *
 	return e
 }
 
-// Message returns Detail in translatable form. An argument that equals the error's field name, or its last component,
-// is converted to a message.Field.
+// Message returns Detail in translatable form. An argument is converted to a message.Field if it equals e.Field or the
+// last component of e.Field.
 func (e *Error) Message() message.Message {
 	if e.Format == "" {
 		return message.Text(e.Detail)
@@ -96,9 +96,10 @@ func (e *Error) Message() message.Message {
 	return m
 }
 
-// JoinErrors combines the validation errors of one request. It returns the first error with the others in its Also
-// field, or nil if all errors are nil. If any error is not an *Error of kind KindInvalid or KindConflict, only that
-// error is returned.
+// JoinErrors combines the validation errors of one request. It returns the first error, and stores the others in that
+// error's Also field. It returns nil if all errors are nil.
+//
+// Only an *Error of kind KindInvalid or KindConflict can be combined. Any other error is returned on its own.
 func JoinErrors(errs ...error) error {
 	var all []*Error
 	for _, err := range errs {
@@ -138,7 +139,7 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// KindOf returns the kind of err, KindInternal when err is not an *Error, and 0 when it is nil.
+// KindOf returns the kind of err. It returns 0 if err is nil, and KindInternal if err is not an *Error.
 func KindOf(err error) Kind {
 	if err == nil {
 		return 0

@@ -84,8 +84,8 @@ func (k EventKind) OutlivesOrganization() bool {
 	return k == EventPlaceholder || k == OrganizationDeleted || k == OrganizationMoved
 }
 
-// EventPosition is the position of an event in the feeds of the region and of its organization. At distinguishes the
-// event from one that had the same Seq and Ordinal before the region was restored from a backup.
+// EventPosition is the position of an event in the region's feed and in the organization's feed. Seq and Ordinal can
+// repeat after the region is restored from a backup. The At field distinguishes such events.
 type EventPosition struct {
 	Seq     uint64
 	Ordinal uint32
@@ -107,7 +107,8 @@ type EventRow struct {
 	Request       string     // ID of the request that caused the event, if known
 	Number        Number     // number of the affected user or group; 0 for other resources
 	ID            ResourceID // ID of the affected organization, user, group, team, session or connection
-	// name of the organization, group or team; user ID for SessionEnded; issuer of a connection; new URL after a move
+	// Name depends on the event. It is the name of the organization, group or team, the user ID for SessionEnded, the
+	// issuer of a connection, or the new URL after a move.
 	Name      string
 	User      *User    // the user at the time of the event; nil if the row is not about a user or the user was erased
 	Phone     *Phone   // the user's own phone record, if any
@@ -151,5 +152,6 @@ const (
 	defaultEventMegabytes = 8
 )
 
-// MaxFullFeeds limits the total size of a cluster's events to this multiple of the limit per organization.
+// MaxFullFeeds limits the total size of a cluster's events. The limit is MaxFullFeeds times the size limit of one
+// organization's feed.
 const MaxFullFeeds = 128

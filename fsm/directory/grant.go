@@ -8,12 +8,13 @@ type Grant struct {
 	Organization OrganizationID // set by the ledger
 	User         Number
 	Team         TeamID // empty for a role in the organization
-	// raises or lowers the role from the user's other sources of team membership, and ends with the last of them
+	// Override means that the grant only raises or lowers the user's role in the team. It does not make the user a
+	// member, and it ends when the user is no longer in the team.
 	Override bool
 	Role     RoleID
 	Expires  Time // 0 means never
 
-	Converted bool // substitutes for access from groups, after the user was detached from the IdP or lost that access
+	Converted bool // replaces group-based access that the user lost or that ended on detaching the user from the IdP
 	Created   Time
 	Actor     string // who created the grant
 	Loss      uint64 // seq of the loss that the grant was restored from, if any
@@ -22,8 +23,8 @@ type Grant struct {
 // Expired reports whether the grant has expired at now.
 func (g *Grant) Expired(now Time) bool { return g.Expires != 0 && now >= g.Expires }
 
-// Validate checks that the role and the Override flag are valid for the grant's scope, which is a team or the
-// organization.
+// Validate checks that the role and the Override flag are valid for the grant's scope. The scope is either a team or
+// the organization.
 func (g *Grant) Validate() error {
 	switch {
 	case g.Team != "" && !g.Role.IsTeamRole():
@@ -42,12 +43,12 @@ const (
 	MaxGrantsBatch = 1000 // per command
 )
 
-// CompareGrants orders grants by user and then by scope. It returns 0 for grants that replace each other. In each team,
-// a user has at most one membership and one override. In the organization, a user has at most one ranked role, and each
-// custom role at most once.
+// CompareGrants orders grants by user and then by scope. It returns 0 if one grant would replace the other. In each
+// team, a user has at most one membership and one override. In the organization, a user has at most one ranked role,
+// and can hold each custom role only once.
 //
-// Converted grants are separate from other grants, which therefore remain when the user's groups apply again. A Grant
-// with only User set sorts first among that user's grants.
+// A converted grant never replaces a regular grant, so regular grants remain when the user's groups apply again. A
+// Grant with only User set sorts first among that user's grants.
 func CompareGrants(a, b *Grant) int {
 	switch {
 	case a.User != b.User:

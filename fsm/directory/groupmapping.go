@@ -47,8 +47,8 @@ func NewRules(settings *AccessSettings) *Rules {
 	return r
 }
 
-// WithConverted returns a copy of r in which groups also apply to users who were detached from the identity provider,
-// as they did up to v0.3.
+// WithConverted returns a copy of r in which groups also apply to users who were detached from the identity provider.
+// This was the behavior up to v0.3.
 func (r *Rules) WithConverted() *Rules {
 	all := *r
 	all.converted = true

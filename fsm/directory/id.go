@@ -8,7 +8,7 @@ type (
 	// OrganizationID identifies a customer organization. It is unique in its region.
 	OrganizationID string
 	// ResourceID identifies a user or a group. It is the SCIM `id` (RFC 7643 §3.1). The users and groups of an
-	// organization share one ID space, so that a group member can be either.
+	// organization share one ID space, because a group member can be a user or another group.
 	ResourceID string
 	// TokenID identifies a SCIM bearer token. It is not the token itself.
 	TokenID string
@@ -24,7 +24,7 @@ type (
 	// ApplicationID identifies one of the SaaS company's applications. It is the OAuth 2.0 client_id, and is unique in
 	// its region.
 	ApplicationID string
-	// KeyID identifies an API key or a link that opens the console. It is not the secret itself.
+	// KeyID identifies an API key, a setup link or a console link. It is not the secret itself.
 	KeyID string
 )
 
@@ -49,6 +49,5 @@ func (t Time) UTCOrNil() *time.Time {
 type Hash [32]byte
 
 // Number is the ledger's compact identifier for a user or group within its organization. Users and groups share one
-// sequence of numbers, which are assigned in creation order and never reused. Memberships are stored as pairs of
-// numbers.
+// sequence. Numbers are assigned in creation order and never reused. Memberships are stored as pairs of numbers.
 type Number uint32

@@ -10,15 +10,17 @@ type Imported struct {
 	Organization OrganizationID
 	ID           ResourceID
 	Group        bool
-	// SCIMID is the ID by which the identity provider knows the resource. If it is empty, the provider uses ID. It
-	// cannot serve as ID, which must be unique in the region: a user and a group, or users of two organizations, may
-	// have had the same ID in the source.
+	// SCIMID is the ID that the identity provider uses for the resource. If it is empty, the provider uses the ID
+	// field.
+	//
+	// The two fields are separate because the ID field must be unique in the region. In the previous service, a user
+	// may have had the same ID as a group, or as a user of another organization.
 	SCIMID string
-	// AwaitsProvisioning means that the identity provider takes over this user when it creates a user with the same
-	// email address.
+	// AwaitsProvisioning means that the user is waiting to be taken over by the identity provider. That happens when
+	// the provider creates a user with the same email address.
 	AwaitsProvisioning bool
-	// UnverifiedEmail is the address that the source had not verified. It is empty if there is none, or if it was
-	// verified since.
+	// UnverifiedEmail is the user's email address if the previous service had not verified it. The field is cleared
+	// when the address is verified.
 	UnverifiedEmail string
 }
 

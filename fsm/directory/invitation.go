@@ -16,6 +16,6 @@ func (i *Invitation) Expired(now Time) bool { return i.Expires != 0 && now >= i.
 // InvitationResendInterval is the minimum time between two emails for the same invitation.
 const InvitationResendInterval = Time(60_000_000)
 
-// ReinviteConfirmationPeriod is how long after the identity provider deactivates or deletes a user an owner must
-// confirm any new invitation for that user.
+// ReinviteConfirmationPeriod starts when the identity provider deactivates or deletes a user. During this period, an
+// owner must confirm any new invitation for that user.
 const ReinviteConfirmationPeriod = 30 * day

@@ -8,8 +8,8 @@ import (
 	"domicile/internal/idp"
 )
 
-// Hosts of Microsoft Entra ID. Version 1.0 uses a separate host for its issuers, but not for its authority and
-// endpoints.
+// Hosts of Microsoft Entra ID. Version 1.0 issuers have their own host. Authorities and endpoints use the same host in
+// all versions.
 const (
 	entraHost   = "login.microsoftonline.com"
 	entraV1Host = "sts.windows.net"
@@ -39,10 +39,13 @@ func CheckAuthority(authority string) error {
 	return nil
 }
 
-// ResolveIssuer compares the authority that an owner entered with the issuer in the discovery document, and returns the
-// issuer if they match. They may differ only by a trailing slash, with two exceptions for Entra ID: version 1.0 issuers
-// use a different host, and a tenant that was entered as a domain is replaced by its ID. The error has kind KindInvalid
-// and field "issuer".
+// ResolveIssuer compares the authority that an owner entered with the issuer in the discovery document. It returns the
+// issuer if they are equal, ignoring a trailing slash. For Entra ID, two more differences are allowed:
+//
+//   - A version 1.0 issuer uses a different host.
+//   - The authority can name the tenant by its domain, while the issuer uses the tenant ID.
+//
+// The error has kind KindInvalid and field "issuer".
 func ResolveIssuer(authority, issuer string) (string, error) {
 	if err := CheckAuthority(authority); err != nil {
 		return "", err

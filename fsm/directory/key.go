@@ -2,21 +2,21 @@ package directory
 
 import "slices"
 
-// KeyKind distinguishes API keys from the keys in links. The values are stored and must not be renumbered.
+// KeyKind specifies whether a key is an API key or belongs to a link. The values are stored and must not be renumbered.
 type KeyKind uint8
 
 const (
 	// KeyAPI is an API key, which a program sends with each request.
 	KeyAPI KeyKind = 0
-	// KeySetupLink is the key in a setup link, which lets an outside administrator without an account configure the
-	// organization's identity provider.
+	// KeySetupLink is the key in a setup link. With this link, an outside administrator can configure the
+	// organization's identity provider without having an account.
 	KeySetupLink KeyKind = 1
 	// KeyConsoleLink is the key in a single-use link that opens the console with the permissions of the link's creator.
 	KeyConsoleLink KeyKind = 2
 )
 
 const (
-	// MaxKeys is the maximum number of keys of each kind, per organization and for the region itself.
+	// MaxKeys is the maximum number of keys of each kind per organization. The same limit applies to region-level keys.
 	MaxKeys = 100
 	// MaxKeyLifetime is the maximum lifetime of a key, five years.
 	MaxKeyLifetime Time = 5 * 366 * 24 * 3600 * 1_000_000
@@ -33,11 +33,11 @@ const (
 	ActorUserPrefix = "user:"
 )
 
-// Key gives access to the API or the console to callers that are not users in the directory. The ledger stores only a
-// hash of the secret.
+// Key lets a caller use the API or the console without being a user in the directory. The ledger stores only a hash of
+// the secret.
 type Key struct {
 	ID           KeyID
-	Organization OrganizationID // empty for a key of the region
+	Organization OrganizationID // empty for a region-level key
 	Hash         Hash
 	Kind         KeyKind
 	KeyFields
@@ -52,14 +52,14 @@ type Key struct {
 type KeyFields struct {
 	Name          string
 	Hint          string           // last four characters of the key, to help users identify it
-	Rights        []string         // permissions; only a console link can have none, and then has all of its creator's
-	Organizations []OrganizationID // organizations that a key of the region is restricted to; empty means all
+	Rights        []string         // permissions; may be empty only for a console link, which then has its creator's permissions
+	Organizations []OrganizationID // organizations that a region-level key is restricted to; empty means all
 	ReturnURL     string           // where a setup link redirects when setup is complete; optional
 	Expires       Time
 	Attributes    []string // user attributes that the key can read
 
-	// Creators is the chain of actors that led to the key. It starts with a user or the operator, and ends with the
-	// key's direct creator. It is empty below level 10.
+	// Creators is the chain of actors that created the key, because one key can create another. The chain starts with a
+	// user or the operator, and ends with the key's direct creator. It is empty below level 10.
 	Creators []string
 	// SeparateOwners is false for keys that were created below level 10. For those keys, people:write implies
 	// owners:write.
@@ -77,7 +77,7 @@ func (k *Key) EffectivePermissions() []string {
 // Expired reports whether the key has expired at now.
 func (k *Key) Expired(now Time) bool { return now >= k.Expires }
 
-// Validate validates a key that is being created at now.
+// Validate validates a new key. The now argument is the time of its creation.
 func (k *Key) Validate(now Time) error {
 	switch {
 	case k.Kind > KeyConsoleLink:

@@ -9,8 +9,8 @@ type KnownNode struct {
 	Actor   string // who removed it
 }
 
-// MaxKnownNodes is the maximum number of node names that a region tracks. Beyond that, the node that was removed
-// longest ago is dropped, since its certificate has probably expired.
+// MaxKnownNodes is the maximum number of node names that a region tracks. If the limit is exceeded, the node with the
+// oldest removal time is dropped, because its certificate has probably expired.
 const MaxKnownNodes = 10_000
 
 // MaxNodeName is the maximum length of a node name in bytes. Certificates have the same limit.

@@ -14,16 +14,16 @@ type Rename struct {
 	To   string // folded email address, which becomes UserName and UserNameKey
 }
 
-// RenameCollision describes why User cannot be renamed: the user With already has Address as a user name, or is about
-// to get it.
+// RenameCollision describes why a user cannot be renamed to Address. The With field is the other user who already has
+// that user name or is about to get it.
 type RenameCollision struct {
 	Address string
 	User    *User
 	With    *User
 }
 
-// RenameTarget returns the email address that the user would be renamed to. It returns false if the user name already
-// is the primary address, if the user has no address, or if the user is the root user.
+// RenameTarget returns the email address that would become the user's new user name. It returns false for the root
+// user, for a user without an address, and if the user name is already the primary address.
 func (u *User) RenameTarget() (string, bool) {
 	to := u.Email()
 	return to, to != "" && to != u.UserNameKey && u.Source != SourceRoot
@@ -95,7 +95,8 @@ func arrayEnd(s string, i int) int {
 	return len(s)
 }
 
-// findTopLevelString returns the start and end position of the string value of a top-level member of a JSON object.
+// findTopLevelString finds a top-level member of a JSON object, and returns the start and end positions of its string
+// value.
 func findTopLevelString(s, member string) (from, to int, ok bool) {
 	for text, end := range topLevelStrings(s) {
 		if text != `"`+member+`"` {
@@ -145,7 +146,8 @@ func stringEnd(s string, start int) int {
 	return len(s)
 }
 
-// findStringValue returns the start and end position of the string value that follows the member name ending at i.
+// findStringValue returns the start and end positions of a member's string value. The member's name must end at
+// position i.
 func findStringValue(s string, i int) (from, to int, ok bool) {
 	rest := strings.TrimLeft(s[i:], " \t\r\n")
 	if !strings.HasPrefix(rest, ":") {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Loss is a series of revocations that the identity provider or a single actor performed in quick succession. The
-// details are stored separately: a LossFact records who lost what, and a LossStep records how.
+// Loss is a series of access revocations that the identity provider or a single actor performed in quick succession.
+// The details are stored separately. A LossFact records which user lost what, and a LossStep records the cause.
 type Loss struct {
 	Seq   uint64 // seq of the first command
 	Begun Time
@@ -16,14 +16,14 @@ type Loss struct {
 
 	People      int  // number of distinct users affected
 	Memberships int  // number of group memberships lost
-	Notified    bool // the loss exceeded the Guard, and the owner and operator were notified
+	Notified    bool // the loss exceeded the Guard threshold, and the owner and operator were notified
 	Partial     bool // some facts were dropped because the organization reached its limit
 
-	Restored   int    // number of restored group memberships, which are stored apart from the IdP's
+	Restored   int    // number of restored group memberships; these are stored separately from the IdP's data
 	Regranted  int    // number of teams and roles that were restored as grants
 	RestoredBy string // actor of the most recent restore
 
-	Steps uint32 // number of steps; they were not recorded before level 6
+	Steps uint32 // number of steps; steps were not recorded before level 6
 }
 
 // LossFact records one thing that a user lost: a group membership, a team, a role, or the account itself.
@@ -49,7 +49,7 @@ func (l LossFact) IsMembership() bool {
 // IsTeamOrRole reports whether the user lost a team or a role.
 func (l LossFact) IsTeamOrRole() bool { return l.Group == LostAccess }
 
-// LossStep is one step of a loss, in which a single command took the same access from one or more users.
+// LossStep is one step of a loss. It records that a single command revoked the same access from one or more users.
 type LossStep struct {
 	Loss    uint64
 	Number  uint32 // position within the loss, starting at 1
@@ -59,7 +59,7 @@ type LossStep struct {
 	People  int // number of stored facts that refer to this step
 
 	Cause        LossCause
-	Group        Number // group that was left, deleted, renamed or mapped to the lost access; 0 if none
+	Group        Number // group through which access was lost; 0 if none
 	GroupName    string // the group's name before the change
 	NewGroupName string // the group's new name, for LossRenamed
 	Filter       string // the filter that now excludes the group
@@ -70,7 +70,8 @@ type LossStep struct {
 	Role     RoleID
 }
 
-// IsCoveredBy reports whether a includes the revoked team or role, at the same or a higher rank.
+// IsCoveredBy reports whether the given access includes the team or role that the step revoked, at the same or a higher
+// rank.
 func (s *LossStep) IsCoveredBy(a Access) bool {
 	if s.Team == "" {
 		return slices.Contains(a.Roles, s.Role) || s.Role.Rank() > 0 && a.Role.Rank() >= s.Role.Rank()
@@ -87,7 +88,8 @@ type LossSelector struct {
 	Until  Time // 0 means no upper limit
 }
 
-// Matches reports whether p selects the fact. If the fact's step was not recorded, the start time of the loss is used.
+// Matches reports whether p selects the fact. If the fact has no recorded step, the loss's start time is compared with
+// From and Until.
 func (s *LossSelector) Matches(loss *Loss, fact LossFact, step *LossStep) bool {
 	at, group := loss.Begun, fact.Group
 	if step != nil {
@@ -150,34 +152,35 @@ func (s *LossStep) Describe() (format string, args []any) {
 const (
 	minute = day / (24 * 60)
 
-	lossIdleTimeout = 10 * minute // a pause of this length ends a loss
-	maxLossDuration = 60 * minute // measured from its first command
+	lossIdleTimeout = 10 * minute // a loss ends after this long without revocations
+	maxLossDuration = 60 * minute // measured from the first command of the loss
 
 	LossRetention  = 30 * day
 	MaxLossFacts   = 500_000 // per organization; the oldest are deleted first
 	MaxRestored    = 200_000 // restored memberships per organization
 	MaxLossSteps   = 100_000 // per organization; the oldest are deleted first
-	MaxLossBatch   = 1000    // users whose memberships one command can restore or end
+	MaxLossBatch   = 1000    // users per RestoreLoss or EndRestored command
 	MaxGuardWindow = day
 )
 
-// IsContinuedBy reports whether a revocation by actor at now belongs to this loss. All tokens and clients of the
-// identity provider count as one actor. Other actors get separate losses.
+// IsContinuedBy reports whether a revocation belongs to this loss, given its time and actor. All tokens and clients of
+// the identity provider count as one actor. Every other actor has separate losses.
 func (l *Loss) IsContinuedBy(now Time, actor string) bool {
 	return now < l.Last+lossIdleTimeout && now < l.Begun+maxLossDuration &&
 		(l.Actor == actor || IsProviderActor(l.Actor) && IsProviderActor(actor))
 }
 
-// IsClosed reports whether the loss is too old at now for any actor to continue it.
+// IsClosed reports whether the loss has reached its maximum duration at now. No more revocations can be added to a
+// closed loss.
 func (l *Loss) IsClosed(now Time) bool { return now >= l.Begun+maxLossDuration }
 
 // Expired reports whether the period for restoring the loss has ended at now. Access that was already restored is not
 // affected.
 func (l *Loss) Expired(now Time) bool { return now >= l.Begun+LossRetention }
 
-// Guard is the threshold for notifying the owner and the operator of a mass revocation. They are notified if the number
-// of users who lose access within Window exceeds both People and Percent of the users that the identity provider
-// manages. Zero fields use the values of DefaultGuard.
+// Guard is the threshold for notifying the owner and the operator of a mass revocation. The number of users who lose
+// access within Window must exceed two limits. People is an absolute limit, and Percent is relative to the number of
+// users that the identity provider manages. Fields that are zero use the values of DefaultGuard.
 type Guard struct {
 	People  int
 	Percent int // 100 disables notifications
@@ -196,7 +199,8 @@ func (g Guard) WithDefaults() Guard {
 	}
 }
 
-// IsExceeded reports whether the threshold is exceeded if lost out of total users lose access within the window.
+// IsExceeded reports whether the threshold is exceeded. The arguments are the number of users who lost access within
+// the window, and the total number of users.
 func (g Guard) IsExceeded(lost, total int) bool {
 	g = g.WithDefaults()
 	return g.Percent < 100 && lost > g.People && lost*100 > total*g.Percent

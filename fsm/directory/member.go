@@ -16,8 +16,8 @@ type Member struct {
 	Health
 }
 
-// Health is the status that a node reports about itself. Releases before v0.5 report only Version and Seq, and releases
-// up to v0.2 omit Version.
+// Health is the status that a node reports about itself. Releases before v0.5 report only Version and Seq. Releases up
+// to v0.2 report only Seq.
 type Health struct {
 	Version     string    `json:"version,omitempty"`            // release that the node runs
 	Seq         uint64    `json:"seq,omitempty"`                // seq of the last applied command
@@ -35,10 +35,11 @@ type Divergence string
 // Values of Divergence.
 const (
 	DivergenceNone Divergence = ""
-	// a majority of the voters has different data, and the node serves no requests
+	// DivergenceExcluded means that the node's data differs from that of a majority of the voters. The node serves no
+	// requests.
 	DivergenceExcluded   Divergence = "excluded"
-	DivergenceDisputed   Divergence = "disputed"   // running checksums differ without a majority, and writes are stopped
-	DivergenceMismatched Divergence = "mismatched" // full states differ without a majority, and the region keeps serving
+	DivergenceDisputed   Divergence = "disputed"   // running checksums differ and no majority agrees; writes are stopped
+	DivergenceMismatched Divergence = "mismatched" // full states differ and no majority agrees; the region keeps serving
 )
 
 // The states of a Member.

@@ -23,35 +23,35 @@ const (
 	// MessageCredentials reports that an account's passkeys or recovery codes changed. Subject is the email address,
 	// and Detail describes the change.
 	MessageCredentials MessageKind = 7
-	// MessageSetup sends the first enrollment link to a user who signs in without an identity provider. Subject is the
-	// email address.
+	// MessageSetup sends the first enrollment link for a local account. Subject is the email address.
 	MessageSetup MessageKind = 8
-	// MessageConnection reports that the operator created, changed or deleted a connection without a request, or that
-	// its identity provider changed its signing algorithm. Subject is the connection ID. Detail is a description of the
-	// change, "deleted", DetailAlgorithmMoved or DetailAlgorithmOffered.
+	// MessageConnection reports a change to a connection. Either the operator created, changed or deleted the
+	// connection without a request, or the identity provider changed its signing algorithm. Subject is the connection
+	// ID. Detail is "deleted", DetailAlgorithmMoved, DetailAlgorithmOffered or a description of the change.
 	MessageConnection MessageKind = 9
-	// MessageRootEmailChanged notifies the root user's previous email address of a change and explains how to revert
-	// it. Subject is the previous address, and Detail is the new one. The message's Seq identifies the RootEmailChange.
+	// MessageRootEmailChanged reports that the root user's email address changed, and explains how to revert the
+	// change. It is sent to the previous address. Subject is the previous address, and Detail is the new one. The
+	// message's Seq identifies the RootEmailChange.
 	MessageRootEmailChanged MessageKind = 10
 	// MessageRootEmailReverted reports that a change of the root user's email address was reverted. Subject is the
 	// restored address, and Detail is the discarded one.
 	MessageRootEmailReverted MessageKind = 11
 	// MessageDirectorySync reports the progress of a request to enable SCIM. Detail is the new state or DetailReturned.
 	MessageDirectorySync MessageKind = 12
-	// MessageLoss reports a mass revocation. Subject is the seq of the loss. Detail states how many users were affected
-	// so far, and out of how many.
+	// MessageLoss reports a mass revocation. Subject is the seq of the loss. Detail holds the number of users affected
+	// so far and the total number of users.
 	MessageLoss MessageKind = 13
-	// MessageUserEmailChanged notifies a user's previous email address that the address was changed. Subject is the
-	// previous address.
+	// MessageUserEmailChanged reports that a user's email address changed. It is sent to the previous address, which is
+	// in Subject.
 	MessageUserEmailChanged MessageKind = 14
-	// MessageWebhook reports that deliveries of an event keep failing or, with DetailGone, that the receiver wants no
-	// more events. Subject is the webhook ID.
+	// MessageWebhook reports that deliveries of an event keep failing. If Detail is DetailGone, it reports that the
+	// receiver wants no more events. Subject is the webhook ID.
 	MessageWebhook MessageKind = 15
-	// MessageSuspended reports that the operator suspended an organization or, with DetailResumed, lifted the
-	// suspension.
+	// MessageSuspended reports that the operator suspended an organization. If Detail is DetailResumed, it reports that
+	// the suspension was lifted.
 	MessageSuspended MessageKind = 16
-	// MessageMove requests consent to a move or, with DetailArrived, reports that the move is complete. Subject is the
-	// name of the other region.
+	// MessageMove requests consent to a move. If Detail is DetailArrived, it reports that the move is complete. Subject
+	// is the name of the other region.
 	MessageMove MessageKind = 17
 )
 
@@ -62,16 +62,17 @@ const (
 	DetailAlgorithmOffered = "algorithm_offered"
 )
 
-// DetailReturned is the Detail of a MessageDirectorySync about a request that the operator did not approve.
+// DetailReturned is the Detail of a MessageDirectorySync if the operator did not approve the request.
 const DetailReturned = "returned"
 
-// DetailArrived is the Detail of a MessageMove that the destination cluster sends.
+// DetailArrived is the Detail of a MessageMove if the organization has arrived. The destination cluster sends this
+// message.
 const DetailArrived = "arrived"
 
-// DetailGone is the Detail of a MessageWebhook about a receiver that responded with 410 Gone.
+// DetailGone is the Detail of a MessageWebhook if the receiver responded with 410 Gone.
 const DetailGone = "gone"
 
-// DetailResumed is the Detail of a MessageSuspended about a suspension that was lifted.
+// DetailResumed is the Detail of a MessageSuspended if the suspension was lifted.
 const DetailResumed = "resumed"
 
 // Message is an outbox message, which is an email or a call to an application. The leader delivers it at least once and

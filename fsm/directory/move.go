@@ -15,8 +15,8 @@ type Cluster struct {
 // MoveState is the state of a move. The values are stored and must not be renumbered.
 type MoveState uint8
 
-// States of a move. The source cluster goes through the states up to MoveLeft in order. The destination cluster uses
-// only MoveArrived.
+// States of a move. The source cluster goes through the states in order, and ends at MoveLeft. The destination cluster
+// uses only MoveArrived.
 const (
 	MoveNone      MoveState = 0
 	MoveRequested MoveState = 1
@@ -71,7 +71,7 @@ func (m *Move) CheckConsent() *Error {
 	return nil
 }
 
-// Event returns the last event of an organization that has left.
+// Event returns the final feed event for an organization that has moved to another cluster.
 func (m *Move) Event() *EventRow {
 	return &EventRow{
 		EventPosition: EventPosition{Seq: m.Version, At: m.Modified}, Organization: m.Organization, Kind: OrganizationMoved,
@@ -96,8 +96,8 @@ type ArchivePart struct {
 	Expires      Time
 }
 
-// Limits on archives. A node applies an archive in a single step, so its size determines how long other writes must
-// wait.
+// Limits on archives. A node applies an archive in a single step, so the archive's size determines how long other
+// writes must wait.
 const (
 	MaxArchiveBytes        = 512 << 20
 	MaxPendingArchiveBytes = 2 * MaxArchiveBytes // total size of all pending parts in a cluster

@@ -17,9 +17,9 @@ var browserSchemes = []string{
 	"smb", "sms", "ssh", "tel", "urn", "vbscript", "view-source", "ws", "wss",
 }
 
-// validateAppRedirect validates a URI that browsers are redirected to. It must be a web URL or use a private-use scheme
-// (RFC 8252 §7.1). The RFC requires such a scheme to be a reversed domain name, but this is not enforced, because many
-// released applications use a single word.
+// validateAppRedirect validates a URI that browsers are redirected to. The URI must be a web URL or use a private-use
+// scheme (RFC 8252 §7.1). The RFC requires such a scheme to be a reversed domain name. That rule is not enforced,
+// because many existing applications use a single word as their scheme.
 func (a *Application) validateAppRedirect(field, uri string) error {
 	parsed, err := url.Parse(uri)
 	switch {
@@ -39,9 +39,9 @@ func (a *Application) validateAppRedirect(field, uri string) error {
 // loopbackURIPattern splits a loopback redirect URI (RFC 8252 §7.3) into the scheme and host, the port, and the rest.
 var loopbackURIPattern = regexp.MustCompile(`^(http://(?:127\.0\.0\.1|\[::1\]))(?::([1-9][0-9]*))?([/?].*)?$`)
 
-// IsRegisteredURI reports whether uri exactly matches one of the registered URIs (RFC 9700 §2.1). As the only
-// exception, a public application can use any port on a loopback IP literal, because the operating system chooses the
-// port that it listens on.
+// IsRegisteredURI reports whether uri exactly matches one of the registered URIs (RFC 9700 §2.1). The only exception is
+// that a public application can use any port on a loopback IP literal. The operating system assigns that port, so it is
+// not known in advance.
 func (a *Application) IsRegisteredURI(registered []string, uri string) bool {
 	return slices.ContainsFunc(registered, func(known string) bool {
 		return known == uri || a.IsPublic() && stripLoopbackPort(known) == stripLoopbackPort(uri)

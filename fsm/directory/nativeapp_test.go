@@ -58,7 +58,7 @@ func TestApplication_IsRegisteredURI(t *testing.T) {
 	}
 }
 
-// An accepted URI must differ from a registered URI at most in its port.
+// An accepted URI must equal a registered URI, except possibly for the port.
 func FuzzApplication_Registered(f *testing.F) {
 	f.Add("http://127.0.0.1:51004/cb")
 	f.Add("http://[::1]:1/cb?x=1")

@@ -29,16 +29,16 @@ type Organization struct {
 	ID OrganizationID
 	OrganizationFields
 	RootMoves []RootEmailChange
-	SCIMSince Time   // when SCIM entered its current state; 0 if that predates this field
-	SCIMNote  string // the operator's note on that change of state
+	SCIMSince Time   // when the SCIM state last changed; 0 if that was before this field was added
+	SCIMNote  string // the operator's note on the last change of the SCIM state
 
 	Created  Time
 	Modified Time
 	Version  uint64
 }
 
-// OrganizationFields holds the configurable fields of an organization. Audit rows list the fields in this order, under
-// the names in their tags. Released names and their order must not change.
+// OrganizationFields holds the configurable fields of an organization. Audit rows list the fields in this order, and
+// use the names in the audit tags. Released names and their order must not change.
 type OrganizationFields struct {
 	Slug      string   `audit:"slug"`       // unique in the region, see ValidateSlug
 	Name      string   `audit:"name"`       // display name
@@ -50,12 +50,12 @@ type OrganizationFields struct {
 	SCIMPaused bool              `audit:"scim_paused"` // the IdP is told to retry later; provisioned data is not affected
 	// name of the SCIM connection in the audit and sync logs; empty for the default
 	Principal    string       `audit:"scim_principal"`
-	DeletePolicy DeletePolicy `audit:"delete_policy"` // what a SCIM DELETE means
+	DeletePolicy DeletePolicy `audit:"delete_policy"` // what happens when the IdP deletes a user
 	SingleToken  bool         `audit:"single_token"`  // creating a bearer token immediately revokes all others
 	Plan         string       `audit:"plan"`          // see Settings.Allows; empty for the region's default plan
 
-	// Suspended means that only owners can sign in, and only to the console. SCIM keeps running, so that users who
-	// leave during the suspension have no access when it ends.
+	// Suspended means that only owners can sign in, and they can use only the console. SCIM keeps running, so that
+	// users who leave during the suspension do not regain access when it is lifted.
 	Suspended bool `audit:"suspended"`
 
 	SignIn     SignInPolicy `audit:"sign_in"`
@@ -66,8 +66,8 @@ type OrganizationFields struct {
 	Withheld    []string `audit:"withheld_attributes"` // user attributes that no application, API key or webhook receives
 }
 
-// RootEmailChange is a change of the root user's email address that the root user requested. For RootEmailRevertPeriod,
-// the holder of the previous address can report it as unauthorized, which reverts this change and all later ones.
+// RootEmailChange records that the root user changed their own email address. Within RootEmailRevertPeriod, the holder
+// of the previous address can report the change as unauthorized. Doing so reverts this change and all later ones.
 type RootEmailChange struct {
 	Seq  uint64 // seq of the command that changed the address
 	From string // previous address
@@ -81,8 +81,7 @@ const (
 	MaxRootEmailChanges = 3
 )
 
-// RevertibleRootEmailChanges returns the changes of the root user's address that can still be reverted at now, oldest
-// first.
+// RevertibleRootEmailChanges returns the root email changes that can still be reverted at now, oldest first.
 func (o *Organization) RevertibleRootEmailChanges(now Time) []RootEmailChange {
 	return slices.DeleteFunc(slices.Clone(o.RootMoves), func(m RootEmailChange) bool {
 		return now >= m.At+RootEmailRevertPeriod
@@ -203,7 +202,7 @@ func (o *Organization) validateProvisioning() error {
 	return nil
 }
 
-// reservedSlugs lists the values of /login/{slug} that other pages use.
+// reservedSlugs lists the slugs that are unavailable because other pages use the same path under /login.
 var reservedSlugs = []string{"start", "local", "emergency", "setup", "initiate"}
 
 // ValidateSlug checks that slug is a DNS label (1 to 63 characters from a–z, 0–9 and inner hyphens) and is not
@@ -247,8 +246,8 @@ func isDNSLabel(s string) bool {
 }
 
 // EmailDomain returns the folded domain of an email address, or "" if the address is invalid. A valid address has
-// exactly one @, a valid domain, and a non-empty local part without spaces, control characters or special characters
-// such as commas and quotes.
+// exactly one @, a valid domain and a non-empty local part. The local part must not contain spaces, control characters,
+// or special characters such as commas and quotes.
 func EmailDomain(address string) string {
 	folded := Fold(address)
 	local, domain, ok := strings.Cut(folded, "@")

@@ -14,7 +14,8 @@ type Phone struct {
 	Confirmed []string // numbers that were confirmed with a code, oldest first
 }
 
-// maxConfirmedPhones allows both the identity provider's number and the user's own number to stay confirmed.
+// maxConfirmedPhones is the maximum length of Phone.Confirmed. It allows for the identity provider's number and the
+// user's own number.
 const maxConfirmedPhones = 2
 
 // WithConfirmed returns a copy of p in which number is confirmed.
@@ -44,8 +45,8 @@ func (p PhonePolicy) ForUser(user *User) PhonePolicy {
 	return p
 }
 
-// PhoneNumberOf returns a user's effective phone number. The user's own number is used if the policy allows changes,
-// and if the number is confirmed or the policy does not require that.
+// PhoneNumberOf returns a user's effective phone number. The user's own number is used if the policy allows changes. If
+// the policy requires confirmation, that number must also be confirmed.
 func PhoneNumberOf(user *User, phone *Phone, policy PhonePolicy) PhoneNumber {
 	n := PhoneNumber{Own: phone.Own, Provided: phoneFromDocument(user.Attributes.Text()), PhonePolicy: policy.ForUser(user)}
 	confirmed := slices.Contains(phone.Confirmed, n.Own)
@@ -123,8 +124,8 @@ func IsPhone(number string) bool {
 		strings.Trim(digits, "0123456789") == ""
 }
 
-// maxPhonesListed limits how many numbers in a SCIM document are examined, because applications request the number
-// frequently.
+// maxPhonesListed limits how many phone numbers in a SCIM document are examined. The lookup must be fast, because
+// applications request a user's phone number frequently.
 const maxPhonesListed = 20
 
 // phoneFromDocument returns the best phone number in a SCIM document. It prefers the primary number, then a mobile
@@ -166,7 +167,7 @@ func phoneFromDocument(document string) string {
 	return best
 }
 
-// findPhoneNumbers returns the remainder of a SCIM document, starting at its findPhoneNumbers array.
+// findPhoneNumbers returns the remainder of a SCIM document, starting at its phoneNumbers array.
 func findPhoneNumbers(document string) (string, bool) {
 	const name = `"phoneNumbers"`
 	if !strings.Contains(document, name) {

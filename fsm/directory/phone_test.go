@@ -137,7 +137,7 @@ func TestPhone_WithConfirmed(t *testing.T) {
 	}
 }
 
-// BenchmarkPhoneNumberOf measures the cost that the phone number adds to each check by a reverse proxy.
+// BenchmarkPhoneNumberOf measures the phone number lookup, which runs on each session check by a reverse proxy.
 func BenchmarkPhoneNumberOf(b *testing.B) {
 	user := &User{
 		Source: SourceSCIM,

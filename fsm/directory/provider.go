@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Provider caches an issuer's discovery document and keys, which are public data. The cache lets a node that has just
-// started sign users in while these documents cannot be fetched, and saves each node from fetching them separately.
+// Provider caches an issuer's discovery document and keys, which are public data. With this cache, a newly started node
+// can sign in users even if the documents cannot be fetched. The cache also avoids a separate fetch on each node.
 type Provider struct {
 	Issuer   string
 	Metadata ProviderCopy
@@ -45,7 +45,7 @@ const (
 	MaxProviderDocument = 64 << 10 // bytes per document
 	MaxProviderTTL      = day
 	MaxProviderMoves    = 10
-	MaxProviders        = 10_000 // issuers; those that no connection uses are dropped first
+	MaxProviders        = 10_000 // issuers; unused ones are dropped first
 	MaxProviderHost     = 300    // bytes of a host with its port
 	maxEndpoint         = 64     // bytes of an endpoint's name
 )
@@ -62,9 +62,9 @@ func (p *Provider) CachedCopy(document ProviderDocument) *ProviderCopy {
 	}
 }
 
-// touchInterval returns the minimum time between updates of an unchanged document's fetch time. It is long enough that
-// nodes fetching at about the same time do not all write, and short enough that every run of the leader's refresh job
-// (every 15 minutes or every hour) is recorded.
+// touchInterval returns how often the fetch time of an unchanged document is updated at most. The interval is long
+// enough to avoid duplicate writes when several nodes fetch at about the same time. It is short enough to record every
+// run of the leader's refresh job, which runs every 15 minutes or every hour.
 func (d ProviderDocument) touchInterval() Time {
 	if d == ProviderKeys {
 		return hour / 6
@@ -72,8 +72,8 @@ func (d ProviderDocument) touchInterval() Time {
 	return hour
 }
 
-// ShouldTouch reports whether the fetch time of cached should be updated after the same document was fetched again at
-// the given time.
+// ShouldTouch reports whether to update the fetch time of a cached copy. It is called when a fetch at the given time
+// returned an unchanged document.
 func (d ProviderDocument) ShouldTouch(cached *ProviderCopy, at Time) bool {
 	interval := d.touchInterval()
 	if cached.TTL > 0 {

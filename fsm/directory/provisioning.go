@@ -4,7 +4,7 @@ package directory
 type ProvisioningState uint8
 
 const (
-	// SCIMOff is the initial state. Every other state can return to it.
+	// SCIMOff is the initial state. It can be reached from every other state.
 	SCIMOff ProvisioningState = 0
 	// SCIMRequested means that SCIM is waiting for the operator's approval.
 	SCIMRequested ProvisioningState = 1
@@ -89,9 +89,9 @@ func (s *Settings) SCIMBlockOf(o *Organization) SCIMBlock {
 type DeletePolicy uint8
 
 const (
-	// PolicyDelete keeps a deleted user for a limited time, during which an owner can restore it.
+	// PolicyDelete keeps a deleted user for a limited time, during which an owner can restore the user.
 	PolicyDelete DeletePolicy = 0
-	// PolicyDeactivate keeps a deleted user until an owner erases it.
+	// PolicyDeactivate keeps a deleted user until an owner erases the user.
 	PolicyDeactivate DeletePolicy = 1
 )
 

@@ -25,7 +25,7 @@ func (k ReferenceKind) String() string {
 type Reference struct {
 	Kind  ReferenceKind
 	ID    string // ID of the user or team in the ledger
-	Value string // ID in the SaaS's database; in a command, empty removes the reference
+	Value string // ID in the SaaS's database; an empty value in a command removes the reference
 }
 
 const (

@@ -3,13 +3,13 @@ package directory
 import "slices"
 
 const (
-	// RefreshGrace is how long a used refresh token still returns the same response, in case the first response was
-	// lost.
+	// RefreshGrace is how long a refresh token can be reused after its first use. A retry within this period gets the
+	// same response, in case the first response was lost.
 	RefreshGrace = Time(60_000_000)
-	// MaxRefreshChains is the maximum number of chains per application in a session, for example one per browser tab.
-	// The least recently used chain is dropped first.
+	// MaxRefreshChains is the maximum number of chains per application in a session. An application may need several
+	// chains, for example one per browser tab. The least recently used chain is dropped first.
 	MaxRefreshChains = 20
-	// maxRefreshUses is the maximum number of used tokens per chain that can be in their grace period.
+	// maxRefreshUses limits how many used tokens of a chain can be in their grace period at the same time.
 	maxRefreshUses = 16
 )
 
@@ -29,8 +29,8 @@ func (c RefreshChain) Rotate(now Time) RefreshChain {
 	return c
 }
 
-// InGracePeriod returns when the token with the given index was used, and reports whether that was less than
-// RefreshGrace ago.
+// InGracePeriod returns the time at which the token with the given index was used. It also reports whether that time is
+// less than RefreshGrace ago.
 func (c RefreshChain) InGracePeriod(index uint64, now Time) (Time, bool) {
 	if index >= c.TokenIndex || c.TokenIndex-index > uint64(len(c.Used)) {
 		return 0, false
@@ -55,8 +55,8 @@ func (s Session) WithoutChain(id uint64) *Session {
 	return &s
 }
 
-// WithChain returns a copy of the session with chain as its most recently used refresh chain. It drops the chains of
-// applications that are no longer in s.Applications.
+// WithChain returns a copy of the session in which the given chain is the most recently used one. It drops the chains
+// of applications that are no longer in s.Applications.
 func (s Session) WithChain(chain RefreshChain) *Session {
 	chains, siblings := []RefreshChain{chain}, 1
 	for _, other := range s.Chains {

@@ -38,9 +38,9 @@ func Origin(address string) string {
 // SCIMBase returns the SCIM base URL that an administrator enters at the organization's identity provider.
 func (r *Region) SCIMBase(id OrganizationID) string { return r.URL + "/scim/v2/" + string(id) }
 
-// RedirectURI returns the redirect URI of a connection. Unless it uses the shared URI, each connection has its own, so
-// that a code for one connection can never be delivered to another (RFC 9700 §4.4). The URI is built from the
-// configuration, never from a request's Host header.
+// RedirectURI returns the redirect URI of a connection. Each connection has its own URI unless SharedRedirect is set.
+// Separate URIs ensure that a code for one connection is never delivered to another (RFC 9700 §4.4). The URI is built
+// from the configuration, never from a request's Host header.
 func (r *Region) RedirectURI(c *Connection) string {
 	if c.SharedRedirect {
 		return r.SharedRedirectURI()
@@ -59,8 +59,8 @@ func (r *Region) SharedRedirectURI() string { return r.Origin() + pathCallback }
 // SignedOutURI returns the post-logout redirect URI of all connections.
 func (r *Region) SignedOutURI() string { return r.Origin() + PathSignedOut }
 
-// InitiateURI returns the URL that an app tile at the identity provider opens to start a sign-in through the
-// connection.
+// InitiateURI returns the URL that starts a sign-in through the connection. App tiles at the identity provider link to
+// this URL.
 func (r *Region) InitiateURI(id ConnectionID) string { return r.LoginURL + "/initiate/" + string(id) }
 
 // BackchannelURI returns the connection's back-channel logout URI, which the identity provider calls when a session
@@ -69,8 +69,8 @@ func (r *Region) BackchannelURI(id ConnectionID) string {
 	return r.endpointURI("/backchannel-logout/", id)
 }
 
-// FrontchannelURI returns the connection's front-channel logout URI. An identity provider without back-channel logout
-// loads it in a frame when a session ends.
+// FrontchannelURI returns the connection's front-channel logout URI. Identity providers that do not support
+// back-channel logout load this URI in a frame when a session ends.
 func (r *Region) FrontchannelURI(id ConnectionID) string {
 	return r.endpointURI("/frontchannel-logout/", id)
 }
@@ -79,8 +79,8 @@ func (r *Region) FrontchannelURI(id ConnectionID) string {
 // the audience of the tokens in those calls.
 func (r *Region) RevocationURI(id ConnectionID) string { return r.endpointURI("/revoke/", id) }
 
-// endpointURI returns the URL of a connection's endpoint under the region's base URL, rather than under the origin of
-// the sign-in page.
+// endpointURI returns the URL of a connection's endpoint. The URL is based on r.URL, not on the origin of the sign-in
+// page.
 func (r *Region) endpointURI(path string, id ConnectionID) string {
 	return strings.TrimSuffix(r.URL, "/") + path + url.PathEscape(string(id))
 }

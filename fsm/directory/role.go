@@ -10,7 +10,7 @@ type RoleID string
 const (
 	RoleMember        RoleID = "member"
 	RoleAdministrator RoleID = "administrator" // manages users, teams and mappings; in a team, manages that team
-	RoleOwner         RoleID = "owner"         // has the root user's permissions, but cannot change the root user
+	RoleOwner         RoleID = "owner"         // has the same permissions as the root user, but cannot change the root user
 )
 
 // Rank returns the role's rank, from 1 for member to 3 for owner. It returns 0 for a custom or empty role.
@@ -21,8 +21,8 @@ func (r RoleID) Rank() int {
 // IsTeamRole reports whether the role can be held in a team.
 func (r RoleID) IsTeamRole() bool { return r == RoleMember || r == RoleAdministrator }
 
-// customID returns r for a custom role. It returns "" for all ranked roles, because a user can be granted only one of
-// them.
+// customID returns r for a custom role, and "" for a ranked role. All ranked roles share that value because a user can
+// be granted only one of them.
 func (r RoleID) customID() RoleID {
 	if r.Rank() > 0 {
 		return ""
@@ -37,8 +37,8 @@ func higherRole(a, b RoleID) RoleID {
 	return a
 }
 
-// Role is a custom role that the operator added. It has meaning only in applications, and users hold it in addition to
-// their ranked role.
+// Role is a custom role that the operator added. Only applications interpret custom roles. Users hold them in addition
+// to their ranked role.
 type Role struct {
 	ID RoleID
 	RoleFields
@@ -47,7 +47,7 @@ type Role struct {
 	Version  uint64
 }
 
-// RoleFields holds the configurable fields of a role. They must match api.RoleFields, in the same order.
+// RoleFields holds the configurable fields of a role. The fields and their order must match api.RoleFields.
 type RoleFields struct {
 	Name        string
 	Description string

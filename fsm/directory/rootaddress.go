@@ -6,8 +6,8 @@ import "strings"
 const RootAddressReserved = "this is the root user's address; to give it to a person, the root user first changes it at /account/keys, " +
 	"or the operator with domicile org update --root-email"
 
-// IsRootAddressConflict reports whether the row's request failed with RootAddressReserved, in the current or the stored
-// wording.
+// IsRootAddressConflict reports whether the row's request failed with RootAddressReserved. It recognizes both the
+// current wording and the wording that the ledger stores.
 func (r *SyncRow) IsRootAddressConflict() bool {
 	return strings.Contains(r.Detail, RootAddressReserved) ||
 		strings.Contains(r.Detail, storedFormats().stored[RootAddressReserved])

@@ -41,8 +41,8 @@ func (s *Schema) Validate() error {
 // IsExtensible reports whether the resource type supports extension schemas.
 func IsExtensible(resource string) bool { return resource == "User" || resource == "Group" }
 
-// IsURN reports whether text starts like a URN (RFC 8141 §2) and needs no escaping in JSON, which allows visible ASCII
-// characters except quotes and backslashes. The ledger depends on this rule, so it must not change.
+// IsURN reports whether text starts like a URN (RFC 8141 §2) and needs no escaping in JSON. Only visible ASCII
+// characters other than quotes and backslashes are allowed. The ledger depends on this rule, so it must not change.
 func IsURN(text string) bool {
 	if len(text) > maxURNLength {
 		return false

@@ -8,9 +8,9 @@ import (
 // schemaFacets lists the properties of an attribute that determine how its stored values are interpreted.
 var schemaFacets = []string{"type", "multiValued", "mutability", "caseExact"}
 
-// ValidateSchemaChange returns an error unless next has every attribute of old, with the same facets. Both arguments
-// are canonical schema documents. They are compared as text, because the ledger must not depend on how a Go release
-// parses JSON.
+// ValidateSchemaChange returns an error if the new schema removes an attribute of the old schema or changes one of its
+// schemaFacets. Both arguments are canonical schema documents. They are compared as text, because the ledger must not
+// depend on how a Go release parses JSON.
 func ValidateSchemaChange(old, next string) *Error {
 	if name, found := findIncompatibleAttribute(old, next, "attributes"); found {
 		return Errorf(KindConflict, "",
@@ -19,8 +19,8 @@ func ValidateSchemaChange(old, next string) *Error {
 	return nil
 }
 
-// findIncompatibleAttribute compares the attribute arrays named list in two JSON objects. It returns the first
-// attribute of old that is missing or has different facets in next.
+// findIncompatibleAttribute compares the attributes of two JSON objects. The list argument is the name of the array
+// that holds the attributes. The function returns the first attribute that was removed or whose facets changed.
 func findIncompatibleAttribute(old, next, list string) (name string, found bool) {
 	nextByName := make(map[string]string)
 	for attribute := range jsonObjects(valueAt(next, []string{list})) {

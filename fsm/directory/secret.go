@@ -5,8 +5,8 @@ import "domicile/internal/seal"
 // SecretRow identifies the record and field that store a secret, within an organization or the region.
 type SecretRow struct{ ID, Field string }
 
-// SecretRow returns the location of the client secret of a connection. Requests for the connection use the same
-// location.
+// SecretRow returns the location of a connection's client secret. Connection requests use the same location as their
+// connection.
 func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "client_secret"} }
 
 // SecretRow returns the location of a webhook's secret.
@@ -15,8 +15,7 @@ func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhoo
 // SigningKeyRow returns the location of a signing key of the region.
 func SigningKeyRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
-// SealContext returns the context that the secret is encrypted for. The secret cannot be decrypted in any other
-// context.
+// SealContext returns the encryption context of the secret. The secret cannot be decrypted in any other context.
 func (r SecretRow) SealContext(region, cluster string, organization OrganizationID) seal.Scope {
 	return seal.Scope{Region: region, Cluster: cluster, Organization: string(organization), Row: r.ID, Field: r.Field}
 }
@@ -44,5 +43,5 @@ func (cr *ConnectionRequest) Secrets() []Secret {
 func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().secretsIn(&w.Secret, &w.Previous) }
 func (k *SigningKey) Secrets() []Secret { return SigningKeyRow(k.ID).secretsIn(&k.Private) }
 
-// Resealed pairs a stored secret with the same secret re-encrypted with another key or for another cluster.
+// Resealed holds a secret before and after it was re-encrypted, either with another key or for another cluster.
 type Resealed struct{ Old, New seal.Sealed }

@@ -68,7 +68,7 @@ func (s *Session) EndsAt() Time {
 // Expired reports whether the session has expired at now.
 func (s *Session) Expired(now Time) bool { return now >= s.EndsAt() }
 
-// Truncate returns a copy of the session with its fields cut to their limits.
+// Truncate returns a copy of the session with its fields shortened to their maximum lengths.
 func (s Session) Truncate() Session {
 	s.Idle = min(max(s.Idle, 0), MaxSessionIdle)
 	for _, text := range []*string{&s.Subject, &s.ProviderSID, &s.Context, &s.Agent, &s.Address} {
@@ -81,8 +81,8 @@ func (s Session) Truncate() Session {
 	return s
 }
 
-// ShouldTouch reports whether enough time has passed since the last recorded use to record a use at now. This interval
-// determines the precision of the idle timeout.
+// ShouldTouch reports whether a use of the session at now should be recorded. Uses are recorded only after a minimum
+// interval, which determines the precision of the idle timeout.
 func (s *Session) ShouldTouch(now Time) bool {
 	const minute = Time(60_000_000)
 	interval := minute

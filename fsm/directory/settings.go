@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// Settings holds the operator's settings for all organizations of a region. The zero value is usable: there are no
-// plans, and SCIM is off until it is requested and can be enabled only after sign-in is active.
+// Settings holds the operator's settings for all organizations of a region. The zero value is valid and has no plans.
+// With the zero value, SCIM is off until an organization requests it, and cannot be enabled before sign-in is active.
 type Settings struct {
 	SettingsFields
 	Modified Time
 	Version  uint64
 }
 
-// SettingsFields holds the configurable fields of the region. They must match command.SettingsFields, in the same
-// order.
+// SettingsFields holds the configurable fields of the region. The fields and their order must match
+// command.SettingsFields.
 type SettingsFields struct {
 	Plans             []Plan            // if empty, every organization can use all features
-	DefaultPlan       string            // plan of organizations that have none set; empty or one of Plans
+	DefaultPlan       string            // applies to organizations without a plan; must be empty or one of Plans
 	NewSCIM           ProvisioningState // default SCIM state of new organizations
 	SCIMWithoutSignIn bool              // SCIM can be approved and activated before sign-in is active
 	// SCIM requests per second per organization and node; 0 for the default, negative for no limit
@@ -93,8 +93,8 @@ func (s *Settings) EventLimits() (retention Time, size int) {
 	return Time(cmp.Or(s.EventDays, defaultEventDays)) * day, cmp.Or(s.EventMegabytes, defaultEventMegabytes) << 20
 }
 
-// Allows returns the features of the named plan, or of the default plan if the name is empty. An unknown plan allows
-// nothing, and so does an empty name if no default plan is set. If the region has no plans at all, everything is
+// Allows returns the features of the named plan. An empty name selects the default plan. If the plan does not exist, or
+// if there is no default plan to select, no features are allowed. If the region has no plans at all, every feature is
 // allowed.
 func (s *Settings) Allows(plan string) Plan {
 	if plan == "" {
@@ -111,7 +111,8 @@ func (s *Settings) Allows(plan string) Plan {
 	return Plan{Name: plan}
 }
 
-// HasPlan reports whether name is the name of a plan, or is empty, which selects the default plan.
+// HasPlan reports whether the named plan exists. It also returns true for an empty name, which selects the default
+// plan.
 func (s *Settings) HasPlan(name string) bool {
 	return name == "" || slices.ContainsFunc(s.Plans, func(p Plan) bool { return p.Name == name })
 }

@@ -40,13 +40,13 @@ type SignIn struct {
 	Method  SignInMethod
 
 	Reason    string // reason code of a refusal; empty for a successful sign-in
-	Reference string // reference that appears in the server log and possibly on the error page; may be empty
+	Reference string // optional reference code that appears in the server log and possibly on the error page
 	More      int    // number of similar refusals that were merged into this row during a burst
 
 	Connection ConnectionID // set for SignInProvider
 	User       ResourceID   // for a refusal, the user that the identity matched, if any
 	Session    SessionID    // session that was opened
-	Email      string       // root or break-glass address, or the address that a refused unknown user entered or the IdP sent
+	Email      string       // root or break-glass address; for a refused unknown user, the address that was entered or sent
 	Linked     bool         // this sign-in linked the identity to the user
 	Agent      string       // browser family, such as "Firefox on Linux"
 	Address    string       // IP address of the browser
@@ -56,26 +56,27 @@ type SignIn struct {
 // Limits on an organization's sign-in log. Refusals have a separate limit, so that they never evict successful
 // sign-ins.
 const (
-	BaseSignInLimit   = 5000    // plus one for each user and group ever created
-	HardSignInLimit   = 100_000 // regardless of the number of users
+	BaseSignInLimit   = 5000    // the limit grows by one for each user and group ever created
+	HardSignInLimit   = 100_000 // upper bound, regardless of the number of users
 	MaxRefusals       = 5000
-	LegacyMaxRefusals = 1000 // before level 6, when successful sign-ins were limited to BaseSignInLimit
+	LegacyMaxRefusals = 1000 // used before level 6, when successful sign-ins were limited to BaseSignInLimit
 	SignInRetention   = 365 * day
 	MaxRefusalBatch   = 100 // refusals per command
-	MaxRefusalAge     = day // how far in the past the time of a newly recorded refusal can be
+	MaxRefusalAge     = day // maximum age of a refusal when it is recorded
 )
 
 // IsRefusal reports whether the row records a refused sign-in.
 func (s *SignIn) IsRefusal() bool { return s.Reason != "" }
 
-// generalReasons maps reason codes that were split off later to the original code, which API clients already know.
+// generalReasons maps newer, more specific reason codes to the original codes that API clients already know.
 var generalReasons = map[string]string{"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email"}
 
-// GeneralReason returns the row's reason code, or the more general code that it was split off from.
+// GeneralReason returns the more general form of the row's reason code, or the code itself if it has none. See
+// generalReasons.
 func (s *SignIn) GeneralReason() string { return cmp.Or(generalReasons[s.Reason], s.Reason) }
 
-// Truncate returns a copy of the row with its strings cut to their limit. The strings are cloned, so that they do not
-// keep larger buffers alive.
+// Truncate returns a copy of the row with its strings shortened to their maximum length. The strings are cloned, so
+// that they do not keep larger buffers alive.
 func (s SignIn) Truncate() *SignIn {
 	for _, text := range []*string{
 		&s.Reason, &s.Reference, (*string)(&s.Connection), (*string)(&s.User), (*string)(&s.Session), &s.Email,

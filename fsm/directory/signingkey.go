@@ -6,7 +6,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// KeyUse is the purpose of a signing key of the region. A signature for one purpose is never valid for another.
+// KeyUse is the purpose of one of the region's signing keys. A signature for one purpose is never valid for another.
 type KeyUse string
 
 const (
@@ -29,7 +29,7 @@ func KeyUses() []KeyUse {
 // Valid reports whether u is a known key use.
 func (u KeyUse) Valid() bool { return slices.Contains(KeyUses(), u) }
 
-// RotationInterval returns how old the newest key for u can get before a new key is created.
+// RotationInterval returns how often a new key is created for this use.
 func (u KeyUse) RotationInterval() Time {
 	if u == KeyCertificate {
 		return CertificateLifetime - certificateOverlap
@@ -37,8 +37,8 @@ func (u KeyUse) RotationInterval() Time {
 	return keyRotationInterval
 }
 
-// Algorithm returns the signing algorithm of keys for u. The certificate is meant for Entra ID, which accepts only RSA
-// and documents PS256.
+// Algorithm returns the signing algorithm of keys with this use. KeyCertificate keys are meant for Entra ID, which
+// accepts only RSA keys and specifies PS256 in its documentation.
 func (u KeyUse) Algorithm() string {
 	switch u {
 	case KeyCertificate:
@@ -49,23 +49,23 @@ func (u KeyUse) Algorithm() string {
 	return AlgorithmEC
 }
 
-// SigningKey is a signing key of the region. It is published when it is created, but starts signing only an hour later,
-// so that cached key sets include it by then. It stays published for a day after the next key starts signing. For keys
-// with a certificate, see CertificateKeys.
+// SigningKey is one of the region's signing keys. A key is published as soon as it is created. It is first used an hour
+// later, so that cached key sets include it by then. It stays published for a day after the next key takes over. For
+// keys with a certificate, see CertificateKeys.
 type SigningKey struct {
 	ID      string // kid
 	Use     KeyUse
-	Private seal.Sealed // PKCS #8 PEM, sealed for no organization, the kid and the field "signing_key"
+	Private seal.Sealed // PKCS #8 PEM; sealed for the kid and the field "signing_key", without an organization
 	Public  string      // JWK as canonical JSON; includes x5c and x5t#S256 if the key has a certificate
 	Created Time
 }
 
 const (
-	// CertificateLifetime is the validity period of the certificate of a KeyCertificate key.
+	// CertificateLifetime is how long the certificate for a KeyCertificate key is valid.
 	CertificateLifetime = 2 * 365 * day
 	// MaxSigningKeys is the maximum number of keys per KeyUse. The oldest key is dropped first.
 	MaxSigningKeys = 4
-	// MaxSigningKeyText is the maximum size in bytes of each of a key's ID, private key and public key.
+	// MaxSigningKeyText is the maximum size of a signing key's ID, Private or Public field, in bytes.
 	MaxSigningKeyText = 4096
 
 	keyRotationInterval = 30 * day
@@ -75,8 +75,8 @@ const (
 	certificateOverlap = 180 * day // gives owners time to upload the next certificate
 )
 
-// ActiveSigningKey returns the key to sign with at now. keys must have the same KeyUse and be sorted oldest first. The
-// very first key is active immediately.
+// ActiveSigningKey returns the key to use for signing at now. The keys must have the same KeyUse and be sorted oldest
+// first. The very first key is active immediately.
 func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	for i := len(keys) - 1; i >= 0; i-- {
 		if now >= keys[i].Created+keyActivationDelay || i == 0 {
@@ -86,7 +86,7 @@ func ActiveSigningKey(keys []*SigningKey, now Time) (*SigningKey, bool) {
 	return nil, false
 }
 
-// PublishedKeys returns the keys that verifiers may still need at now. keys must have the same KeyUse and be sorted
+// PublishedKeys returns the keys that verifiers may still need at now. The keys must have the same KeyUse and be sorted
 // oldest first.
 func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	for i := range keys {
@@ -97,9 +97,9 @@ func PublishedKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return nil
 }
 
-// CertificateKeys returns up to two keys whose certificates are valid at now, newest first. keys must be KeyCertificate
-// keys, sorted oldest first. Certificates are uploaded manually, so an identity provider may still have only the older
-// one.
+// CertificateKeys returns up to two keys whose certificates are valid at now, newest first. The input must contain only
+// KeyCertificate keys, sorted oldest first. Certificates are uploaded manually, so an identity provider may still have
+// only the older one.
 func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	var certified []*SigningKey
 	for _, key := range slices.Backward(keys) {
@@ -110,9 +110,10 @@ func CertificateKeys(keys []*SigningKey, now Time) []*SigningKey {
 	return certified
 }
 
-// CertificateKeysFor returns the result of CertificateKeys in the order in which to try the keys at the connection's
-// identity provider. It is not known which certificate was uploaded. The best guess is the one that was current when
-// the connection was created, unless the owner has entered an expiry date well past that of the older certificate.
+// CertificateKeysFor is like CertificateKeys, but puts the key that is most likely to work for the connection first.
+// The region does not know which certificate was uploaded to the identity provider. It assumes the certificate that was
+// current when the connection was created. If the owner has entered an expiry date well after the older certificate
+// expires, it assumes the newer one.
 func CertificateKeysFor(c *Connection, keys []*SigningKey, now Time) []*SigningKey {
 	certified := CertificateKeys(keys, now)
 	if len(certified) < 2 {

@@ -49,8 +49,8 @@ func TestSigningKeys_activeAndPublishedKeys(t *testing.T) {
 	}
 }
 
-// A key must be published an hour before it signs, and must stay published for the lifetime of any ID token that it
-// signed.
+// A key must be published an hour before its first use. It must stay published until all ID tokens that it signed have
+// expired.
 func TestSigningKeys_arePublishedBeforeAndAfterUse(t *testing.T) {
 	var keys []*directory.SigningKey
 	for now := directory.Time(0); now < 100*oneDay; now += hour {

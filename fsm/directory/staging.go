@@ -3,7 +3,7 @@ package directory
 // Limits on staged changes. A change expires StagedTTL after its last part was added.
 const (
 	MaxStagedChanges = 16        // per organization
-	MaxStagedNumbers = 1_000_000 // member numbers in all staged changes of an organization
+	MaxStagedNumbers = 1_000_000 // total members in all staged changes of an organization
 	MaxStagedParts   = 1000      // per change
 	MaxStagedIDs     = 3000      // IDs that a service should send per command, so that the command fits in one log entry
 	StagedTTL        = Time(120_000_000)

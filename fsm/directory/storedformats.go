@@ -11,8 +11,8 @@ import (
 	"domicile/internal/message"
 )
 
-// storedFormatsJSON maps each error format in fsm/... to the format in which the ledger stores it. Every release must
-// store the same bytes, so rewording an error changes its key and never its value.
+// storedFormatsJSON maps each error format in fsm/... to the format that the ledger stores. Every release must store
+// the same bytes. When you reword an error, change its key in this file, but never its value.
 //
 //go:embed storedformats.json
 var storedFormatsJSON []byte

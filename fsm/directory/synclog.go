@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 )
 
-// Limits on an organization's sync log. When MaxSyncText is exceeded, the oldest rows are kept, but their Document and
-// Operations are cleared.
+// Limits on an organization's sync log. When MaxSyncText is exceeded, the Document and Operations fields of the oldest
+// rows are cleared. The rows themselves are kept.
 const (
 	MaxSyncIdle         = 2000      // rows of requests that changed nothing
 	MaxSyncFailures     = 5000      // rows of failed requests
-	BaseSyncChangeLimit = 10_000    // rows of changes, plus one for each user and group ever created
+	BaseSyncChangeLimit = 10_000    // rows of changes; grows by one for each user and group ever created
 	HardSyncChangeLimit = 1_000_000 // rows of changes, regardless of the number of users
 	MaxSyncRows         = 1000      // total number of rows, before level 6
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
-	MaxSyncDocument     = 8 << 10   // bytes of a Document that a service submits
+	MaxSyncDocument     = 8 << 10   // bytes per Document that a service submits
 	MaxSyncBatch        = 200       // rows per command
 	SyncLogRetention    = 30 * day
 )
@@ -25,7 +25,7 @@ const day = Time(24 * 3600 * 1_000_000)
 // Day returns the number of whole days from the Unix epoch to t, in UTC.
 func (t Time) Day() int64 { return int64(t / day) }
 
-// DayTime returns the start of day n, where n is a result of Time.Day.
+// DayTime returns the time at which day n starts. Days are numbered as in Time.Day.
 func DayTime(n int64) Time { return Time(n) * day }
 
 // Limits on the size of a row's strings, in bytes, and on the length of its lists.
@@ -91,8 +91,8 @@ type SyncNote struct {
 	Ignored    []string // unknown attribute names and members that were ignored, at most 20
 }
 
-// SyncRow is a row in an organization's sync log. It records a write or a failed request of the IdP, or an action of an
-// owner. Rows are immutable and ordered by (Seq, Ordinal).
+// SyncRow is a row in an organization's sync log. It records a write by the IdP, a failed request from the IdP, or an
+// owner's action. Rows are immutable and ordered by (Seq, Ordinal).
 type SyncRow struct {
 	Seq      uint64
 	Ordinal  uint32
@@ -116,8 +116,8 @@ func (r *SyncRow) Failed() bool { return r.Status >= 400 }
 // TextSize returns the number of bytes that count toward MaxSyncText.
 func (r *SyncRow) TextSize() int { return len(r.Document) + len(r.Operations) }
 
-// Truncate returns a copy of the row with its strings and lists cut to their limits. A Document that exceeds
-// MaxSyncDocument is omitted.
+// Truncate returns a copy of the row with its strings and lists shortened to their maximum lengths. A Document that
+// exceeds MaxSyncDocument is omitted.
 func (r SyncRow) Truncate() SyncRow {
 	r.ID = ResourceID(Truncate(string(r.ID), maxSyncID))
 	r.Name = Truncate(r.Name, maxSyncName)
@@ -132,7 +132,7 @@ func (r SyncRow) Truncate() SyncRow {
 	return r
 }
 
-// Truncate returns a copy of the note with its strings and lists cut to their limits.
+// Truncate returns a copy of the note with its strings and lists shortened to their maximum lengths.
 func (n SyncNote) Truncate() SyncNote {
 	n.Request = Truncate(n.Request, maxSyncWord)
 	n.Client = Truncate(n.Client, maxSyncClient)
@@ -168,7 +168,7 @@ func truncateList(list []string, n int) []string {
 	return list
 }
 
-// Clone returns a deep copy of the row, which does not keep the buffers of the original strings alive.
+// Clone returns a deep copy of the row. The copy does not keep the buffers of the original strings alive.
 func (r SyncRow) Clone() SyncRow {
 	for _, text := range []*string{
 		&r.Actor, &r.Resource, (*string)(&r.ID), &r.Name, &r.Detail, &r.ScimType, &r.Request, &r.Client, &r.Operations,
@@ -188,7 +188,8 @@ func cloneStrings(list []string) []string {
 	return list
 }
 
-// SyncOutcome is the result of a request. Rows with one outcome never evict rows with another.
+// SyncOutcome is the result of a request. Each outcome has its own row limit, so rows with different outcomes never
+// evict each other.
 type SyncOutcome uint8
 
 // Outcomes of requests. NumSyncOutcomes is the number of outcomes.
@@ -238,7 +239,7 @@ func (c *SyncCommon) Equal(d *SyncCommon) bool {
 		slices.Equal(c.Ignored, d.Ignored)
 }
 
-// Clone returns a deep copy of c, which does not keep the buffers of the original strings alive.
+// Clone returns a deep copy of c. The copy does not keep the buffers of the original strings alive.
 func (c SyncCommon) Clone() *SyncCommon {
 	for _, text := range []*string{&c.Actor, &c.Resource, &c.ScimType, &c.Client} {
 		*text = strings.Clone(*text)

@@ -9,8 +9,8 @@ import (
 // TeamID identifies a team. It consists of 32 hex digits, and applications store it.
 type TeamID string
 
-// Team is a set of users as applications see it. The ledger stores only manually created teams, and automatic teams
-// that have manually added members. All other teams are derived from their group and exist as long as it does.
+// Team is a set of users as applications see it. The ledger stores a team only if it was created manually or has
+// manually added members. All other teams are derived from a group, and exist as long as that group exists.
 type Team struct {
 	ID TeamID
 	TeamFields
@@ -20,7 +20,7 @@ type Team struct {
 	Version  uint64
 }
 
-// TeamFields holds the configurable fields of a team. They must match api.TeamFields, in the same order.
+// TeamFields holds the configurable fields of a team. The fields and their order must match api.TeamFields.
 type TeamFields struct {
 	Name string
 }
@@ -37,7 +37,7 @@ func (t *Team) Validate() error {
 }
 
 // AutomaticTeam returns the ID of a group's automatic team. The ID depends only on the organization ID and the group
-// ID, so it is the same on every node, and it survives renaming the group and switching modes.
+// ID. It is therefore the same on every node, and does not change if the group is renamed or the mode is switched.
 func AutomaticTeam(org OrganizationID, group ResourceID) TeamID {
 	sum := sha256.Sum256([]byte("automatic team\x00" + string(org) + "\x00" + string(group)))
 	return TeamID(hex.EncodeToString(sum[:16]))

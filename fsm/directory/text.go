@@ -2,11 +2,11 @@ package directory
 
 import "unicode/utf8"
 
-// ValidateText rejects control characters and the Unicode replacement character, which lists, logs and pages cannot
-// display correctly.
+// ValidateText rejects control characters and the Unicode replacement character. They cannot be displayed correctly in
+// lists, logs and pages.
 func ValidateText(field, text string) error {
 	for _, r := range text {
-		if r == utf8.RuneError { // invalid UTF-8, an unpaired surrogate, or a U+FFFD that other software substituted for one
+		if r == utf8.RuneError { // invalid UTF-8, an unpaired surrogate, or a U+FFFD left by other software
 			return Errorf(KindInvalid, field,
 				"%s contains a corrupted character (U+FFFD); enter the value again", field)
 		}

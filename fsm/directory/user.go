@@ -18,8 +18,8 @@ const (
 	SourceInvited Source = 2
 	// SourceRoot is the organization's root user, who is never visible to SCIM or linked to an IdP.
 	SourceRoot Source = 3
-	// SourceJIT is a user who was created by signing in through the identity provider before being provisioned. See
-	// ConnectionSettings.JustInTime.
+	// SourceJIT is a user who was created just in time. The user signed in through the identity provider before being
+	// provisioned. See ConnectionSettings.JustInTime.
 	SourceJIT Source = 4
 )
 
@@ -32,7 +32,8 @@ type User struct {
 	Number Number
 	Source Source
 	Active bool
-	// EmailUnverified means that the service from which the user was imported had not verified the primary address.
+	// EmailUnverified means that the user was imported from another service, and that service had not verified the
+	// primary address.
 	EmailUnverified bool
 
 	UserName    string // as given (RFC 7643 §4.1.1)
@@ -56,8 +57,8 @@ func (u *User) Email() string {
 	return u.Emails[0]
 }
 
-// PersonalName returns the user's display name. It returns "" if that is not a person's name, because it is an email
-// address or belongs to the root user.
+// PersonalName returns the user's display name if it is a person's name. It returns "" for the root user, and if the
+// display name is an email address.
 func (u *User) PersonalName() string {
 	if u.Source == SourceRoot || strings.Contains(u.DisplayName, "@") {
 		return ""
@@ -78,7 +79,7 @@ type Group struct {
 	Number         Number
 	Source         Source
 	DisplayName    string // as given (RFC 7643 §4.2)
-	DisplayNameKey string // Fold(DisplayName); unique, except among groups that satisfy HasDifferentExternalID
+	DisplayNameKey string // Fold(DisplayName); unique unless the external IDs differ (see HasDifferentExternalID)
 	ExternalID     string
 	Attributes     string     // canonical SCIM document without id, meta and members
 	Former         ResourceID // Origin of the deleted group that this group replaced, if any
@@ -88,8 +89,8 @@ type Group struct {
 	Version        uint64
 }
 
-// Origin returns the ID by which teams and mappings refer to the group. If the group replaced deleted groups, this is
-// the ID of the first of them.
+// Origin returns the ID that teams and mappings use to refer to the group. If the group was deleted and recreated, this
+// is the ID of the original group.
 func (g *Group) Origin() ResourceID {
 	if g.Former != "" {
 		return g.Former
@@ -97,8 +98,8 @@ func (g *Group) Origin() ResourceID {
 	return g.ID
 }
 
-// HasDifferentExternalID reports whether g.ExternalID and externalID are both set and differ. In that case, two groups
-// with the same name are distinct groups at the identity provider.
+// HasDifferentExternalID reports whether g.ExternalID and externalID are both set and differ. If so, they belong to
+// different groups at the identity provider, even if those groups have the same name.
 func (g *Group) HasDifferentExternalID(externalID string) bool {
 	return g.ExternalID != "" && externalID != "" && g.ExternalID != externalID
 }
@@ -110,8 +111,8 @@ func Fold(s string) string {
 	if IsASCII(s) {
 		return strings.ToLower(s)
 	}
-	// cases.Fold swaps upper and lower case in Cherokee. Converting to lower case unifies them and does not affect
-	// other folded text.
+	// cases.Fold swaps uppercase and lowercase Cherokee letters. Converting to lowercase makes both forms equal, and
+	// does not affect other folded text.
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }
 

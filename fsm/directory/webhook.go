@@ -16,7 +16,7 @@ type Webhook struct {
 	Organization OrganizationID // organization whose events are sent; empty for the whole region
 	WebhookFields
 	Secret   seal.Sealed // sealed for the organization, the webhook ID and the field "webhook_secret"
-	Previous seal.Sealed // also signs events during a rotation; sealed like Secret
+	Previous seal.Sealed // previous secret, which also signs events during a rotation; sealed like Secret
 	Actor    string
 	Created  Time
 	Modified Time
@@ -24,7 +24,7 @@ type Webhook struct {
 	WebhookProgress
 }
 
-// WebhookFields holds the configurable fields of a webhook. They must match api.WebhookFields, in the same order.
+// WebhookFields holds the configurable fields of a webhook. The fields and their order must match api.WebhookFields.
 type WebhookFields struct {
 	Name       string
 	URL        string
@@ -54,7 +54,7 @@ type Delivery struct {
 }
 
 const (
-	// MaxWebhooks is the maximum number of webhooks per organization, and for the region itself.
+	// MaxWebhooks is the maximum number of webhooks per organization. The same limit applies to region-level webhooks.
 	MaxWebhooks = 20
 	// MaxDeliveries is the number of delivery attempts that are kept per webhook.
 	MaxDeliveries = 50
@@ -68,8 +68,8 @@ const (
 	maxProblem      = 200
 )
 
-// logTypes lists the type prefixes of events that are rows of an organization's logs. A webhook receives them only if
-// it lists them explicitly.
+// logTypes lists the type prefixes of log events, which correspond to rows in an organization's logs. A webhook
+// receives these events only if it subscribes to them explicitly.
 var logTypes = []string{"audit.", "sign-in."}
 
 // isLogType reports whether an event type or type prefix belongs to a log.

@@ -1,3 +1,3 @@
-// Package feed generates the events of the change feed by comparing the records that a command touched before and after
-// the command. It never influences what a command does.
+// Package feed generates the events of the change feed. For each record that a command touched, it compares the states
+// before and after the command. The package never influences what a command does.
 package feed

@@ -67,12 +67,13 @@ func EmitExpired(s *state.State) {
 	}
 }
 
-// maxArrivalSize is the size of the largest arriving organization that gets individual events, as the sum of its users,
-// groups and memberships.
+// maxArrivalSize is the maximum size at which an arriving organization still gets individual events. The size is the
+// total number of users, groups and memberships.
 const maxArrivalSize = 10_000
 
 // EmitArrival writes the events for an organization that was loaded from an archive. The events of a large organization
-// would not fit in the feed, so it marks a gap instead, which makes readers fetch a new snapshot.
+// would not fit in the feed. In that case, EmitArrival marks a gap in the feed, which makes readers fetch a new
+// snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 	e := emitter{organization: o}
 	if o.Size() <= maxArrivalSize {
@@ -83,7 +84,7 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 		e.ordinal++
 		e.emitOrganization(nil)
 	}
-	for _, row := range e.rows { // set the cause last, or users created before it would be reported as restored
+	for _, row := range e.rows { // set the cause last; otherwise, existing users would be reported as restored
 		row.Seq = cause.Seq
 		row.At = cause.At
 		row.Actor = cause.Actor
@@ -273,7 +274,7 @@ func (e *emitter) userRow(kind directory.EventKind, person *state.Person) *direc
 }
 
 // userReference returns the user's reference ID. It never returns an ID that was reassigned to another user, because an
-// application would then revoke that user's access.
+// application would then revoke the wrong user's access.
 func (e *emitter) userReference(id directory.ResourceID) string {
 	return cmp.Or(e.organization.ReferenceID(directory.ReferenceUser, string(id)), e.changes.ErasedReferences[id])
 }
@@ -305,8 +306,8 @@ func (e *emitter) emitUser(before, after *state.Person) {
 	e.add(e.userRow(kind, after))
 }
 
-// phonePolicyUnchanged reports whether the organization's phone policy, which determines the effective phone numbers,
-// is the same as before.
+// phonePolicyUnchanged reports whether the command left the organization's phone policy unchanged. The policy
+// determines the effective phone numbers.
 func (e *emitter) phonePolicyUnchanged() bool {
 	return e.changes.Record == nil || e.changes.Record.Phone == e.organization.Record().Phone
 }
@@ -399,7 +400,7 @@ type accessChange struct {
 	role   directory.RoleID
 	roles  []directory.RoleID
 	person directory.Number
-	joined []directory.Number // users who got the change by joining a group; used instead of person
+	joined []directory.Number // users whose access changed because they joined a group; replaces the person field
 }
 
 // compare orders changes so that identical changes for different users are adjacent.

@@ -1,5 +1,5 @@
-// Package fsmtest provides a real ledger without Raft for testing services. Proposed commands are encoded, applied in
-// order and visible immediately. The test controls the clock.
+// Package fsmtest provides a ledger for testing services. It uses the real state machine, but not Raft. Proposed
+// commands are encoded and applied in order, and are visible immediately. The test controls the clock.
 //
-// The package does not replicate, forward or persist anything. Tests that need those use clustertest.
+// The package does not replicate, forward or persist anything. Use clustertest to test those features.
 package fsmtest

@@ -24,7 +24,8 @@ func newLedger(t testing.TB, level uint64) *Ledger {
 	return New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level)
 }
 
-// acmeExists reports whether the organization acme exists. It also checks that a view of each freshness can be read.
+// acmeExists reports whether the organization acme exists. It also checks that View succeeds for each kind of
+// freshness.
 func acmeExists(t *testing.T, l *Ledger, seq uint64) bool {
 	t.Helper()
 	found := false

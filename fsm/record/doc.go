@@ -1,4 +1,4 @@
-// Package record defines the binary formats of records in snapshots, and the parts of them that commands share. Each
-// format is one function that both reads and writes the record's fields. Fields can only be appended to a format, and
-// only at a level that has not been released yet.
+// Package record defines the binary formats of records in snapshots. Commands reuse parts of these formats. Each format
+// is one function that both reads and writes the record's fields. New fields must be appended, and must belong to a
+// level that has not been released yet.
 package record

@@ -29,7 +29,7 @@ var (
 type access struct {
 	rules   *directory.Rules            // built from the current settings; never nil
 	history []*directory.AccessSettings // earlier settings that can be restored, oldest first
-	groups  tree.Of[teamRow]            // groups from identity providers, by the ID of their automatic team
+	groups  tree.Of[teamRow]            // provisioned groups, indexed by the ID of their automatic team
 }
 
 type teamRow struct {
@@ -73,7 +73,7 @@ func (o *Organization) StoredTeamsByName(key string) iter.Seq[*directory.Team] {
 		func(t *directory.Team) bool { return t.NameKey == key })
 }
 
-// StoredTeamsFromName iterates over the stored teams in name order, starting at the case-folded name key.
+// StoredTeamsFromName iterates over the stored teams in name order, starting at the given case-folded name.
 func (o *Organization) StoredTeamsFromName(key string) iter.Seq[*directory.Team] {
 	return tree.From(teams.byIndex(o, teamsByName), &directory.Team{NameKey: key})
 }
@@ -81,8 +81,8 @@ func (o *Organization) StoredTeamsFromName(key string) iter.Seq[*directory.Team]
 // StoredTeamCount returns the number of stored teams.
 func (o *Organization) StoredTeamCount() int { return teams.Count(o) }
 
-// GroupOfTeam returns the group that a team is derived from, or would be derived from in Auto mode. The result may be a
-// deleted group that has restored members.
+// GroupOfTeam returns the group whose automatic team has the given ID, even if auto mode is not active. The result may
+// be a deleted group that has restored members.
 func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool) {
 	row, ok := o.access.groups.Get(teamRow{team: id})
 	if !ok {
@@ -91,7 +91,8 @@ func (o *Organization) GroupOfTeam(id directory.TeamID) (*directory.Group, bool)
 	return o.ResolveGroup(row.group)
 }
 
-// GroupByOrigin returns the group that group mappings refer to by the given ID.
+// GroupByOrigin returns the group with the given origin ID. Group mappings refer to groups by this ID (see
+// directory.Group.Origin).
 func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Group, bool) {
 	return o.GroupOfTeam(directory.AutomaticTeam(o.record.ID, origin))
 }
@@ -110,8 +111,8 @@ func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 	o.access.history = nil
 }
 
-// UpgradeAccess switches the organization to the behavior of level 4, in which groups no longer apply to users who are
-// no longer managed by the identity provider. See directory.Rules.WithConverted.
+// UpgradeAccess switches the organization to the behavior of level 4. From that level on, groups apply only to users
+// that the identity provider still manages. See directory.Rules.WithConverted.
 func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())
 }
@@ -135,9 +136,9 @@ func (o *Organization) removeTeam(team *directory.Team) {
 	teams.Delete(o, team)
 }
 
-// ReleaseTeam deletes the stored record of a team that is derived from a group, unless the team has manually added
-// members or a mapping of Manual mode refers to it. Overrides are not deleted, because they apply to members who are in
-// the team through the group.
+// ReleaseTeam deletes the stored record of a team that is derived from a group. The record is kept if members were
+// added manually, or if a manual-mode mapping refers to the team. Overrides are not deleted, because they still apply
+// to the group's members.
 func (o *Organization) ReleaseTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	group, ok := o.GroupOfTeam(id)

@@ -18,15 +18,15 @@ type Scope uint8
 
 // Archive scopes.
 const (
-	WithRecords  Scope = 1 << iota // everything without a separate scope, such as connections, webhooks and logs
+	WithRecords  Scope = 1 << iota // all data that has no scope of its own, such as connections, webhooks and logs
 	WithTokens                     // tokens, which are tied to their region
 	WithPasskeys                   // passkeys, which are tied to one host name
 
 	FullScope = WithRecords | WithTokens | WithPasskeys
 )
 
-// frameScopes lists the scope of each frame that does not belong to WithRecords. Because WithRecords is the default, a
-// new table is included when its organization moves and is omitted from test copies.
+// frameScopes maps frames to their scopes. Frames that are not listed belong to WithRecords. By default, a new table is
+// therefore included in moves and omitted from test copies.
 var frameScopes = map[byte]Scope{
 	frameOrganization: 0, frameUser: 0, frameGroup: 0, frameTeam: 0, frameGrant: 0, frameAccess: 0,
 	frameToken: WithTokens, frameSCIMClient: WithTokens, frameKey: WithTokens,
@@ -63,12 +63,12 @@ type Arrival struct {
 	archiveState *State
 }
 
-// maxArchiveSeq prevents an archive from exhausting the seqs of a ledger. Much larger seqs could not be represented
-// exactly as JSON numbers.
+// maxArchiveSeq is the highest seq that an archive may have. It prevents an archive from exhausting the ledger's
+// sequence numbers. Much larger values could not be represented exactly as JSON numbers.
 const maxArchiveSeq = 1 << 52
 
-// ReadArchive reads the archive of an organization that Archive wrote, possibly in another cluster. It returns an error
-// if the archive is invalid.
+// ReadArchive reads an organization's archive, as written by Archive in this or another cluster. It returns an error if
+// the archive is invalid.
 func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*Arrival, error) {
 	l := loader{state: New(Identity{}), maxLevel: maxLevel, archive: true}
 	if err := l.load(in); err != nil {
@@ -92,7 +92,7 @@ func (s *State) HasConflict(a *Arrival) bool {
 	return false
 }
 
-// tables yields each table together with the store that holds the arrival's records of that table.
+// tables yields each table, together with the store that holds the arriving organization's records for it.
 func (a *Arrival) tables(yield func(anyTable, store) bool) {
 	for t := range tablesIn(organizationParts) {
 		if !yield(t, a.Organization) {
@@ -149,8 +149,8 @@ func (t *table[P]) archive(f frameWriter, st store, id directory.OrganizationID)
 	t.writeFrames(f, t.ofOrganization(st, id))
 }
 
-// hasConflict reports whether any record of the organization in st has the same region-wide index key or hash as a
-// record of another organization.
+// hasConflict reports whether any of the organization's records in st conflicts with a record of another organization.
+// Records conflict if they have the same hash or the same key in a region-wide index.
 func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) bool {
 	if !t.hasRegionWideIndex() {
 		return false

@@ -9,8 +9,8 @@ import (
 )
 
 // Changes records the previous state of everything that a command modifies in an organization. Feed events are computed
-// by comparing it with the new state, so commands do not have to emit events themselves. Nothing is recorded for an
-// organization whose Changes is nil.
+// by comparing the previous state with the new one, so commands do not have to emit events themselves. If an
+// organization's Changes is nil, nothing is recorded.
 type Changes struct {
 	People   map[directory.Number]*Person
 	Groups   map[directory.Number]*directory.Group // nil if the group did not exist
@@ -18,11 +18,12 @@ type Changes struct {
 	Joined   Joined
 	Teams    map[directory.TeamID]TeamInfo
 	Sessions []*directory.Session // sessions that ended
-	// Connections holds the previous value of each connection that was written or deleted, or nil if it did not exist.
+	// Connections holds the previous value of each connection that was written or deleted. The value is nil for a new
+	// connection.
 	Connections      map[directory.ConnectionID]*directory.Connection
 	Erased           []*directory.User
 	ErasedReferences map[directory.ResourceID]string // reference IDs of the erased users
-	Republished      []*directory.User               // users whose visible data changed although their records did not
+	Republished      []*directory.User               // users whose records are unchanged but whose visible data changed
 
 	RecordChanged bool                    // whether the organization's own record was written
 	Record        *directory.Organization // the previous record; nil if the organization is new
@@ -30,8 +31,8 @@ type Changes struct {
 	deriveBuffer directory.Deriver
 }
 
-// Joined lists users who were added to a group that grants nothing except membership in its own team. There may be many
-// such users, so their access is not derived individually.
+// Joined lists users who were added to a group whose only effect is membership in the group's own team. There may be
+// many such users, so their access is not derived individually.
 type Joined struct {
 	Group   directory.Number
 	Members []directory.Number // ascending
@@ -91,8 +92,8 @@ func (c *Changes) reset() {
 	}
 }
 
-// saveOnce stores the result of before under key, unless the map already has that key. The map therefore keeps the
-// value from before the first change.
+// saveOnce calls the before function and stores the result in the map, unless the key is already present. The map
+// therefore keeps the value that preceded the first change.
 func saveOnce[K comparable, V any](m *map[K]V, key K, before func() V) {
 	if _, known := (*m)[key]; known {
 		return
@@ -110,8 +111,8 @@ func (c *Changes) isEmpty() bool {
 
 var noPerson = new(Person) // must not be modified
 
-// CurrentPerson returns a user's current record and access as applications see them. Expired grants still count until
-// they are swept, so that the sweep produces a change.
+// CurrentPerson returns a user's current record and access as applications see them. It includes expired grants that
+// have not been swept yet. Otherwise, sweeping them would not be detected as a change.
 func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	user, ok := o.UserByNumber(n)
 	if !ok {
@@ -151,8 +152,8 @@ func (o *Organization) touchPerson(n directory.Number) {
 	}
 }
 
-// previousPerson returns a user's state before the current command. It assumes that the only change so far is that the
-// user may have joined a group.
+// previousPerson returns a user's state before the current command. It assumes that the command has not changed the
+// user so far, except possibly by adding the user to a group.
 func (c *Changes) previousPerson(o *Organization, n directory.Number) *Person {
 	person := c.CurrentPerson(o, n)
 	if group, ok := o.GroupByNumber(c.Joined.Group); ok && c.Joined.Has(group.Number, n) {
@@ -181,8 +182,8 @@ func (o *Organization) touchTeam(id directory.TeamID) {
 	}
 }
 
-// touchGroup saves a group's current state for the feed. It must be called before the group is written or deleted. If a
-// write changes whether the group has an automatic team, it saves the state of the members too.
+// touchGroup saves a group's current state for the feed. It must be called before the group is written or deleted. If
+// the group gains or loses its automatic team, the state of its members is saved too.
 func (o *Organization) touchGroup(old, next *directory.Group) {
 	if o.changes == nil {
 		return
@@ -227,8 +228,8 @@ func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 	return o.grantsOnlyOwnTeam(group)
 }
 
-// grantsOnlyOwnTeam reports whether a group grants nothing except membership in its own team, and no user is in that
-// team for any other reason.
+// grantsOnlyOwnTeam reports whether a group grants nothing except membership in its own team. It returns false if any
+// user is in that team for another reason.
 func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	group, ok := o.GroupByNumber(n)
 	if !ok || o.losses.restored.Len() > 0 {
@@ -241,8 +242,8 @@ func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	return len(granted.Roles) == 0 && (len(granted.Teams) == 0 || o.access.rules.HasAutoTeam(group))
 }
 
-// JoinedTeam returns the team and role that the users in c.Joined gained, and the users who gained them. It omits users
-// who were also changed in another way.
+// JoinedTeam returns the users in c.Joined, together with the team and role that they gained. It omits users who were
+// also changed in another way.
 func (c *Changes) JoinedTeam(o *Organization) (membership TeamRole, users []directory.Number) {
 	group, ok := o.GroupByNumber(c.Joined.Group)
 	if !ok {
@@ -342,7 +343,8 @@ func (s *State) ChangedOrganizations() (changed []*Organization) {
 	return changed
 }
 
-// Changes returns the recorded changes of an organization that ChangedOrganizations returned.
+// Changes returns the organization's recorded changes. The organization must have been returned by
+// ChangedOrganizations.
 func (o *Organization) Changes() *Changes { return o.changes }
 
 // TakeDeletedOrganizations returns the organizations that were deleted since the last call.

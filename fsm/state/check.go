@@ -9,9 +9,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// Check verifies that every index of the view matches a scan of the indexed records, and that records refer only to
-// records that exist. It returns an error that describes the first inconsistency. It is used by tests and to verify
-// backups.
+// Check verifies the consistency of the view. Every index must match a scan of its records, and every referenced record
+// must exist. The error describes the first inconsistency. Check is used in tests and to verify backups.
 func (v *View) Check() error {
 	c := checker{regionWideCounts: make(map[any]int)}
 	domains := 0
@@ -53,7 +52,7 @@ func countIf[T any](seq iter.Seq[T], match func(T) bool) int {
 
 type checker struct {
 	err              error
-	regionWideCounts map[any]int // expected size of each region-wide index, keyed by index, or by table for hash indexes
+	regionWideCounts map[any]int // expected size of each region-wide index; a hash index is keyed by its table
 }
 
 func (c *checker) assert(ok bool, format string, args ...any) {
@@ -66,7 +65,7 @@ func (c *checker) assertCount(label string, got, want int) {
 	c.assert(got == want, "%s: count is %d, but a scan found %d", label, got, want)
 }
 
-// assertIndexed checks that looking up record in the index t returns that same record.
+// assertIndexed checks that looking up a record in index t returns the same record.
 func assertIndexed[P any](c *checker, label any, t tree.Of[P], record P) {
 	found, ok := t.Get(record)
 	c.assert(ok && any(found) == any(record), "index %v has a missing or stale record", label)

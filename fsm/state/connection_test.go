@@ -16,8 +16,9 @@ var sampleConnectionSettings = directory.ConnectionSettings{
 	MaxAge: 60, ACRValues: []string{"urn:acr"}, SharedRedirect: true, NamesIssuer: true, JustInTime: true,
 }
 
-// addConnectionData adds a sample connection, connection requests, domains and audit rows, and the region's
-// applications, signing keys and identity providers. It sets every field in at least one record of each kind.
+// addConnectionData adds a sample connection, connection requests, domains and audit rows to the organization. It also
+// adds applications, signing keys and identity providers to the region. Every field is set in at least one record of
+// each kind.
 func addConnectionData(s *State, o *Organization) {
 	s.PutConnection(o, &directory.Connection{
 		ID: "second", Organization: "acme", Issuer: "https://idp", ClientID: "second", ClientSecret: seal.Sealed("sealed"),

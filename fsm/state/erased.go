@@ -12,8 +12,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasedUsers records which users were erased. The records move with their organization. They also outlive its
-// deletion, because the organization may be restored from a backup. Records from before level 10 have no organization
+// erasedUsers records which users were erased. The records move with their organization. They are also kept after the
+// organization is deleted, because it may be restored from a backup. Records from before level 10 have no organization
 // ID and apply to all organizations.
 var erasedUsers = declareTable(table[*directory.ErasedUser]{
 	frame: frameErased, fields: record.Erased,
@@ -36,7 +36,7 @@ const (
 	erasedSCIMID    = "SCIM id"
 )
 
-// erasedKey returns the key under which the hash of an identifier is stored in erasedUsers.
+// erasedKey hashes an identifier and returns its key in erasedUsers.
 func erasedKey(org directory.OrganizationID, kind, value string) *directory.ErasedUser {
 	if kind == erasedName {
 		value = directory.SearchKey(value)
@@ -88,16 +88,18 @@ func (t *tables) IsErased(org directory.OrganizationID, id directory.ResourceID)
 	return inOrganization || inAnyOrganization
 }
 
-// IsErasedIdentity reports whether a user who was erased from the organization had the given reference ID or SCIM ID,
-// or one of the given case-folded user names and email addresses. Empty values never match.
+// IsErasedIdentity reports whether any of the given identifiers belonged to a user who was erased from the
+// organization. The names are case-folded user names or email addresses. Empty values never match.
 func (t *tables) IsErasedIdentity(org directory.OrganizationID, referenceID, scimID string, names ...string) bool {
 	return t.erasedSince(org, erasedReference, referenceID, 0) || t.erasedSince(org, erasedSCIMID, scimID, 0) ||
 		slices.ContainsFunc(names, func(name string) bool { return t.erasedSince(org, erasedName, name, 0) })
 }
 
-// NameErasedSince reports whether a case-folded user name or email address belonged to a user who was erased at or
-// after since, and is not in use now. Nodes write failures and refusals in batches, so a log row may reach the ledger
-// after the erasure that should have removed it.
+// NameErasedSince reports whether a name belonged to a user who was erased at or after the given time. The name is a
+// case-folded user name or email address. The result is false if the name is in use again.
+//
+// Nodes write failures and refusals in batches. A log row can therefore reach the ledger after the user was erased, and
+// must then be checked with this method.
 func (t *tables) NameErasedSince(o *Organization, name string, since directory.Time) bool {
 	return t.erasedSince(o.record.ID, erasedName, name, since) && o.addressTakenSince(name) == notShared
 }
@@ -124,17 +126,17 @@ func (t *tables) erasuresOf(org directory.OrganizationID) iter.Seq[*directory.Er
 	return tree.While(rows, func(e *directory.ErasedUser) bool { return e.Organization == org })
 }
 
-// DropErasures deletes the erasure records of an organization. It is called when the organization leaves the cluster,
-// or arrives from another cluster with its own records. A test copy has the same IDs as its original, and erasures in
-// one must not apply to the other.
+// DropErasures deletes the erasure records of an organization. It is called when the organization leaves the cluster.
+// It is also called when the organization arrives from another cluster, because the archive has its own records. A test
+// copy has the same IDs as the original, and erasures in one must not apply to the other.
 func (s *State) DropErasures(org directory.OrganizationID) {
 	if s.hasErasures(org) {
 		erasedUsers.deleteAll(s, s.erasuresOf(org))
 	}
 }
 
-// DropErasuresOfExistingUsers deletes erasure records from before level 10 that refer to a user who still exists in the
-// organization. Such records were created by erasing the user in a test copy.
+// DropErasuresOfExistingUsers deletes the erasure records of users who still exist in the organization. Before level
+// 10, erasing a user in a test copy created such a record.
 func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	drop := func(user *directory.User) {
 		if row, ok := erasedUsers.get(s, &directory.ErasedUser{User: user.ID}); ok {
@@ -151,9 +153,9 @@ func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	}
 }
 
-// ForgetErasedSince removes from the logs of an organization in a backup what they say about people who were erased
-// later, according to a newer view. Such a person need not be a user in the backup: a refused sign-in or a failed
-// request may have come first.
+// ForgetErasedSince applies later erasures to the logs of an organization that was loaded from a backup. The now
+// argument is a newer view, which records who has been erased since. An erased person can appear in the logs without
+// being a user in the backup, for example in a refused sign-in or a failed request.
 func (o *Organization) ForgetErasedSince(now *View) {
 	if !now.hasErasures(o.record.ID) {
 		return

@@ -8,13 +8,13 @@ import (
 	"domicile/fsm/wire"
 )
 
-// erasure describes the erasure of one person. It is passed to every snapshot part, and each part declares either how
-// it removes the person's data or why it has nothing to remove.
+// erasure describes the erasure of one person. It is passed to every snapshot part. Each part must either remove the
+// person's data or declare why it has nothing to remove.
 type erasure struct {
 	state        *State
 	organization *Organization
 	user         *directory.User
-	names        []personName // values that may identify the person in records without a user ID
+	names        []personName // values that may identify the person in records that have no user ID
 }
 
 // personName is a current or former value that identifies a person.
@@ -48,8 +48,8 @@ func (e *erasure) run() {
 	}
 }
 
-// newErasure prepares the erasure of a user by collecting the user's names. If successor is not nil, it is the same
-// person under a new ID, and has not been added to the organization yet.
+// newErasure prepares the erasure of a user by collecting the user's names. The optional successor is a user record for
+// the same person under a new ID. It must not have been added to the organization yet.
 func (s *State) newErasure(o *Organization, user, successor *directory.User) *erasure {
 	e := &erasure{state: s, organization: o, user: user}
 	if s.level < wire.SixthLevel {
@@ -103,8 +103,8 @@ func (e *erasure) addName(name personName, successor *directory.User) {
 	e.names = append(e.names, name)
 }
 
-// addressTakenSince returns the earliest time at which a current user could have had the case-folded email address or
-// user name. It returns notShared if the address is not in use.
+// addressTakenSince returns the earliest time at which an existing user could have had the given address. The address
+// is a case-folded email address or user name. If it is not in use, the result is notShared.
 func (o *Organization) addressTakenSince(address string) directory.Time {
 	if o.record.AccountKind(address) != directory.AccountNone {
 		return 0
@@ -119,9 +119,9 @@ func (o *Organization) addressTakenSince(address string) directory.Time {
 	return since
 }
 
-// refersToPerson reports whether name refers to the erased person in a record that was written at the given time.
-// subject is the user that the record is about, and may be empty. In a record about another user, that user's own
-// current and former names do not match.
+// refersToPerson reports whether a name in a record refers to the erased person. The at argument is when the record was
+// written. The subject argument is the user that the record is about, and may be empty. If the subject is another user,
+// that user's own current and former names never match.
 func (e *erasure) refersToPerson(name personName, at directory.Time, subject directory.ResourceID) bool {
 	if other, ok := e.otherUser(subject); ok {
 		return name.sharedSince == notShared && !e.organization.hasName(other, name.value)

@@ -28,7 +28,7 @@ func lessEvent(a, b *directory.EventRow) bool { return a.EventPosition.Before(b.
 type events struct{ rows tree.Of[*directory.EventRow] }
 
 // Events iterates over the rows that contain events after the given position. A row can contain events for many users,
-// so the first row may be the one that contains the position itself.
+// so the first row may also contain events at or before that position.
 func (e *events) Events(after directory.EventPosition) iter.Seq[*directory.EventRow] {
 	return func(yield func(*directory.EventRow) bool) {
 		pivot := &directory.EventRow{EventPosition: after}
@@ -112,8 +112,8 @@ func (o *Organization) IDsByNumber(n directory.Number) (id directory.ResourceID,
 	return "", "", false
 }
 
-// AddEvents appends the events for an organization's recorded changes to the feed, and then resets those changes. o is
-// nil if the organization was deleted.
+// AddEvents appends an organization's new events to the feed, and then resets its recorded changes. Pass a nil
+// organization if it was deleted.
 func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	for _, row := range rows {
 		s.addEvent(o, row)
@@ -126,10 +126,10 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	o.changes.reset()
 }
 
-// addEvent adds a row to the feeds of the region and the organization. o is nil if the organization was deleted.
+// addEvent adds a row to the feeds of the region and the organization. Pass a nil organization if it was deleted.
 func (s *State) addEvent(o *Organization, row *directory.EventRow) {
 	tree.Set(&s.events.rows, row)
-	if o == nil || row.Kind.OutlivesOrganization() { // such rows stay out of the organization's feed even if it has returned
+	if o == nil || row.Kind.OutlivesOrganization() { // kept out of the organization's feed, even if the organization came back
 		return
 	}
 	tree.Set(&o.events.rows, row)
@@ -148,8 +148,8 @@ func (s *State) dropEvent(o *Organization, row *directory.EventRow) {
 	}
 }
 
-// replaceEventsWithPlaceholders replaces the events of a deleted organization with one empty row per command, so that
-// consumers whose cursor points to one of those events can continue.
+// replaceEventsWithPlaceholders replaces the events of a deleted organization with one empty row per command. A
+// consumer can then resume even if its cursor points to one of those events.
 func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 	last := uint64(0)
 	for row := range o.events.rows.All() {
@@ -170,7 +170,7 @@ func (s *State) sweepEvents() {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
-		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization only hold a position.
+		if s.level >= wire.TenthLevel && oldest.Organization != "" { // Rows without an organization are only placeholders.
 			s.eventsSwept = oldest.EventPosition
 		}
 	}

@@ -11,9 +11,11 @@ import (
 // Identity providers delete and recreate groups, so the ledger remembers deleted groups. A deleted group is in one of
 // three states:
 //
-//   - Waiting: a new group with the same externalId will take over its team and mappings.
-//   - Waiting with restored members: it also still grants access to those members, and does not expire.
-//   - Replaced: a new group has taken over (Successor). The record only redirects old losses to that group.
+//   - Waiting: if a new group has the same externalId, it takes over the deleted group's team and mappings.
+//   - Waiting with restored members: in addition, the deleted group still grants access to those members, and does not
+//     expire.
+//   - Replaced: a new group has taken over (see Successor). The record is used only to find the new group when an old
+//     loss is restored.
 
 var (
 	formerGroups = declareTable(table[*directory.FormerGroup]{
@@ -40,8 +42,8 @@ var (
 		}}
 )
 
-// FormerGroup returns the most recently deleted group with the given externalId that has no successor and has not
-// expired.
+// FormerGroup returns the most recently deleted group with the given externalId. It ignores groups that have been
+// replaced or have expired.
 func (o *Organization) FormerGroup(externalID string, now directory.Time) (found *directory.FormerGroup, ok bool) {
 	pivot := &directory.FormerGroup{Group: directory.Group{ExternalID: externalID}}
 	for former := range tree.While(tree.From(formerGroups.byIndex(o, formerByExternalID), pivot),
@@ -53,8 +55,9 @@ func (o *Organization) FormerGroup(externalID string, now directory.Time) (found
 	return found, found != nil
 }
 
-// PutFormerGroup stores a deleted group. If there are too many, it removes the oldest. It also removes expired groups,
-// except that it renews those for which shouldRenew returns true.
+// PutFormerGroup stores a deleted group. If there are too many deleted groups, it removes the oldest. It also removes
+// expired groups. If shouldRenew returns true for an expired group, that group is kept and its retention period
+// restarts.
 func (o *Organization) PutFormerGroup(
 	former *directory.FormerGroup, now directory.Time, shouldRenew func(*directory.FormerGroup) bool,
 ) {
@@ -104,8 +107,9 @@ func (o *Organization) dropFormerGroup(former *directory.FormerGroup) {
 	}
 }
 
-// TouchTeamsOfFormerGroups must be called before the group mappings change. A deleted group with restored members also
-// has a team. Without this call, the feed would have no event when that team appears or disappears.
+// TouchTeamsOfFormerGroups saves the current teams of deleted groups for the feed. It must be called before the group
+// mappings change. A deleted group still has a team if it has restored members. Without this call, the feed would have
+// no event when that team appears or disappears.
 func (o *Organization) TouchTeamsOfFormerGroups() {
 	for former := range formerGroups.byIndex(o, formerByName).All() {
 		o.touchTeam(former.Group.Team)

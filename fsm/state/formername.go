@@ -32,8 +32,8 @@ func (o *Organization) formerNamesOf(user directory.ResourceID) iter.Seq[*direct
 	return formerNamesIn(formerNames, o, user)
 }
 
-// RecordFormerNames stores the user name, email addresses and external ID of old that the user's current record no
-// longer has.
+// RecordFormerNames compares a user's old record with the current one. It stores each user name, email address and
+// external ID that the user no longer has.
 func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	if s.level < wire.TenthLevel {
 		return

@@ -8,11 +8,11 @@ type Freshness struct {
 	seq       uint64
 }
 
-// Local requests the state that this node has applied so far. It is for checks that can tolerate replication lag, such
-// as those of sessions and bearer tokens.
+// Local requests the state that this node has applied so far. Use it for checks that can tolerate replication lag, such
+// as validating sessions and bearer tokens.
 func Local() Freshness { return Freshness{} }
 
-// Confirmed requests a view that includes every write that any node acknowledged before the call.
+// Confirmed requests a view that includes all writes acknowledged by any node before the call.
 func Confirmed() Freshness { return Freshness{confirmed: true} }
 
 // AtLeast requests a view that includes the command with the given seq, but not necessarily anything newer. A request

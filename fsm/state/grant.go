@@ -90,8 +90,8 @@ func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 	}
 }
 
-// DropGrant removes a grant, and also the stored record of its team if only this grant required it. The caller must
-// remove overrides in teams that the user is no longer in.
+// DropGrant removes a grant. It also removes the team's stored record if nothing else requires it. If the user is no
+// longer in the team, the caller must remove the user's override.
 func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	s.dropGrant(o, grant)
 	if !grant.Override {

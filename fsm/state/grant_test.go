@@ -7,8 +7,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// addAccessData adds a team with a manually added member whose role is overridden, an owner, two deleted groups, a
-// restored membership, an API key and an invitation.
+// addAccessData adds a team, an owner, two deleted groups, a restored membership, an API key and an invitation. The
+// team has a manually added member with a role override.
 func addAccessData(s *State, o *Organization) {
 	o.PutTeam(&directory.Team{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team", Version: 1})
 	s.PutGrant(o, &directory.Grant{User: 1, Team: "team", Role: directory.RoleMember, Expires: 9000})
@@ -60,8 +60,8 @@ func TestCheck_detectsInconsistentAccess(t *testing.T) {
 	}
 }
 
-// Begin removes a limited number of expired grants per log entry. An override is removed together with the user's last
-// grant in its team.
+// Begin removes a limited number of expired grants per log entry. When a user's last grant in a team is removed, the
+// user's role override in that team is removed too.
 func TestBegin_sweepsGrants(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range 300 {

@@ -5,8 +5,8 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file counts the users who lost access within a sliding window, for directory.Guard. The count ignores the
-// boundaries between losses, so that a mass removal is detected even if it is split across two losses.
+// This file counts the users who lost access within a sliding window, for directory.Guard. The count includes all
+// losses in the window, so that a mass removal is detected even if it is split across two losses.
 
 type guard struct {
 	recent       tree.Of[recentLoss] // by user

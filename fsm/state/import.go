@@ -75,7 +75,8 @@ func (o *Organization) SCIMID(id directory.ResourceID) string {
 	return string(id)
 }
 
-// BySCIMID returns the ID of the user or group that had scimID in the previous service. The user may have been deleted.
+// BySCIMID returns the ID of the user or group that had the given SCIM ID in the previous service. The user may have
+// been deleted.
 func (o *Organization) BySCIMID(group bool, scimID string) (directory.ResourceID, bool) {
 	if ids := Imports.byIndex(o, importsBySCIMID); ids.Len() > 0 {
 		if imported, ok := ids.Get(&directory.Imported{Group: group, SCIMID: scimID}); ok {
@@ -93,9 +94,9 @@ func (o *Organization) SCIMPath() string {
 	return ""
 }
 
-// UserAwaitingSCIM returns the imported user who is waiting to be taken over by the identity provider and who matches a
-// case-folded user name or primary email address. The identity provider is trusted only for the organization's own
-// domains, so it cannot take over the account of a guest.
+// UserAwaitingSCIM returns an imported user who is waiting to be taken over by the identity provider. The user is
+// matched by case-folded user name or primary email address. The identity provider is trusted only for the
+// organization's own domains, so it cannot take over a guest's account.
 func (o *Organization) UserAwaitingSCIM(name string, addresses []string) (*directory.User, bool) {
 	if Imports.Count(o) == 0 {
 		return nil, false

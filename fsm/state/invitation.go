@@ -23,8 +23,8 @@ func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitat
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
-// InvitedUsers iterates over the users who have a pending invitation and whose user name is one of the given
-// case-folded email addresses.
+// InvitedUsers iterates over the users who have a pending invitation for one of the given case-folded email addresses.
+// The addresses are compared with the user names.
 func (o *Organization) InvitedUsers(addresses ...string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for _, address := range addresses {
@@ -45,8 +45,8 @@ func (s *State) DropInvitation(o *Organization, user directory.ResourceID) {
 	Invitations.Delete(o, &directory.Invitation{User: user})
 }
 
-// RemoveInvited erases an invited user who never signed in. Because the erasure was not requested, an import may still
-// add the person later. successor is the user who is about to replace the invited user, or nil.
+// RemoveInvited erases an invited user who never signed in. The person did not request the erasure, so an import may
+// still add the person later. If another user is about to replace the invited user, pass that user as the successor.
 func (s *State) RemoveInvited(o *Organization, user, successor *directory.User) {
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)

@@ -58,8 +58,8 @@ func (t *tables) KeyOfActor(organization directory.OrganizationID, actor string)
 }
 
 // CreatorsOf returns the chain of actors that created a key, in the format of directory.KeyFields.Creators. The list is
-// never empty. A key created before level 10 records only its direct creator, so its chain can be traced back only as
-// far as the first key that no longer exists.
+// never empty. Keys from before level 10 record only their direct creator. Their chain is reconstructed from the
+// existing keys, and ends when it reaches a deleted key.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
 	for len(key.Creators) == 0 {
@@ -73,8 +73,9 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 	return slices.Concat(key.Creators, chain)
 }
 
-// KeyToRestore returns the fields for recreating a key from this view in a ledger at the given level. The fields
-// include the key's original creators, so that the caller who restores the key does not become its creator.
+// KeyToRestore returns the fields that are needed to recreate one of this view's keys. The level argument is the level
+// of the target ledger. The fields include the key's original creators, so that the caller who restores the key does
+// not become its creator.
 func (t *tables) KeyToRestore(key *directory.Key, level uint64) directory.KeyFields {
 	fields := key.KeyFields
 	if level >= wire.TenthLevel {

@@ -140,8 +140,8 @@ func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
 	}
 }
 
-// The sync log stays within its limits for rows of any size, is unchanged by a snapshot and restore, and drops the
-// oldest data first.
+// The sync log stays within its limits, regardless of the size of its rows, and drops the oldest data first. Taking and
+// restoring a snapshot does not change the log.
 func TestSyncLog_bounded(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme"})

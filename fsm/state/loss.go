@@ -7,9 +7,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file stores the history of access that users lost, for 30 days. A loss consists of steps (directory.Taking), one
-// per command, and each step has facts (directory.LossFact), one per user. The history itself grants no access. See
-// restored.go for access that is restored from it.
+// This file stores the history of lost access, which is kept for 30 days. A loss has one step per command
+// (directory.LossStep), and each step has one fact per user (directory.LossFact). The history itself grants no access.
+// See restored.go for access that is restored from it.
 
 // losses holds an organization's loss history, restored memberships and count of recent losses.
 type losses struct {
@@ -64,7 +64,8 @@ func (o *Organization) Loss(seq uint64) (*directory.Loss, bool) {
 	return o.losses.all.Get(&directory.Loss{Seq: seq})
 }
 
-// OpenLoss returns the ongoing loss to which a removal by actor at the given time belongs, if there is one.
+// OpenLoss returns the ongoing loss that a new revocation belongs to, if there is one. The arguments are the time and
+// the actor of the revocation.
 func (o *Organization) OpenLoss(now directory.Time, actor string) (*directory.Loss, bool) {
 	for loss := range o.Losses() {
 		if loss.IsContinuedBy(now, actor) {
@@ -103,7 +104,8 @@ func (o *Organization) LossFactsOf(loss uint64, user directory.Number) iter.Seq[
 // PutLoss adds or replaces a loss. Use AddLossFact to add its facts.
 func (o *Organization) PutLoss(loss *directory.Loss) { tree.Set(&o.losses.all, loss) }
 
-// UpdateLoss applies change to a copy of a loss and stores the copy. It does nothing if the loss no longer exists.
+// UpdateLoss calls the change function on a copy of a loss and stores the copy. It does nothing if the loss no longer
+// exists.
 func (o *Organization) UpdateLoss(seq uint64, change func(*directory.Loss)) {
 	if loss, ok := o.Loss(seq); ok {
 		next := *loss
@@ -139,8 +141,9 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 	}
 }
 
-// SweepLosses drops up to limit facts that have expired or, if there are too many facts or steps, that are the oldest.
-// It deletes an expired loss once the loss has no facts and no restored access refers to it.
+// SweepLosses drops expired facts. If there are too many facts or steps, it also drops the oldest facts. The limit
+// argument is the maximum number of facts to drop. An expired loss is deleted once it has no facts and no restored
+// access refers to it.
 func (o *Organization) SweepLosses(limit int, now directory.Time) {
 	for range limit {
 		oldest, ok := o.losses.facts.Min()

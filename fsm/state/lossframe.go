@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/wire"
 )
 
-// This file defines the snapshot format of losses: one frame per loss, and one frame per organization for restored
-// memberships and recent losses.
+// This file defines the snapshot format of losses. Each loss has its own frame. Each organization also has one frame
+// for its restored memberships and recent losses.
 
 // lossFrame is a loss with its facts, in order.
 type lossFrame struct {

@@ -52,7 +52,8 @@ func (o *Organization) MembersAfter(group, n directory.Number) iter.Seq[director
 	}
 }
 
-// GroupsOf iterates over the numbers of the groups that a user or group is a direct member of, in their creation order.
+// GroupsOf iterates over the groups that directly contain a user or group. It yields the group numbers in creation
+// order.
 func (o *Organization) GroupsOf(member directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for row := range tree.From(o.memberGroups, memberGroup{member: member}) {
@@ -98,8 +99,9 @@ func (o *Organization) MembersUpTo(group directory.Number, limit int) int {
 	return n
 }
 
-// AddMember adds member to group and reports whether the membership is new. since is the start of the membership in
-// Unix seconds. A restored membership in the same group is no longer needed and is removed.
+// AddMember adds a member to a group and reports whether the membership is new. The since argument is the start of the
+// membership in Unix seconds. If the member has a restored membership in the group, it is no longer needed and is
+// removed.
 func (o *Organization) AddMember(group, member directory.Number, since uint32) bool {
 	joins := o.canRecordAsJoined(group, member)
 	if !joins && !o.IsMember(group, member) {

@@ -16,8 +16,9 @@ var (
 		maxRecords: directory.MaxMessages,
 		onErase:    eraseMessages,
 	})
-	// messagesByRecipient indexes the emails that an erasure deletes. It omits notices about the root user and
-	// break-glass addresses, because they warn of an account takeover and an erasure must not suppress them.
+	// messagesByRecipient indexes the emails that are deleted when their recipient is erased. It omits notices about
+	// the root user and break-glass addresses. Those notices warn of a possible account takeover, so an erasure must
+	// not suppress them.
 	messagesByRecipient = &index[*directory.Message]{
 		filter: func(m *directory.Message) bool {
 			return m.Kind == directory.MessageSetup || m.Kind == directory.MessageCredentials ||

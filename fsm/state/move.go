@@ -10,7 +10,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// These tables refer to organizations that may not be in this cluster, so they do not set the organization function.
+// These tables refer to organizations that may not be in this cluster, so they leave their organization field nil.
 var (
 	// Moves holds the latest move of each organization.
 	Moves = declareTable(table[*directory.Move]{
@@ -56,9 +56,9 @@ func (t *tables) FrozenCount() int {
 	return countIf(Moves.all(t), func(m *directory.Move) bool { return m.State == directory.MoveFrozen })
 }
 
-// MovedOrganization returns the latest move of an organization that left this cluster. name may be the organization's
-// ID or slug, one of its domains, or the ID of one of its connections. It finds nothing if name is the ID, slug or
-// domain of an organization in this cluster.
+// MovedOrganization returns the latest move of an organization that left this cluster. The name can be the
+// organization's ID or slug, one of its domains, or the ID of one of its connections. There is no result if an
+// organization in this cluster has that ID, slug or domain.
 func (t *tables) MovedOrganization(name string) (last *directory.Move, found bool) {
 	_, id := t.Organization(directory.OrganizationID(name))
 	_, slug := t.OrganizationBySlug(name)

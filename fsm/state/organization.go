@@ -86,7 +86,7 @@ func (o *Organization) Record() *directory.Organization { return o.record }
 // Size returns the total number of users, groups and memberships in the organization.
 func (o *Organization) Size() int { return o.users.Len() + o.groups.Len() + o.members.Len() }
 
-// RootUser returns the organization's root user, which is created at its first sign-in.
+// RootUser returns the organization's root user. The record does not exist until the root user first signs in.
 func (o *Organization) RootUser() (*directory.User, bool) {
 	for user := range o.users.At(directory.SourceRoot, 0) {
 		return user, true
@@ -127,7 +127,7 @@ func (o *Organization) UsersByEmail(email string) iter.Seq[*directory.User] {
 		func(row emailRow) (*directory.User, bool) { return row.user, row.email == email })
 }
 
-// Users iterates over the users from one source in creation order, starting at the zero-based position index.
+// Users iterates over the users from one source in creation order, starting at the given zero-based index.
 func (o *Organization) Users(source directory.Source, index int) iter.Seq[*directory.User] {
 	return o.users.At(source, index)
 }
@@ -159,7 +159,7 @@ func (o *Organization) GroupsByName(key string) iter.Seq[*directory.Group] {
 		func(g *directory.Group) bool { return g.DisplayNameKey == key })
 }
 
-// GroupsFromName iterates over the groups in name order, starting at the case-folded displayName key.
+// GroupsFromName iterates over the groups in name order, starting at the given case-folded displayName.
 func (o *Organization) GroupsFromName(key string) iter.Seq[*directory.Group] {
 	return tree.From(o.groupsByName, &directory.Group{DisplayNameKey: key})
 }
@@ -177,7 +177,7 @@ func (o *Organization) GroupsByExternalID(id string) iter.Seq[*directory.Group] 
 		func(g *directory.Group) bool { return g.ExternalID == id })
 }
 
-// Groups iterates over the groups from one source in creation order, starting at the zero-based position index.
+// Groups iterates over the groups from one source in creation order, starting at the given zero-based index.
 func (o *Organization) Groups(source directory.Source, index int) iter.Seq[*directory.Group] {
 	return o.groups.At(source, index)
 }
@@ -220,7 +220,7 @@ func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.
 	return numbers, unknown
 }
 
-// FilterExisting returns the numbers that belong to existing users and groups. numbers must be sorted in ascending
+// FilterExisting returns the numbers that belong to existing users and groups. The input must be sorted in ascending
 // order.
 func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Number {
 	var existing []directory.Number
@@ -232,8 +232,8 @@ func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Nu
 	return existing
 }
 
-// FilterProvisioned returns the numbers that belong to active users to whom the identity provider's groups apply.
-// numbers must be sorted in ascending order.
+// FilterProvisioned returns the numbers of the active users who get access from the identity provider's groups. The
+// input must be sorted in ascending order.
 func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {

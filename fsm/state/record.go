@@ -55,8 +55,8 @@ func organizationFields(f wire.Fields, d *Organization) {
 	})
 }
 
-// groupFields reads or writes a group. When reading, it clones the strings, because they would otherwise keep the whole
-// frame in memory, including a potentially long member list.
+// groupFields reads or writes a group. When reading, it clones the strings. Otherwise they would keep the whole frame
+// in memory, including a potentially long member list.
 func groupFields(f wire.Fields, g *groupFrame) {
 	wire.Text(f, &g.ID)
 	wire.Uint(f, &g.Number)

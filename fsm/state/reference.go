@@ -56,8 +56,8 @@ func (o *Organization) HasUserOrTeam(kind directory.ReferenceKind, id string) bo
 	return exists && kind == directory.ReferenceUser
 }
 
-// PutReference sets a reference ID, or removes it if r.Value is empty. If another user or team has the same reference
-// ID, it is removed from that user or team.
+// PutReference sets a reference ID, or removes it if r.Value is empty. If another user or team already has the same
+// reference ID, that user or team loses it.
 func (o *Organization) PutReference(r directory.Reference) {
 	if holder, held := o.ByReferenceID(r.Kind, r.Value); held && holder != r.ID {
 		o.PutReference(directory.Reference{Kind: r.Kind, ID: holder})

@@ -20,20 +20,19 @@ func (t *tables) Backup() *directory.Backup { return t.backup }
 func (s *State) PutBackup(backup *directory.Backup) { s.backup = backup }
 
 // Founded returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never changes,
-// even across a restore. It therefore distinguishes two ledgers with the same cluster ID, such as a lost ledger and the
-// empty one that its nodes bootstrapped afterward.
+// even across a restore. It therefore distinguishes two ledgers with the same cluster ID. For example, nodes that have
+// lost their data may bootstrap a new, empty ledger with the old ID.
 func (t *tables) Founded() directory.Time { return t.founded }
 
 // SetFounded records when the ledger was bootstrapped.
 func (s *State) SetFounded(at directory.Time) { s.founded = at }
 
 // QuietSince returns the time when the region entered quiet mode, or 0 if it is not in quiet mode. A restored region
-// stays in quiet mode and sends nothing until an operator confirms that it is the real region.
+// stays in quiet mode and sends nothing until an operator confirms that it is the live region.
 func (t *tables) QuietSince() directory.Time { return t.quiet }
 
-// WithQuiet returns a copy of the view that has been in quiet mode since the given time. If since is 0, the copy is not
-// in quiet mode. Backups and digests use WithQuiet(0), so that a fully restored region has the same digest as the
-// original.
+// WithQuiet returns a copy of the view whose QuietSince is the given time. If the time is 0, the copy is not in quiet
+// mode. Backups and digests use WithQuiet(0), so that a fully restored region has the same digest as the original.
 func (v *View) WithQuiet(since directory.Time) *View {
 	clone := *v
 	clone.quiet = since
@@ -71,8 +70,8 @@ func (t *tables) IsNodeRemoved(name string) bool {
 	return known && node.Removed != 0
 }
 
-// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the record of the node that
-// was removed first.
+// PutKnownNode adds or replaces a node record. If there are too many records, it deletes the one with the oldest
+// removal time.
 func (s *State) PutKnownNode(node *directory.KnownNode) {
 	knownNodes.Put(s, node)
 	if knownNodes.Count(s) <= directory.MaxKnownNodes {

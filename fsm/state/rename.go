@@ -5,9 +5,9 @@ import (
 	"domicile/fsm/tree"
 )
 
-// RenamePlan computes the effect of renaming every user to their primary email address, in the order of AllUsers. It
-// returns the renames and the collisions. A collision occurs if another user keeps the name or has already been
-// assigned it. The RenameUsers command applies the plan only if there are no collisions.
+// RenamePlan computes the effect of changing every user name to the user's primary email address. It returns the
+// renames and the collisions, in the order of AllUsers. A collision occurs if another user would keep the same name, or
+// would be renamed to it first. The RenameUsers command applies the plan only if there are no collisions.
 func (o *Organization) RenamePlan() (renames []directory.Rename, collisions []directory.RenameCollision) {
 	claims := make(map[string]*directory.User)
 	for user := range o.AllUsers() {
@@ -41,8 +41,8 @@ func (o *Organization) userKeepingName(name string) *directory.User {
 	return holder
 }
 
-// RenameUsers replaces each user in old with the corresponding user in next, which must differ only in name. It renames
-// all users at once, so that one user can take over another user's previous name.
+// RenameUsers replaces each record old[i] with next[i]. The two records must differ only in the user name. All users
+// are renamed at once, so that one user can take over another user's previous name.
 func (o *Organization) RenameUsers(old, next []*directory.User) {
 	for _, user := range old {
 		tree.Delete(&o.usersByName, user)

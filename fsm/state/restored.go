@@ -8,9 +8,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// This file stores the access that an owner restored from a loss. Restored memberships are kept in separate trees that
-// directory.Derive reads but SCIM does not, so the identity provider never sees them. A team or role is restored as a
-// grant that refers to its loss. Both kinds are removed when the identity provider grants the same access again.
+// This file stores the access that an owner restored from a loss. Restored memberships are kept in separate trees.
+// directory.Derive reads these trees, but SCIM does not, so the identity provider never sees the memberships. A team or
+// role is restored as a grant that refers to its loss. Restored access is removed when the identity provider grants the
+// same access again.
 
 // restoredMembership is a group membership that was restored from a loss.
 type restoredMembership struct {
@@ -66,9 +67,12 @@ func (o *Organization) HasRestoredMembers(group directory.Number) bool {
 	return false
 }
 
-// RestoreTarget returns the group in which a lost membership can be restored. It reports false if the user is a member
-// again, if the membership has already been restored, if the group is no longer known, or if another group has replaced
-// it in the mappings.
+// RestoreTarget returns the group in which a lost membership can be restored. It returns false in these cases:
+//
+//   - The user is a member again.
+//   - The membership has already been restored.
+//   - The group is no longer known.
+//   - Another group has replaced the group in the mappings.
 func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
 	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
@@ -79,7 +83,8 @@ func (o *Organization) RestoreTarget(fact directory.LossFact) (directory.Number,
 	return group.Number, !has && (!taken || holder.Number == group.Number)
 }
 
-// RestoreMembership restores a group membership from a loss. since is the start of the membership in Unix seconds.
+// RestoreMembership restores a group membership from a loss. The since argument is the start of the membership in Unix
+// seconds.
 func (o *Organization) RestoreMembership(loss uint64, user, group directory.Number, since uint32) {
 	o.addRestored(restoredMembership{user, group, loss, since})
 	o.setHasRestoredMembers(group, true)
@@ -109,8 +114,8 @@ func (o *Organization) RemoveRestored(user, group directory.Number) bool {
 	return true
 }
 
-// RemoveRestoredFromLoss removes a user's memberships that were restored from the given loss, or from any loss if loss
-// is 0. It reports whether it removed any.
+// RemoveRestoredFromLoss removes the user's memberships that were restored from the given loss. A loss of 0 matches any
+// loss. The result reports whether any membership was removed.
 func (o *Organization) RemoveRestoredFromLoss(loss uint64, user directory.Number) (removed bool) {
 	rows := tree.While(tree.From(o.losses.restored, restoredMembership{user: user}), func(row restoredMembership) bool {
 		return row.user == user
@@ -134,8 +139,8 @@ func (o *Organization) moveRestored(from, to directory.Number) {
 	}
 }
 
-// countRestoredGrant updates the counters when a grant that was restored from a loss is added (delta 1) or removed
-// (delta -1). It ignores other grants.
+// countRestoredGrant updates the counters of restored grants. The delta is 1 when a grant is added, and -1 when it is
+// removed. Grants that were not restored from a loss are ignored.
 func (o *Organization) countRestoredGrant(grant *directory.Grant, delta int) {
 	if grant.Loss == 0 {
 		return
@@ -147,8 +152,8 @@ func (o *Organization) countRestoredGrant(grant *directory.Grant, delta int) {
 // HasRestoredGrants reports whether any grant was restored from a loss.
 func (o *Organization) HasRestoredGrants() bool { return o.losses.restoredGrants > 0 }
 
-// DropRestoredGrants removes a user's restored grants for which match returns true. It considers only grants from the
-// given loss, or from any loss if loss is 0. It reports whether it removed any.
+// DropRestoredGrants removes the user's grants that were restored from the given loss and for which match returns true.
+// A loss of 0 matches any loss. The result reports whether any grant was removed.
 func (s *State) DropRestoredGrants(
 	o *Organization, loss uint64, user directory.Number, match func(*directory.Grant) bool,
 ) (removed bool) {
@@ -168,8 +173,8 @@ func (s *State) DropRestoredGrants(
 	return len(matching) > 0
 }
 
-// releaseRestoredTeam deletes the stored record of a group's team if the record was needed only for grants and the last
-// grant has been removed.
+// releaseRestoredTeam deletes the stored record of a group's team after its last grant has been removed. The record is
+// kept if anything else needs it.
 func (o *Organization) releaseRestoredTeam(id directory.TeamID) {
 	team, stored := o.StoredTeam(id)
 	if _, hasGroup := o.GroupOfTeam(id); !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {

@@ -28,8 +28,8 @@ func hasSameNames(a, b *directory.User) bool {
 	return a.UserNameKey == b.UserNameKey && a.DisplayName == b.DisplayName && slices.Equal(a.Emails, b.Emails)
 }
 
-// SearchUsers iterates over the users whose names or email addresses contain the case-folded query, as defined by
-// directory.User.Mentions. It yields them in number order, starting at the first number greater than n.
+// SearchUsers iterates over the users whose names or email addresses contain the case-folded query (see
+// directory.User.MatchesSearch). It yields them in number order, starting at the first number greater than n.
 func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		for number := range o.names.Candidates(query, n) {
@@ -40,12 +40,12 @@ func (o *Organization) SearchUsers(query string, n directory.Number) iter.Seq[*d
 	}
 }
 
-// candidateWindow is the number of consecutive user numbers that CandidateUsers scans for each hit. When there are many
-// hits, most of them are close to another hit.
+// candidateWindow is the number of consecutive user numbers that CandidateUsers scans for each hit. This is efficient
+// when there are many hits, because most of them are then close together.
 const candidateWindow = 64
 
-// CandidateUsers iterates in creation order over the users from one source who may match the case-folded query. It
-// yields every user whose name or email address contains the query, and also some who do not match.
+// CandidateUsers iterates over the users from one source who might match the case-folded query, in creation order. It
+// yields every user whose name or email address contains the query. It may also yield users who do not match.
 func (o *Organization) CandidateUsers(source directory.Source, query string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		next := directory.Number(0)
@@ -86,7 +86,7 @@ func lessSortedName(a, b sortedName) bool {
 
 func sortedNameOf(user *directory.User) sortedName { return sortedName{SortName(user), user.Number} }
 
-// SortName returns the key by which users are sorted: the name that lists display, case-folded and without diacritics.
+// SortName returns the sort key of a user. It is the name that appears in lists, case-folded and without diacritics.
 func SortName(user *directory.User) string {
 	return directory.StripDiacritics(directory.Fold(cmp.Or(user.DisplayName, user.UserName)))
 }

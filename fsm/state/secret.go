@@ -22,8 +22,8 @@ func (t *tables) Secrets(owner directory.OrganizationID) (all []directory.Secret
 	return slices.DeleteFunc(all, func(s directory.Secret) bool { return len(*s.Sealed) == 0 })
 }
 
-// SecretOwners returns the IDs of all owners of secrets: "" for the region, every organization, and every moved
-// organization that still has a webhook here.
+// SecretOwners returns the IDs under which secrets can be stored. The result includes "" for the region, the ID of
+// every organization, and the IDs of moved organizations that still have a webhook in this cluster.
 func (t *tables) SecretOwners() []directory.OrganizationID {
 	all := []directory.OrganizationID{""}
 	for o := range t.Organizations() {
@@ -36,7 +36,7 @@ func (t *tables) SecretOwners() []directory.OrganizationID {
 	return slices.Compact(all)
 }
 
-// SecretKeyIDs returns the ID of the encryption key of each secret, in sorted order and including duplicates.
+// SecretKeyIDs returns one encryption key ID for each secret. The list is sorted and may contain duplicates.
 func (t *tables) SecretKeyIDs() (ids []string) {
 	for _, owner := range t.SecretOwners() {
 		for _, secret := range t.Secrets(owner) {

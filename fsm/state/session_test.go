@@ -8,8 +8,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// addSessionData adds a break-glass session of the root user, an SSO session with a session ID from the identity
-// provider, credentials, an attempt counter and an outbox message.
+// addSessionData adds two sessions, credentials, an attempt counter and an outbox message. One session is a break-glass
+// session of the root user. The other is an SSO session that has a session ID from the identity provider.
 func addSessionData(s *State, o *Organization) {
 	root := &directory.User{
 		ID: "root", Number: o.NextNumber(), Source: directory.SourceRoot, Active: true, UserNameKey: "\x00root",

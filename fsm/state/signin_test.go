@@ -22,8 +22,8 @@ func signInSeqs(rows []*directory.SignIn) (list []uint64) {
 	return list
 }
 
-// formatSignInLogs formats the seqs of the successful sign-ins, of the refusals and of the merged log, each newest
-// first.
+// formatSignInLogs formats the seqs in three logs: successful sign-ins, refusals, and both merged. Each log is listed
+// newest first.
 func formatSignInLogs(o *Organization) string {
 	return fmt.Sprint(signInSeqs(slices.Collect(o.SignIns())), signInSeqs(slices.Collect(o.Refusals())),
 		signInSeqs(slices.Collect(o.SignInsAndRefusals())))

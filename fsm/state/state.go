@@ -62,7 +62,7 @@ func (s *State) Begin(at directory.Time) {
 }
 
 // HasExpiredRecords reports whether a grant, invitation, deleted user or session has expired but has not been swept
-// yet. Applications learn of the expiry only when the next log entry sweeps the record.
+// yet. Applications are not notified of the expiry until the next log entry sweeps the record.
 func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, grant := grants.firstExpired(t, now)
 	_, invitation := Invitations.firstExpired(t, now)
@@ -162,7 +162,7 @@ func (o *Organization) NextNumber() directory.Number {
 	return n
 }
 
-// PutUser adds a user. If old is not nil, user replaces it.
+// PutUser adds or replaces a user. The old argument is the record to replace, or nil for a new user.
 func (o *Organization) PutUser(old, user *directory.User) {
 	if old != nil {
 		o.dropUserKeys(old, user)
@@ -189,8 +189,8 @@ func (o *Organization) addUser(old, user *directory.User) {
 	}
 }
 
-// loadUsers adds users to an organization that has none yet. It is a faster bulk version of addUser, because node
-// startup waits for it.
+// loadUsers adds users to an organization that has none yet. It is a bulk version of addUser that speeds up node
+// startup.
 func (o *Organization) loadUsers(users []*directory.User) {
 	var indexes sync.WaitGroup
 	indexes.Go(func() {
@@ -225,7 +225,8 @@ func (o *Organization) loadUsers(users []*directory.User) {
 	indexes.Wait()
 }
 
-// dropUserKeys removes the index entries of old that user will not overwrite. If user is nil, it removes all of them.
+// dropUserKeys removes the index entries of the old record, except those that the new record will overwrite. If the new
+// record is nil, it removes all entries.
 func (o *Organization) dropUserKeys(old, user *directory.User) {
 	if user == nil || old.UserNameKey != user.UserNameKey {
 		tree.Delete(&o.usersByName, old)
@@ -253,7 +254,8 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	o.users.Delete(user)
 }
 
-// PutGroup adds a group. If old is not nil, group replaces it. PutGroup also sets group.Team.
+// PutGroup adds or replaces a group, and sets group.Team. The old argument is the record to replace, or nil for a new
+// group.
 func (o *Organization) PutGroup(old, group *directory.Group) {
 	if old != nil && old.DisplayNameKey != group.DisplayNameKey {
 		tree.Delete(&o.groupsByName, old)

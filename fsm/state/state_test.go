@@ -286,8 +286,8 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 	}
 }
 
-// FuzzRestore checks that malformed snapshots never cause a panic, and that any consistent restored state survives
-// another round trip.
+// FuzzRestore checks that malformed snapshots never cause a panic. If the restored state is consistent, it must also
+// survive another snapshot and restore.
 func FuzzRestore(f *testing.F) {
 	s, _ := newSampleState(f)
 	data := takeSnapshot(f, s)

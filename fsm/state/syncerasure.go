@@ -7,9 +7,10 @@ import (
 	"domicile/fsm/tree"
 )
 
-// syncIndex indexes the rows of a sync log by the values that they mention. Only erasures need the index, so they
-// update it lazily. As a result, it does not slow down writes and uses no memory in an organization without erasures.
-// It is not stored in snapshots, and no result depends on how many rows have been indexed.
+// syncIndex indexes the rows of a sync log by the values that they mention. The index is needed only for erasures, so
+// it is updated only when an erasure runs. As a result, it does not slow down writes, and it uses no memory in an
+// organization without erasures. It is not stored in snapshots, and no result depends on how many rows have been
+// indexed.
 type syncIndex struct {
 	mentions tree.Of[syncMention]
 	seq      uint64 // Rows before (seq, ordinal) have been indexed.
@@ -80,7 +81,7 @@ func (r *syncRow) changedUser() directory.ResourceID {
 	return directory.ResourceID(r.packed[:r.id])
 }
 
-// namesOf returns the user names that appear in the rows that changed a user.
+// namesOf returns the user names that the log recorded in changes to the given user.
 func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	for _, row := range l.rowsMentioning(string(user)) {
 		if row.changedUser() == user {
@@ -90,8 +91,9 @@ func (l *syncLog) namesOf(user directory.ResourceID) (names []string) {
 	return slices.Compact(names)
 }
 
-// eraseFromSyncLog anonymizes the rows about a person, and removes the requests from other rows that mention the
-// person. It needs the person's SCIM ID, so the sync log must come before Imports in organizationParts.
+// eraseFromSyncLog anonymizes the rows about an erased person. If another row mentions the person, its copy of the
+// request is removed. The function needs the person's SCIM ID, so the sync log must come before Imports in
+// organizationParts.
 func eraseFromSyncLog(e *erasure) {
 	if !e.isFullErasure() {
 		return
@@ -111,8 +113,8 @@ func eraseFromSyncLog(e *erasure) {
 			case subject != "" || row.Resource == "Group":
 				row.DropMention(key)
 			case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
-				// The request is for another user name, for example a user with the same display name or one who
-				// reports to the person.
+				// The request is about another user. For example, that user may have the same display name, or may
+				// report to the erased person.
 				row.DropMention(key)
 			default: // The request did not resolve to a user, for example a failed POST or a search.
 				row.Anonymize()
@@ -145,8 +147,9 @@ func (e *erasure) syncUser(row *directory.SyncRow) directory.ResourceID {
 	return ""
 }
 
-// RedactErased removes data about erased users from a new sync log row. Such data can appear in the row for the erasure
-// itself, in requests that still use an erased ID, and in failures that reach the ledger late.
+// RedactErased removes data about erased users from a new sync log row. Such data can appear in the row that records
+// the erasure. It can also appear in requests that still use an erased ID, and in failures that reach the ledger after
+// the erasure.
 func (t *tables) RedactErased(o *Organization, row *directory.SyncRow) {
 	org := o.record.ID
 	if !t.hasErasures(org) {

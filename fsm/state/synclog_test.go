@@ -24,8 +24,8 @@ func newFakeProvider(t testing.TB) *fakeProvider {
 	return p
 }
 
-// send appends n copies of row, one millisecond apart. Each copy is about a different user or group, whose name starts
-// with name.
+// send appends n copies of row, one millisecond apart. Each copy refers to a different user or group, which is named
+// with the given prefix.
 func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 	o, _ := p.Write("acme")
 	for i := range n {
@@ -43,7 +43,7 @@ func (p *fakeProvider) send(n int, name string, row directory.SyncRow) {
 
 func (p *fakeProvider) advanceDays(days int64) { p.now += directory.DayTime(days) }
 
-// count checks the state for consistency and returns the number of rows whose name starts with name.
+// count checks the state for consistency and returns the number of rows whose name has the given prefix.
 func (p *fakeProvider) count(name string) (n int) {
 	p.t.Helper()
 	view := p.Publish()
@@ -77,8 +77,8 @@ var (
 	}
 )
 
-// A single sync of any size must not evict the rows of earlier days, and rows that changed nothing must not evict
-// changes.
+// A single sync must not evict the rows of earlier days, however large it is. Rows that record no change must not evict
+// rows that record a change.
 func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	p := newFakeProvider(t)
 	p.send(300, "monday", changedRow)
@@ -110,7 +110,7 @@ func TestSyncLog_largeSyncKeepsEarlierDays(t *testing.T) {
 	}
 }
 
-// A restored node drops the same rows as the others.
+// A node that was restored from a snapshot drops the same rows as the other nodes.
 func TestSyncLog_isUnchangedByRestore(t *testing.T) {
 	p := newFakeProvider(t)
 	for day := range 40 {
@@ -148,8 +148,8 @@ func BenchmarkSyncLog_heap(b *testing.B) {
 	}
 }
 
-// SyncChange must return the same row as a scan of the log, even if one second has many changes and the log also
-// contains failures.
+// SyncChange must find the same row as a full scan of the log, even if many changes occur within one second and the log
+// also contains failures.
 func TestSyncChange(t *testing.T) {
 	p := newFakeProvider(t)
 	patched := directory.SyncNote{Method: directory.SyncPatch}

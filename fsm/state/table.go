@@ -10,10 +10,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-// table declares a kind of record, including its indexes and its expiry. Writes, deletes, consistency checks, sweeps,
-// snapshots, erasure and the deletion of organizations are all driven by this declaration. A region table keeps all of
-// its records in the region's store. An organization table keeps each organization's records in that organization's
-// store, but may also have region-wide indexes.
+// table declares a kind of record, including its indexes and its expiry. This declaration drives writes, deletes,
+// consistency checks, sweeps, snapshots, erasure and the deletion of organizations.
+//
+// A region table keeps all of its records in the region's store. An organization table keeps each organization's
+// records in that organization's store, but may also have region-wide indexes.
 //
 // P is a pointer to the record type, so that the compiler generates the code once instead of once per record type.
 type table[P any] struct {
@@ -25,7 +26,7 @@ type table[P any] struct {
 	secrets func(P) []directory.Secret // nil if records have no secrets
 
 	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
-	tieBreak func(a, b P) bool      // orders records that expire at the same time; if nil, by organization and then by order
+	tieBreak func(a, b P) bool      // orders records with equal expiry; if nil, they are sorted by organization and primary key
 	byExpiry *index[P]              // built from expiry and tieBreak; the first record expires first
 
 	organization func(P) directory.OrganizationID // returns the organization of a record; may be nil
@@ -104,7 +105,7 @@ type hashRow struct {
 func lessHash(a, b directory.Hash) bool { return string(a[:]) < string(b[:]) }
 
 // recordSets holds the record sets of one store, indexed by frame tag. An element is nil until its first record is
-// written. As with trees, an assignment makes a copy-on-write copy of all sets.
+// written. Like a tree, a recordSets value can be copied by assignment, because its sets are copy-on-write.
 type recordSets [numFrameTags]any
 
 // store is a container of records: either an organization or the region.
@@ -141,9 +142,10 @@ func (t *table[P]) readSet(r *recordSets) *recordSet[P] {
 	return t.emptySet
 }
 
-// writableSet returns the table's set in r, copying it first if a published view may contain it. The result is valid
-// only until the next call. A dry run in another goroutine may publish a view at any time, and the next call then
-// replaces the set with a copy.
+// writableSet returns the table's set in r for writing. It first copies the set if a published view may contain it.
+//
+// The result is valid only until the next call. That is because a dry run in another goroutine may publish a view at
+// any time, after which the next call replaces the set with a copy.
 func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 	s, ok := r[t.frame].(*recordSet[P])
 	switch now := tree.Published(); {
@@ -190,8 +192,8 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	return old, had
 }
 
-// removeFromIndexes removes old from the table's indexes. If willOverwrite is not nil, it skips the indexes for which
-// willOverwrite returns true, because a new record replaces the entry there.
+// removeFromIndexes removes the old record from the table's indexes. The optional willOverwrite function reports
+// whether a new record will replace the entry in an index. Such indexes are skipped.
 func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
 	for i, ind := range t.indexes {
 		if ind.includes(old) && (willOverwrite == nil || !willOverwrite(ind)) {
@@ -274,8 +276,8 @@ func (t *table[P]) getByHash(st store, hash directory.Hash) (P, bool) {
 	return record, ok
 }
 
-// all iterates over the records in primary key order. from does the same, but starts at the first record that does not
-// sort before key.
+// all iterates over the records in primary key order. The from method does the same, but skips the records that sort
+// before the given key.
 func (t *table[P]) all(st store) iter.Seq[P] { return t.readSet(st.ownSets()).rows.All() }
 func (t *table[P]) from(st store, key P) iter.Seq[P] {
 	return tree.From(t.readSet(st.ownSets()).rows, key)
@@ -295,8 +297,8 @@ func (t *table[P]) firstExpired(region *tables, now directory.Time) (P, bool) {
 // maxSweep is the maximum number of expired records that one log entry removes from a table.
 const maxSweep = 256
 
-// sweep removes expired records from a table, in order of expiry. It calls expire with each record and its
-// organization, and expire must delete the record. If expire is nil, sweep deletes the records itself.
+// sweep removes expired records from a table, in order of expiry. It passes each record and its organization to the
+// expire function, which must delete the record. If that function is nil, sweep deletes the records itself.
 func sweep[P any](s *State, t *table[P], expire func(o *Organization, record P)) {
 	for range maxSweep {
 		record, ok := t.firstExpired(&s.tables, s.at)
@@ -397,7 +399,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 		t.frame)
 }
 
-// checkRegionWide compares the size of each region-wide index with the number of records that check counted.
+// checkRegionWide compares the size of each region-wide index with the total that the check method counted.
 func (t *table[P]) checkRegionWide(c *checker, v *View) {
 	region := t.readSet(&v.sets)
 	for i, ind := range t.indexes {

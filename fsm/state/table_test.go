@@ -21,8 +21,8 @@ type corruption struct {
 	apply func(s *State, o *Organization)
 }
 
-// corruptions returns the corruptions of the table that View.Check must detect. local is true for an organization
-// table.
+// corruptions returns the ways to corrupt the table. View.Check must detect each of them. local is true if the table
+// belongs to an organization.
 func (t *table[P]) corruptions(local bool) (all []corruption) {
 	storeOf := func(s *State, o *Organization) writableStore {
 		if local {

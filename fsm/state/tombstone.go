@@ -21,7 +21,7 @@ var tombstones = declareTable(table[*directory.Tombstone]{
 	nothingToErase: "It contains only numbers and hashes.",
 })
 
-// Tombstone returns a copy of an organization's tombstone. The time of an event that has not occurred is 0.
+// Tombstone returns a copy of an organization's tombstone. Its time fields are 0 for events that have not occurred.
 func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	blank := &directory.Tombstone{Organization: id}
 	if stored, ok := tombstones.get(t, blank); ok {
@@ -30,13 +30,14 @@ func (t *tables) Tombstone(id directory.OrganizationID) *directory.Tombstone {
 	return blank
 }
 
-// RecordArrival records that an organization arrived from another cluster, which makes its earlier backups outdated.
+// RecordArrival records that an organization arrived from another cluster. Earlier backups of the organization are then
+// outdated.
 func (s *State) RecordArrival(id directory.OrganizationID) {
 	tombstones.Put(s, &directory.Tombstone{Organization: id, Arrived: s.at})
 }
 
-// RecordDiscard records that a move to this cluster was abandoned, which makes the organization's earlier final
-// archives outdated.
+// RecordDiscard records that a move to this cluster was abandoned. Any final archives that were created for that move
+// are then outdated.
 func (s *State) RecordDiscard(id directory.OrganizationID) {
 	t := s.Tombstone(id)
 	t.Discarded = s.at
@@ -78,8 +79,8 @@ func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
-// addTombstoneDetails adds the data that is needed to detect outdated parts of a backup when the organization is
-// restored without a saved copy.
+// addTombstoneDetails adds safeguards and fingerprints to a tombstone. If the organization is restored from a backup
+// instead of a saved copy, they are used to detect which parts of the backup are outdated.
 func (s *State) addTombstoneDetails(t *directory.Tombstone, o *Organization) {
 	org := o.record
 	t.Original = !o.IsTestCopy()
@@ -152,8 +153,8 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	tombstones.Put(s, t)
 }
 
-// DropRevokedCredentials takes an earlier state of a deleted organization and removes all credentials that were no
-// longer valid at the time of the deletion, according to the tombstone.
+// DropRevokedCredentials removes revoked credentials from an earlier copy of a deleted organization. It keeps only the
+// credentials that the tombstone lists as valid at the time of the deletion.
 func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) {
 	valid := make(map[directory.Hash]bool, len(t.Credentials))
 	for _, hash := range t.Credentials {

@@ -31,7 +31,8 @@ type tables struct {
 	founded  directory.Time      // see Founded
 	checksum Checksum
 
-	// eventsSwept is the position of the last expired event of an organization that was deleted or has moved.
+	// eventsSwept is the position of the last event that sweepEvents removed. Such events belong to deleted or moved
+	// organizations.
 	eventsSwept directory.EventPosition
 
 	organizations tree.Of[organizationRow] // by organization ID

@@ -7,16 +7,16 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// bTree implements Of. It remembers where it last set and deleted an item, because logs grow at one end and shrink at
-// the other, and members arrive in order.
+// bTree implements the Of interface. It caches the positions of the last set and the last delete, because the next one
+// is usually nearby: logs grow at one end and shrink at the other, and group members are added in order.
 type bTree[T any] struct {
 	items               *btree.BTreeG[T] // not embedded, because the compiler would generate a wrapper for each of its methods
 	setHint, deleteHint btree.PathHint
-	published           uint64 // value of publications when this copy was created
+	published           uint64 // value of the publications counter when this copy was created
 }
 
-// degree is half the maximum number of items in a node. The first write after a publication copies one node on each
-// level, so smaller nodes are cheaper to write. Larger ones need less memory.
+// degree is half the maximum number of items in a node. Smaller nodes make writes cheaper, because the first write
+// after Publish copies one node at each level of the tree. Larger nodes use less memory overall.
 const degree = 24
 
 // New returns an empty tree that is sorted by less.
@@ -24,7 +24,8 @@ func New[T any](less func(a, b T) bool) Of[T] {
 	return &bTree[T]{items: btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})}
 }
 
-// copyMu serializes copies, because a copy modifies a marker in the original. Readers do not use that marker.
+// copyMu serializes the copying of trees, because copying modifies a marker in the original tree. Readers do not use
+// that marker, so they need no lock.
 var copyMu sync.Mutex
 
 func (t *bTree[T]) writable() Of[T] {

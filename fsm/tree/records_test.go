@@ -34,8 +34,8 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 	}
 }
 
-// Filtering a list of numbers must work with both strategies: scanning all rows between the first and the last number,
-// and looking up each number.
+// FilterNumbers has two strategies, and both must work. It either scans all rows between the first and the last number,
+// or looks up each number.
 func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i := range directory.Number(1000) {

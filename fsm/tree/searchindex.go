@@ -71,8 +71,8 @@ func (s *SearchIndex) Fill(lines iter.Seq2[directory.Number, string]) {
 	}
 }
 
-// Candidates iterates over the numbers greater than n whose block contains query. These include all numbers whose lines
-// contain query, and some whose lines do not.
+// Candidates iterates over the numbers greater than n that may match query. It searches whole blocks, so it yields
+// every matching line's number but also some false positives.
 func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[directory.Number] {
 	return func(yield func(directory.Number) bool) {
 		for block := range From(s.blocks, textBlock{number: (n + 1) / linesPerBlock}) {
@@ -89,8 +89,8 @@ func (s *SearchIndex) Candidates(query string, n directory.Number) iter.Seq[dire
 	}
 }
 
-// contains is a version of strings.Contains that is optimized for names, in which the first byte of substr usually
-// occurs often. It examines eight positions at once, and does a full comparison only where both the first and the last
+// contains is like strings.Contains, but is optimized for searching names, where the first byte of substr tends to
+// occur often. It examines eight positions at once, and does a full comparison only where both the first and the last
 // byte match.
 func contains(text, substr string) bool {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080

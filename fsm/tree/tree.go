@@ -7,13 +7,13 @@ import (
 	"sync/atomic"
 )
 
-// Of is an ordered set with copy-on-write semantics. Assigning it is cheap: both copies share their nodes, and a write
-// after Publish leaves the other copy unchanged. A tree is safe for concurrent reads as long as no goroutine writes to
-// it.
+// Of is an ordered set with copy-on-write semantics. Copying a set by assignment is cheap, because both copies share
+// their nodes. After Publish, writing to one copy leaves the other unchanged. A set is safe for concurrent reads as
+// long as no goroutine writes to it.
 //
-// Of is an interface, and Set, Delete, From and Fill are functions, to keep the build fast. The compiler generates all
-// methods of a generic type again in every package that can reach the type, which is every package that uses a
-// state.View.
+// To keep the build fast, Of is an interface, and Set, Delete, From and Fill are functions rather than methods. The
+// compiler regenerates all methods of a generic type in every package that can reach the type. Here, that would be
+// every package that uses a state.View.
 type Of[T any] interface {
 	Len() int
 	Get(key T) (T, bool)
@@ -24,27 +24,28 @@ type Of[T any] interface {
 	Last(pivot T) (T, bool)  // the last item that is not after pivot
 
 	All() iter.Seq[T]           // all items in order
-	At(index int) iter.Seq[T]   // in order, from a zero-based position
+	At(index int) iter.Seq[T]   // items in order, starting at a zero-based index
 	Backwards() iter.Seq[T]     // all items in reverse order
-	Before(pivot T) iter.Seq[T] // in reverse order, from Last(pivot)
+	Before(pivot T) iter.Seq[T] // items in reverse order, starting at Last(pivot)
 
-	writable() Of[T] // the tree itself, or a copy if a view may contain it
+	writable() Of[T] // returns a copy if a view may share the tree, or else the tree itself
 	set(item T) (T, bool)
 	delete(key T) (T, bool)
-	load(item T) // set, optimized for items that arrive in order
+	load(item T) // like set, but faster for items that arrive in order
 	less(a, b T) bool
 	firstBatch(pivot T) (items [batchSize]T, n int) // the first items that are not before pivot
-	after(item T) func() (T, bool)                  // a cursor over the items after an existing one
+	after(item T) func() (T, bool)                  // a cursor over the items that follow item, which must exist
 }
 
-// publications counts the views of every ledger in this process. A tree that was written before the newest view may be
-// part of a view.
+// publications counts the views that all ledgers in this process have published. If the count has increased since a
+// tree was last written, a view may share that tree.
 var publications atomic.Uint64
 
 // Publish records that a view was published.
 func Publish() { publications.Add(1) }
 
-// Published returns the number of published views. Data that was written at an earlier count may be part of a view.
+// Published returns the number of views published so far. If the number has increased since some data was written, a
+// view may share that data.
 func Published() uint64 { return publications.Load() }
 
 // Set adds or replaces an item, and returns the replaced one.
@@ -65,12 +66,12 @@ func Append[T any](t *Of[T], item T) {
 	(*t).load(item)
 }
 
-// batchSize is the number of items that From fetches at first. It is enough for most loops, such as a loop over the
-// groups of a user.
+// batchSize is the number of items in the first batch that From fetches. One batch is enough for most loops, such as a
+// loop over a user's groups.
 const batchSize = 8
 
-// From iterates in order from the first item that is not before pivot. It fetches the items itself, because passing the
-// loop body to an interface method costs several allocations.
+// From iterates in order, starting at the first item that is not before pivot. It pulls items from the tree instead of
+// passing yield to an interface method, which would cost several allocations.
 func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		items, n := t.firstBatch(pivot)
@@ -90,9 +91,9 @@ func From[T any](t Of[T], pivot T) iter.Seq[T] {
 	}
 }
 
-// Fill adds many items. It sorts them first, because inserting sorted items is much faster. rank must be non-decreasing
-// in the tree's order. Sorting by rank avoids most calls to the tree's less function, which are slow because they cause
-// cache misses.
+// Fill adds many items. It sorts them first, because inserting sorted items is much faster. The rank function must
+// agree with the tree's order: an item must never have a lower rank than the items before it. Sorting by rank avoids
+// most calls to the tree's less function, which are slow because of cache misses.
 func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	type ranked struct {
 		rank uint64
@@ -115,7 +116,7 @@ func Fill[T any](t *Of[T], items []T, rank func(T) uint64) {
 	*t = target
 }
 
-// Rank returns the rank of a string for Fill: its first eight bytes.
+// Rank returns the first eight bytes of a string as an integer, for use as a rank in Fill.
 func Rank(text string) uint64 {
 	var first [8]byte
 	copy(first[:], text)

@@ -61,7 +61,7 @@ func (f *FrameWriter) Flush() error {
 	return f.out.Flush()
 }
 
-// ReadFrame reads one frame. Its body is valid until buf is used again.
+// ReadFrame reads one frame. The returned body is valid only until buf is reused.
 func ReadFrame(r *bufio.Reader, buf *[]byte) (tag byte, body []byte, err error) {
 	if tag, err = r.ReadByte(); err != nil {
 		return 0, nil, noEOF(err)

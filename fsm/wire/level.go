@@ -1,11 +1,11 @@
 package wire
 
 // A ledger's level determines which formats and rules are active in a region. The level is raised when every node
-// supports the next one. Once a level is released, its command kinds, fields and rules must not change. New features
-// need a higher level than those of the releases in the RELEASES file.
+// supports the next one. Once a level is released, its command kinds, fields and rules must not change. A new feature
+// must use a level that no release in the RELEASES file has used.
 const (
 	FirstLevel  = 1 // v0.1
-	SecondLevel = 2 // v0.2: command kinds starting with PutConnectionRequest, just-in-time users, the audit log
+	SecondLevel = 2 // v0.2: PutConnectionRequest and later command kinds, just-in-time users, the audit log
 	// v0.3: ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for
 	// refused sign-ins
 	ThirdLevel  = 3

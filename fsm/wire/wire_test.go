@@ -154,7 +154,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-// FuzzWire reads a fuzzed sequence of field types from fuzzed input. Decoding must not panic, and the decoded values
+// FuzzWire decodes random input as a random sequence of field types. Decoding must not panic, and the decoded values
 // must survive a round trip.
 func FuzzWire(f *testing.F) {
 	f.Add([]byte{0, 1, 2, 3, 4, 5}, []byte("\x01\x02\x01\x03abc\x04wxyz\x01\x01a"))
@@ -172,8 +172,8 @@ func FuzzWire(f *testing.F) {
 	})
 }
 
-// replay reads the field types listed in plan from r and writes them to a new Writer. It returns the encoding of each
-// field and the Writer, or nil if the input is malformed.
+// replay reads fields from r and writes them to a new Writer. plan lists the types of the fields. It returns the
+// encoding of each field, and the Writer. Both are nil if the input is malformed.
 func replay(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	w := wire.NewWriter(nil)
 	fields := []string{}

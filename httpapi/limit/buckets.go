@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// buckets is a set of token buckets, indexed by key. Each bucket is stored as a single number: the time at which it
-// will be full again, relative to start. Every accepted request advances that time by its cost. A request must wait if
-// it would move the time more than burst into the future. A time in the past means that the bucket is full and can be
-// deleted.
+// buckets is a set of token buckets, indexed by key.
+//
+// Each bucket is stored as a single number: the time at which it will be full again, relative to the start field. Every
+// accepted request moves that time forward by the request's cost. If the time would then be further in the future than
+// the burst duration, the request must wait. A time in the past means that the bucket is full and can be deleted.
 type buckets struct {
 	now   func() time.Time
 	start time.Time
@@ -24,8 +25,8 @@ func newBuckets(now func() time.Time) *buckets {
 	return &buckets{now: now, start: now(), fullAt: make(map[string]time.Duration), sweepAt: sweepMin}
 }
 
-// take deducts cost from the bucket for key and returns 0. If the bucket has too few tokens, it returns how long to
-// wait instead.
+// take deducts the cost from the key's bucket and returns 0. If the bucket has too few tokens, take deducts nothing and
+// returns how long to wait.
 func (b *buckets) take(key string, cost, burst time.Duration) (wait time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -8,17 +8,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Limiter limits the rate of requests to this node. Each organization has its own rate for SCIM requests, so a busy
-// organization slows down only itself. After an idle period, it may send a burst of burstTime's worth of requests.
-// Unauthenticated requests, such as those to the sign-in pages, are limited by throttles.
+// Limiter limits the rate of requests to this node. Each organization has its own rate limit for SCIM requests, so a
+// busy organization slows down only itself. After an idle period, an organization may send a burst of as many requests
+// as its rate allows in burstTime. Unauthenticated requests, such as those to the sign-in pages, are limited by
+// throttles.
 //
-// Rejecting a SCIM request is delayed by one second. A well-behaved client loses nothing, because it would have waited
-// that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy, and slow down other
-// organizations more than if there were no limit (see "neighbour" in make bench).
+// The Limiter waits one second before it rejects a SCIM request. A well-behaved client loses nothing, because it would
+// have waited that long anyway. Without the delay, a client that retries immediately would keep the CPUs busy. That
+// would slow down other organizations more than having no limit at all (see "neighbour" in make bench).
 type Limiter struct {
 	*buckets
 	pause     time.Duration // delay before a request is rejected
-	delayed   atomic.Int64  // number of rejections that are being delayed
+	delayed   atomic.Int64  // number of rejections that are currently delayed
 	limited   prometheus.Counter
 	throttled *prometheus.CounterVec
 }
@@ -26,7 +27,7 @@ type Limiter struct {
 const (
 	burstTime  = 2 * time.Second
 	pauseTime  = time.Second
-	maxDelayed = 10_000 // beyond this number, requests are rejected immediately
+	maxDelayed = 10_000 // maximum number of delayed rejections; further requests are rejected immediately
 )
 
 // New returns a Limiter and registers its metrics with reg.
@@ -47,8 +48,8 @@ func New(now func() time.Time, reg prometheus.Registerer) *Limiter {
 }
 
 // Admit counts a request from an organization and returns 0 if the request is allowed. Otherwise it blocks briefly and
-// returns how long the client must wait. rate is in requests per second, and 0 means unlimited. A nil Limiter allows
-// all requests.
+// returns how long the client must wait. The rate is in requests per second, and 0 means unlimited. A nil Limiter
+// allows all requests.
 func (l *Limiter) Admit(ctx context.Context, organization string, rate int) (wait time.Duration) {
 	if l == nil || rate <= 0 {
 		return 0

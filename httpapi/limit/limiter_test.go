@@ -45,7 +45,7 @@ func TestLimiter_rateAndBurst(t *testing.T) {
 	}{
 		{0, 100, 1000, 200},                      // the initial burst
 		{0, 100, 1000, 0},                        // the bucket is empty
-		{10 * time.Millisecond, 100, 10, 1},      // it refills at the rate
+		{10 * time.Millisecond, 100, 10, 1},      // the bucket refills at the configured rate
 		{time.Second, 100, 1000, 100},            //
 		{time.Hour, 100, 1000, 200},              // a full burst after an idle period
 		{time.Second, 50, 1000, 50},              // a new rate applies immediately
@@ -107,7 +107,8 @@ func TestLimiter_tableIsBounded(t *testing.T) {
 	}
 }
 
-// Rejections are delayed, but only while the client is still waiting, and only up to maxDelayed at a time.
+// A rejection is delayed only as long as the client stays connected. At most maxDelayed rejections are delayed at a
+// time.
 func TestLimiter_delaysRejections(t *testing.T) {
 	l, _ := newTestLimiter()
 	l.pause = time.Hour

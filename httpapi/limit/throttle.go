@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// Throttle is a rate limit for each client network. It allows a burst of requests, and then one request per interval.
+// Throttle is a rate limit that applies to each client network separately. It allows a burst of requests, and then one
+// request per interval.
 type Throttle struct {
 	name     string
 	interval time.Duration
@@ -13,27 +14,32 @@ type Throttle struct {
 }
 
 // Throttles for each type of request. A whole office may share one IP address, so the limits are high enough for any
-// legitimate group of users. Guessing attacks are limited separately, for each account and across all nodes (see
-// command.CountAttempt). None of these limits applies to a connection or an organization, because an anonymous caller
-// could exhaust such a limit and lock out all users.
+// legitimate group of users. Guessing attacks have a separate limit, which applies per account across all nodes (see
+// command.CountAttempt).
+//
+// No throttle is keyed by connection or organization, because an anonymous caller could exhaust such a limit and lock
+// out all users.
 var (
 	Start    = &Throttle{"start", 100 * time.Millisecond, 300}
 	Callback = &Throttle{"callback", 100 * time.Millisecond, 300}
 	Failure  = &Throttle{"failure", 3 * time.Second, 60} // rejected callbacks
 	Code     = &Throttle{"code", 2 * time.Second, 30}    // emailed codes, recovery codes and passkeys
-	// identity providers, which may sign out a whole organization at once
+	// Logout limits logout requests from identity providers, which may sign out a whole organization at once.
 	Logout = &Throttle{"logout", 5 * time.Millisecond, 2000}
 	Client = &Throttle{"client", 5 * time.Millisecond, 1000} // endpoints for applications
 )
 
-// Outgoing limits the outbound requests to identity providers and DNS that an organization triggers. A limit per
-// organization is safe here, because only its administrators can exhaust it.
+// Outgoing limits how often an organization can trigger outbound requests to identity providers and DNS. A
+// per-organization limit is safe here, because only the organization's own administrators can exhaust it.
 var Outgoing = &Throttle{"outgoing", 2 * time.Second, 30}
 
-// Networks returns the rate limit keys for a client IP address. For IPv4, network is the address itself. For IPv6,
-// network is the /64 prefix that a customer usually has, and site is the /48 prefix, because some customers control all
-// 65,536 networks in it. For a loopback address both are empty, because an untrusted local proxy would represent all
-// clients.
+// Networks returns the rate limit keys for a client IP address.
+//
+// For IPv4, network is the address itself. For IPv6, network is the /64 prefix, which is what a customer usually has.
+// The site key is the /48 prefix, because some customers control all 65,536 networks in a /48.
+//
+// For a loopback address, both keys are empty. The address may belong to an untrusted local proxy, in which case all
+// clients would share one limit.
 func Networks(ip string) (network, site string) {
 	address, err := netip.ParseAddr(ip)
 	switch address = address.Unmap().WithZone(""); {
@@ -51,11 +57,11 @@ func Networks(ip string) (network, site string) {
 	return prefix(64), prefix(48)
 }
 
-// siteShare is the limit of an IPv6 site, as a multiple of the limit of one network.
+// siteShare is the rate limit of an IPv6 site, as a multiple of the limit for one network.
 const siteShare = 16
 
-// applyThrottle calls check, which is take or peek, for the network of ip and then for its site. It returns how long to
-// wait.
+// applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how
+// long to wait.
 func (l *Limiter) applyThrottle(
 	ip string, t *Throttle, check func(key string, cost, burst time.Duration) time.Duration,
 ) time.Duration {
@@ -71,8 +77,8 @@ func (l *Limiter) applyThrottle(
 	return wait
 }
 
-// Charge counts a request against the throttle for the network of ip. It returns 0 if the request is allowed, and
-// otherwise how long to wait.
+// Charge counts a request against the throttle for the client's network. It returns how long to wait, or 0 if the
+// request is allowed.
 func (l *Limiter) Charge(ip string, t *Throttle) time.Duration {
 	if l == nil {
 		return 0
@@ -93,8 +99,8 @@ func (l *Limiter) Peek(ip string, t *Throttle) time.Duration {
 	return l.applyThrottle(ip, t, l.peek)
 }
 
-// ChargeOutgoing counts an outbound request against the organization's Outgoing limit. It returns 0 if the request is
-// allowed, and otherwise how long to wait.
+// ChargeOutgoing counts an outbound request against the organization's Outgoing limit. It returns how long to wait, or
+// 0 if the request is allowed.
 func (l *Limiter) ChargeOutgoing(organization string) time.Duration {
 	if l == nil {
 		return 0

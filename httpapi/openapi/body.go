@@ -12,9 +12,10 @@ import (
 	"domicile/fsm/directory"
 )
 
-// ReadBody validates the JSON request body against s and decodes it into v. Its errors map to 415 for another content
-// type, to 413 if the body exceeds the route's limit, and to 400 if the body is invalid, in which case they name the
-// field.
+// ReadBody validates the JSON request body against s and decodes it into v. Its errors map to these status codes:
+//   - 415 if the content type is not JSON
+//   - 413 if the body exceeds the route's limit
+//   - 400 if the body is invalid; the error names the field
 func ReadBody(c *gin.Context, s *Schema, v any) error {
 	mediaType, _, err := mime.ParseMediaType(c.Request.Header.Get("Content-Type"))
 	if err != nil || mediaType != "application/json" {
@@ -32,8 +33,8 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 	return s.Decode(text, v)
 }
 
-// schemaEmptyObject matches {}, the only JSON value that is accepted by operations without a body. Some clients send it
-// with every POST.
+// schemaEmptyObject matches {}. Operations without a body accept this one value, because some clients send it with
+// every POST.
 var schemaEmptyObject = &Schema{Type: Types{"object"}}
 
 // RejectBody wraps a handler that reads no request body. It rejects any body other than {}, because the client's input
@@ -51,8 +52,8 @@ func RejectBody(run Handler) Handler {
 	}
 }
 
-// bodyError converts an error from reading the body, which was either too large or incomplete, into an error for the
-// client.
+// bodyError converts an error from reading the request body into a client error. The body was either too large or
+// incomplete.
 func bodyError(err error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return err

@@ -17,8 +17,8 @@ import (
 	"domicile/text"
 )
 
-// Invoke parses the path of the request and calls run with a function that decodes the input. If the operation can
-// block, Invoke authorizes the caller again afterward.
+// Invoke parses the request path and calls run, passing it a function that decodes the input. After a long-running
+// operation, Invoke checks that the caller is still authorized.
 func (r *Route) Invoke(
 	c *gin.Context, run func(ctx context.Context, call api.Call, read func(in any) error) (out any, err error),
 ) (any, error) {
@@ -33,7 +33,8 @@ func (r *Route) Invoke(
 	return out, err
 }
 
-// Read decodes the operation's input from the request body or the query string into in.
+// Read decodes the operation's input from the request body or the query string, and stores it in the value pointed to
+// by in.
 func (r *Route) Read(c *gin.Context, in any) error {
 	switch {
 	case r.Request != nil:
@@ -87,7 +88,7 @@ func queryParameters(t reflect.Type) []Parameter {
 	return all
 }
 
-// readQuery validates the query parameters against s and decodes them into in.
+// readQuery validates the query parameters against s, and stores them in the value pointed to by in.
 func (s *Schema) readQuery(c *gin.Context, in any) error {
 	values, errs := s.queryValues(c)
 	text, err := json.Marshal(values)
@@ -97,8 +98,8 @@ func (s *Schema) readQuery(c *gin.Context, in any) error {
 	return directory.JoinErrors(append(errs, s.Decode(text, in))...)
 }
 
-// queryValues converts the query parameters that s defines to JSON values. It returns an error for each parameter that
-// cannot be converted.
+// queryValues returns the JSON values of the query parameters that the schema defines. It returns an error for each
+// parameter that cannot be converted.
 func (s *Schema) queryValues(c *gin.Context) (given map[string]any, errs []error) {
 	given = make(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {

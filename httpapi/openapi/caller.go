@@ -6,13 +6,13 @@ import (
 	"domicile/internal/api"
 )
 
-// Context keys for the caller of a request and for the function that authorizes the caller.
+// Context keys for the request's caller and for its authorization function.
 type (
 	callerKey     struct{}
 	authorizerKey struct{}
 )
 
-// SetAuthorizer stores the function that Reauthorize calls to check that the caller still has access.
+// SetAuthorizer stores a function that checks whether the caller still has access. Reauthorize calls that function.
 func SetAuthorizer(c *gin.Context, authorize func() error) { c.Set(authorizerKey{}, authorize) }
 
 // Reauthorize returns an error if the caller no longer has access. Call it before responding to a long-running request.

@@ -76,8 +76,8 @@ func deriveObjectSchema(t reflect.Type, isResponse bool) *Schema {
 	return s
 }
 
-// deriveFieldSchema returns the schema of a struct field. For a slice, rules about values, such as format and length,
-// apply to its items.
+// deriveFieldSchema returns the schema of a struct field. If the field is a slice, constraints such as format and
+// length apply to its items.
 func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 	s := deriveSchema(field.Type, isResponse)
 	s.Description = cmp.Or(field.Tag.Get("doc"), s.Description)

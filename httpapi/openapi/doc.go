@@ -1,4 +1,8 @@
-// Package openapi provides what the API handlers have in common: route descriptions, the OpenAPI 3.1 document that is
-// generated from them, validation of request bodies against the same schemas, and JSON responses. It never registers
-// routes, authenticates callers, or calls a service.
+// Package openapi provides the building blocks that the API handlers share:
+//   - route descriptions
+//   - the OpenAPI 3.1 document, which is generated from those descriptions
+//   - request body validation, which uses the same schemas as the document
+//   - JSON responses
+//
+// It does not register routes, authenticate callers or call services.
 package openapi

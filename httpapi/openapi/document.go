@@ -119,8 +119,8 @@ func (r *Route) describe(parameters []object) object {
 	return doc
 }
 
-// security returns the security requirements of the route, any one of which is sufficient. An empty list means that no
-// authentication is required.
+// security returns the route's security requirements. A request must satisfy any one of them. An empty list means that
+// no authentication is required.
 func (r *Route) security() []object {
 	security := []object{}
 	if !r.IsPublic() {

@@ -24,8 +24,8 @@ func PathID(c *gin.Context, name string) (string, error) {
 	return id, nil
 }
 
-// pathName is like PathID for resources that are identified by a name. It returns a KindNotFound error if valid is
-// false.
+// pathName is like PathID, but for resources that are identified by name. It returns a KindNotFound error if the name
+// is not valid.
 func pathName(name string, valid bool) (string, error) {
 	if !valid {
 		return "", directory.Errorf(directory.KindNotFound, "", "no resource found with this name")
@@ -45,10 +45,12 @@ func isInvalidIDRune(r rune) bool {
 var schemaQueryBool = &Schema{Type: Types{"string"}, Enum: []string{"true", "false"}}
 
 // RejectUnknownParameters wraps a handler so that it rejects query parameters that the operation does not define.
-// Ignoring them would be dangerous: a request to end one user's sessions could end those of all users.
+// Ignoring them would be dangerous: a request to end one user's sessions could end every user's sessions.
 //
-// Paging parameters are always accepted, because released clients send them. So are names that start with "_", which
-// scripts and proxies add. If a route in all takes the parameter in its path, the error suggests that route.
+// There are two exceptions. Paging parameters are always accepted, because released clients send them. Names that start
+// with "_" are accepted because scripts and proxies add them.
+//
+// If one of the given routes takes the unknown parameter in its path, the error suggests that route.
 func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	known := map[string]bool{"page_size": true, "page_token": true}
 	for _, p := range r.Query {
@@ -81,8 +83,8 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 	}
 }
 
-// suggestRoute returns a hint about a route that does the same as r for a single resource, or "" if there is none. The
-// path of such a route ends with the named parameter, followed by the last segment of r's path.
+// suggestRoute returns a hint that points to the single-resource version of r, or "" if there is none. That route has
+// the same method as r, and its path has the named parameter just before the last segment.
 func (r *Route) suggestRoute(all []*Route, name string) string {
 	end := r.Path[strings.LastIndexByte(r.Path, '/'):]
 	for _, other := range all {

@@ -21,8 +21,8 @@ type Route struct {
 	input    *Schema // schema of the query or the body; nil if the operation has no input
 }
 
-// Handler serves a request. If it fails, it returns a *StatusError, a *directory.Error, or any other error, which is
-// treated as internal.
+// Handler serves a request. On failure, it returns a *StatusError or a *directory.Error. Any other error is treated as
+// an internal error.
 type Handler func(c *gin.Context) error
 
 // Parameter describes a query parameter.

@@ -20,9 +20,9 @@ import (
 // Schema is the subset of JSON Schema 2020-12 that the API needs. It is used both in the OpenAPI document and to
 // validate request bodies. An object accepts only the fields in Properties, unless Open is set.
 type Schema struct {
-	nullable    bool               // for query parameters: an empty value is not treated as absent
+	nullable    bool               // for query parameters: an empty value counts as present
 	seconds     bool               // for integers: a duration string is also accepted
-	Text        string             `json:"-"` // for strings: the kind that package text parses the value as
+	Text        string             `json:"-"` // for strings: the text kind, which selects a parser in package text
 	Name        string             `json:"-"` // component name; empty for an inline schema
 	Open        bool               `json:"-"` // for objects: unknown fields are allowed, and are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
@@ -63,7 +63,7 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 	return json.Marshal((*plainSchema)(s))
 }
 
-// collectComponents adds s and the schemas nested in it to components, if they have a name.
+// collectComponents adds all named schemas in s, including s itself, to the components map.
 func (s *Schema) collectComponents(components map[string]*Schema) {
 	if s == nil {
 		return
@@ -80,9 +80,9 @@ func (s *Schema) collectComponents(components map[string]*Schema) {
 // Decode validates body against the schema, normalizes each string according to its text kind, and unmarshals the
 // result into v.
 //
-// It returns a KindInvalid error that names the first invalid field and lists the others, such as unknown or duplicate
-// keys, wrong types and missing required fields. If body is not valid JSON or not UTF-8 (RFC 8259 §8.1), only that
-// error is reported.
+// Validation detects problems such as unknown or duplicate keys, wrong types and missing required fields. Decode then
+// returns a KindInvalid error for the first invalid field, with the other errors attached. If body is not valid JSON or
+// not UTF-8 (RFC 8259 §8.1), only that error is reported.
 func (s *Schema) Decode(body []byte, v any) error {
 	if !utf8.Valid(body) { // encoding/json would silently replace the invalid bytes
 		return directory.Errorf(directory.KindInvalid, "", "the request body must be valid UTF-8")
@@ -111,14 +111,14 @@ var schemaAny = &Schema{}
 // maxErrors is the maximum number of validation errors that are reported for one request.
 const maxErrors = 20
 
-// validator walks a JSON document and collects validation errors. Its methods return an error only for invalid JSON
-// syntax, which makes it impossible to continue.
+// validator walks a JSON document and collects validation errors. Its methods return an error only for a JSON syntax
+// error, after which validation cannot continue.
 type validator struct {
 	dec  *json.Decoder
 	errs []error
 
 	body       []byte
-	normalized []byte // the first copied bytes of body, with normalized values
+	normalized []byte // body[:copied], with values replaced by their normalized form
 	copied     int64
 }
 
@@ -190,7 +190,7 @@ func (val *validator) validateValue(s *Schema, field string) error {
 	return nil
 }
 
-// replaceValue replaces the value that was just read, which starts after the given offset.
+// replaceValue replaces the value that was just read. The offset must lie between the previous token and that value.
 func (val *validator) replaceValue(after int64, value any) {
 	start := after + int64(bytes.IndexAny(val.body[after:], `"[`)) // skip the comma or colon, and white space
 	val.normalized = append(append(val.normalized, val.body[val.copied:start]...), mustMarshal(value)...)
@@ -307,8 +307,8 @@ func (val *validator) validateStringList(s *Schema, field string) error {
 	return nil
 }
 
-// validateString returns the normalized values in a string. If the string is invalid, it records an error and returns
-// nil.
+// validateString splits a string into its values and returns them in normalized form. If the string is invalid, it
+// records an error and returns nil.
 func (val *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
 		val.addError(field,

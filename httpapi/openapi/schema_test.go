@@ -10,7 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// Invalid values are caught by the schema, which names the field, rather than by unmarshaling into the Go type.
+// The schema must catch invalid values before they are unmarshaled into the Go type, because only the schema's errors
+// name the field.
 func TestDecode_namesInvalidField(t *testing.T) {
 	schema := openapi.RequestSchema[api.NewConnection]()
 	for text, field := range map[string]string{

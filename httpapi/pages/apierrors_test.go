@@ -46,8 +46,8 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 	}
 }
 
-// extractMessageFormat returns the user-facing message of a call to Errorf or message.New, of a Detail field, or of one
-// of the error fields in the ledger's rules for storing a record.
+// extractMessageFormat returns the user-facing message in an AST node. It recognizes calls to Errorf and message.New,
+// Detail fields, and the error fields in the ledger's rules for storing a record.
 func extractMessageFormat(n ast.Node) (string, bool) {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -84,8 +84,8 @@ func formatFromExpr(n ast.Expr) (string, bool) {
 	return "%s", false
 }
 
-// unreachableFromForms lists the errors that no form in the console can trigger, because the form either offers only
-// valid values or has no such field.
+// unreachableFromForms lists the errors that console forms cannot trigger. In each case, the form either offers only
+// valid values or does not have the field.
 var unreachableFromForms = []string{
 	"%s", // passes on a message from another package
 	"%s is reserved by the SCIM standard",

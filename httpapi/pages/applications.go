@@ -24,7 +24,8 @@ var applicationPages = []Page{
 	},
 }
 
-// applicationList is the data for the application list, with empty fields for the form that creates an application.
+// applicationList is the data for the applications page. The embedded ApplicationFields is empty, and initializes the
+// form for a new application.
 type applicationList struct {
 	api.Applications
 	api.ApplicationFields
@@ -35,7 +36,7 @@ func showApplications(req *Request) (any, error) {
 	return applicationList{Applications: all}, err
 }
 
-// applicationSecret is the data for the application-secret template, which is shown only once.
+// applicationSecret is the data for the application-secret template, which shows a new secret once.
 type applicationSecret struct {
 	api.Application
 	Secret string // empty for a public application

@@ -27,7 +27,7 @@ type attributesPage struct {
 type attributeRow struct {
 	api.Attribute
 	Schema, Member string // the two parts of a custom attribute's name
-	AsCustom       bool   // withheld because all custom attributes are; cannot be released individually
+	AsCustom       bool   // withheld as part of "all custom attributes"; cannot be released individually
 }
 
 func showAttributes(req *Request) (any, error) {

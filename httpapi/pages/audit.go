@@ -17,13 +17,13 @@ type auditRow struct {
 	About []phrase
 }
 
-// phrase is one part of the description of an audit log entry.
+// phrase is one part of an audit log entry's description.
 type phrase struct {
 	Sign, Role string // a role that was assigned (+) or removed (−)
 	Words      string // a term from the ledger; see ui.Language.Label
 	Name, URL  string // a resource's name and, if it has a page, the page's URL
 
-	Change *api.AuditChange // old and new value of the field that Words names
+	Change *api.AuditChange // old and new value; the Words field holds the name of the changed field
 }
 
 func showAuditLog(req *Request) (any, error) {
@@ -70,7 +70,7 @@ func (req *Request) newAuditRow(row *api.AuditRow) auditRow {
 			view.About = append(view.About, parseAuditDetail(detail, known))
 		}
 	case !isKnown && slices.Contains([]string{"key", "token", "webhook"}, kind) || subject.Name == row.Detail:
-		// the detail is the subject's name at the time
+		// the detail is the name that the subject had when the entry was written
 		view.About = []phrase{{Name: row.Detail, URL: subject.URL}}
 	default:
 		view.About = []phrase{subject, {Name: row.Detail}}
@@ -101,7 +101,7 @@ func (req *Request) changePhrase(c api.AuditChange) phrase {
 	return phrase{Words: c.Field, Change: &c}
 }
 
-// mentionPhrase returns a phrase with the name of a mentioned resource and the URL of its page.
+// mentionPhrase returns a phrase that names a mentioned resource and links to its page.
 func (req *Request) mentionPhrase(m api.Mention) phrase {
 	if m.Kind == "connection" || m.Kind == "connection_request" {
 		m.Name = providerForIssuer(m.Name).Name

@@ -84,16 +84,16 @@ func findSignInProvider(req *Request) (*idp.Provider, error) {
 	return providerForIssuer(connections.Connections[0].Issuer), nil
 }
 
-// newCredentials is the data for the page that shows a new token or client secret once, together with the other values
-// to enter at the identity provider.
+// newCredentials is the data for the page that shows a new token or client secret once. The page also shows the other
+// values that the user must enter at the identity provider.
 type newCredentials struct {
 	Title  string
 	Values []Value
 	Voided int // number of older tokens that were revoked
 }
 
-// Value is a named value, such as one for the user to copy. Name is either a translatable string or the identity
-// provider's own label.
+// Value is a labeled value, such as a URL for the user to copy. Name is either a translatable string or the label that
+// the identity provider uses.
 type Value struct{ Name, Text string }
 
 func createToken(req *Request) (Result, error) {
@@ -135,8 +135,8 @@ func createClient(req *Request) (Result, error) {
 	return Result{Created: true, File: "new-credentials", Data: newCredentials{Title: "Your new client", Values: values}}, nil
 }
 
-// approvalCode is the code with which a user approves a client on the authorization page that the identity provider
-// opens.
+// approvalCode is a code that approves an OAuth client. The user enters it on our authorization page, which the
+// identity provider opens.
 type approvalCode struct {
 	Code    string
 	Expires time.Time

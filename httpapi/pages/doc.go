@@ -1,25 +1,25 @@
-// Package pages defines the pages of the web console: the data that each page shows and the actions of its buttons.
-// Both are built on the operations of package admin. The package contains no HTTP or HTML handling, and leaves all
-// decisions to the operations.
+// Package pages defines the pages of the web console. For each page, it defines the data to show and the actions of the
+// buttons. Both are built on the operations of package admin, which make all decisions. This package does not handle
+// HTTP or HTML.
 //
 // # Forms
 //
-// A template writes a form as plain HTML: a <form method="post"> without an action, with fields that are named as in
-// the API. A button or hidden field named "do" selects the Action. Hidden fields identify the resource, and the other
-// fields hold its values. Package ui handles the rest for every form:
+// A template writes a form as plain HTML, using <form method="post"> without an action attribute. Fields have the same
+// names as in the API. A button or hidden field named "do" selects the Action. Hidden fields identify the resource, and
+// the other fields hold its values. Package ui handles the rest for every form:
 //
-//   - It records the initial value of each field. When the form is submitted, the page is rendered again and compared
-//     with those values. For a field that the user did not edit, Request.Form holds the current value. If someone else
-//     also changed an edited field, the form is rejected and both values are shown. Actions do not have to detect such
-//     conflicts.
+//   - It records the initial value of each field. On submission, it renders the page again and compares the current
+//     values with the initial ones. If the user did not edit a field, Request.Form holds the field's current value. If
+//     both the user and someone else changed a field, the form is rejected and both values are shown. Actions do not
+//     have to detect such conflicts.
 //   - Request.Untouched lists the fields that the user did not edit. runForm omits them if the operation takes a patch.
 //     If the operation takes a whole resource, start from the current values and apply Request.editedFields(v.Form) to
 //     them. This preserves values that the form does not show, or cannot show exactly.
-//   - A rejected form is shown again with the values that the user entered. This includes secrets, which are kept in
-//     the page in encrypted form for an hour. Each error appears next to its field, so return a directory.Error with
-//     the field's API name, and combine several errors with directory.JoinErrors. Templates do not have to fill in
-//     submitted values or error messages.
+//   - A rejected form is shown again with the values that the user entered. Secrets are preserved too: they are
+//     embedded in the page in encrypted form, and stay valid for an hour. Each error appears next to its field. To make
+//     this work, return a directory.Error with the field's API name, and combine several errors with
+//     directory.JoinErrors. Templates do not have to fill in submitted values or error messages.
 //
-// The form for group mappings has a variable number of rows. A form like this has the attribute data-rows, and its page
-// compares and redisplays the values itself.
+// The form for group mappings has a variable number of rows. Such a form has the data-rows attribute, and its page must
+// compare and redisplay the values itself.
 package pages

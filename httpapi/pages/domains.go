@@ -51,8 +51,8 @@ func verifyDomain(req *Request) (Result, error) {
 	return Result{File: "domains", Data: domainList{all, &domain}}, err
 }
 
-// confirmPrompt is the data for a page that asks the user to confirm an action, such as one that may sign users out or
-// lock them out.
+// confirmPrompt is the data for a confirmation page. It is used for risky actions, such as those that may sign out or
+// lock out users.
 type confirmPrompt struct {
 	Title, Text string
 	About       string             // name of the affected resource, inserted into Title
@@ -62,8 +62,8 @@ type confirmPrompt struct {
 	Button      string
 }
 
-// withConfirmation wraps an action so that it runs only after the user has confirmed it, either on a confirmation page
-// or in a dialog shown by console.js.
+// withConfirmation wraps an action so that it runs only after the user confirms it. The user confirms either on a
+// confirmation page or in a dialog that console.js shows.
 func withConfirmation(prompt confirmPrompt, action Action) Action {
 	return func(req *Request) (Result, error) {
 		if req.Form.Has("sure") {

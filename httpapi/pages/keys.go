@@ -76,7 +76,8 @@ func revokeKey(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) 
 // permissionSubject is a kind of resource that an API key can be allowed to read or write.
 type permissionSubject struct{ ID, Title string }
 
-// permissionSubjects lists the subjects for organization keys first, followed by those that only region keys can have.
+// permissionSubjects lists all subjects. Those for organization keys come first, followed by those that only region
+// keys can have.
 var permissionSubjects = []permissionSubject{
 	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"},
 	{"directory-sync", "Directory sync"},

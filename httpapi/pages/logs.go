@@ -78,7 +78,7 @@ type logPage[T any] struct {
 	Save   string         // URL for downloading all matching entries as CSV
 }
 
-// Searched reports whether any query parameter is set, so that the page may show only some of the entries.
+// Searched reports whether any query parameter is set, in which case the list may be filtered.
 func (l logPage[T]) Searched() bool {
 	for _, value := range l.Asked {
 		if value != "" {
@@ -110,8 +110,8 @@ type syncLogRow struct {
 	Who actorView
 }
 
-// lookupSender returns the actor that sent a request. If the organization has set a name for its identity provider,
-// that name is taken from the entry.
+// lookupSender returns the actor that sent a request. If the organization has given its identity provider a custom
+// name, lookupSender uses the name that is stored in the log entry.
 func (req *Request) lookupSender(row *api.SyncRow, cache map[string]actorView) actorView {
 	if directory.IsProviderActor(row.Actor) && row.Principal != directory.DefaultPrincipal {
 		return actorView{Name: row.Principal}
@@ -155,7 +155,7 @@ func showSyncRow(req *Request) (any, error) {
 	}, err
 }
 
-// syncResourceURL returns the URL of the page for the user or group that a request affected, or "" if the resource no
+// syncResourceURL returns the page URL of the user or group that a request affected. It returns "" if that resource no
 // longer exists.
 func (req *Request) syncResourceURL(row *api.SyncRow) string {
 	if row.Resource != "Group" {

@@ -14,7 +14,7 @@ import (
 )
 
 // Group mappings are changed in three steps: edit the form, review the effects, and apply the change. The browser holds
-// the draft between the steps, so that a partial change is never visible and nodes do not have to store drafts.
+// the draft between the steps. As a result, a partial change is never visible, and nodes do not have to store drafts.
 var mappingPages = []Page{
 	{
 		Path: "/rules", Title: "Group mappings", File: "rules", Group: "Access", Requires: api.Do.GetAccess,
@@ -39,14 +39,14 @@ type mappingForm struct {
 	Owner        bool              // the caller may map groups to the owner role and set the default role
 	TeamRules    mappingTable      // used in manual mode
 	RoleRules    []mappingTable    // one table for auto mode and one for manual mode
-	Groups       choices           // as many groups as fit on the page
-	Teams        choices           // as many of the mappable teams as fit on the page
-	Names        map[string]string // group and team names by ID; the ID itself if deleted
-	Passes       nameSample        // groups that match the filter, among the first maxChoices
+	Groups       choices           // groups to choose from, truncated to fit the page
+	Teams        choices           // teams to choose from, truncated to fit the page
+	Names        map[string]string // group and team names by ID; a deleted one is named by its ID
+	Passes       nameSample        // groups that match the filter; only the first maxChoices groups are tested
 	Stops        nameSample        // groups that do not match the filter
 	EarlierRules []previousMappings
 	Gone         map[string]bool // IDs of deleted groups
-	Again        []string        // names of deleted groups that a new group now uses
+	Again        []string        // names of deleted groups that have been reused by new groups
 }
 
 // mappingTable is a table of mappings from groups to teams or to roles.
@@ -73,7 +73,7 @@ func (t mappingTable) Offered(role string) bool { return slices.Contains(t.Roles
 
 const (
 	emptyRows = 3    // number of empty rows at the end of each table
-	maxRows   = 3000 // across all tables, because browsers and servers limit the number of fields
+	maxRows   = 3000 // total for all tables; browsers and servers limit the number of form fields
 )
 
 // TooMany reports whether there are too many mappings to edit in a form.
@@ -84,8 +84,8 @@ func (f mappingForm) TooMany() bool {
 // choice is a group or team that can be selected from a list. Value is its name, or its ID if the name is not unique.
 type choice struct{ Value, Name string }
 
-// Limits on the number of groups and teams that are loaded, and on the bytes that each list of names adds to the page.
-// Names that are not listed can still be typed.
+// These constants limit how many groups and teams are loaded, and how many bytes each list of names adds to the page.
+// Users can still type a name that is not listed.
 const (
 	maxChoices   = 1000
 	maxListBytes = 15 << 10
@@ -112,7 +112,7 @@ func (c *choices) truncate() {
 	}
 }
 
-// nameSample counts groups and keeps the names of the first maxNamesShown.
+// nameSample counts groups and keeps up to maxNamesShown of their names.
 type nameSample struct {
 	Count int
 	First []string
@@ -206,7 +206,7 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		page.PageToken = found.NextPageToken
 	}
 	if f.Teams.All = len(f.Teams.First); page.PageToken != "" {
-		// only some teams were loaded, so use the total, which includes teams created from groups
+		// the list is truncated, so use the total count, although it includes teams created from groups
 		f.Teams.All = teams
 	}
 	useUniqueNames(f.Groups.First)
@@ -214,8 +214,8 @@ func (f *mappingForm) loadChoices(req *Request) error {
 	return nil
 }
 
-// useUniqueNames replaces the ID in each choice's Value with the name, if that is unique. The list must be sorted by
-// name.
+// useUniqueNames sets the Value of each choice to its name, unless another choice has the same name. In that case Value
+// remains the ID. The list must be sorted by name.
 func useUniqueNames(list []choice) {
 	for i, entry := range list {
 		hasSameName := func(j int) bool {
@@ -227,8 +227,8 @@ func useUniqueNames(list []choice) {
 	}
 }
 
-// recordNames adds the names of the mapped groups and teams to f.Names. It calls fallback for those that have no known
-// name.
+// recordNames adds the names of the mapped groups and teams to f.Names. If a name is unknown, it uses the result of the
+// fallback function.
 func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string) string) {
 	record := func(id, name string) {
 		if name = cmp.Or(name, f.Names[id], fallback(id)); name != "" {
@@ -244,7 +244,8 @@ func (f *mappingForm) recordNames(in *api.AccessFields, fallback func(id string)
 	}
 }
 
-// recordDeletedGroups records which of the mapped groups were deleted, and which of their names a new group uses.
+// recordDeletedGroups records which mapped groups were deleted, and which of their names have been reused by new
+// groups.
 func (f *mappingForm) recordDeletedGroups(in *api.AccessFields) {
 	f.Gone = make(map[string]bool)
 	record := func(id, name string, state api.GroupState) {
@@ -298,7 +299,7 @@ func (f *mappingForm) buildTables(roles []string) {
 	}
 }
 
-// testFilter sorts the loaded groups into those that match the filter and those that do not.
+// testFilter splits the loaded groups into those that match the filter and those that do not.
 func (f *mappingForm) testFilter() {
 	settings := new(directory.AccessSettings)
 	for _, name := range f.Auto.Filter {
@@ -320,12 +321,12 @@ type mappingDraft struct {
 	Version uint64 `json:"version"`
 }
 
-// readDraft returns the draft of the mappings in a request. The draft comes from the hidden "draft" field, from the
-// fields of the form, or from the earlier version named in the query. If the request has none of these, readDraft
-// returns the active mappings.
+// readDraft returns the draft mappings from a request. The draft comes from the hidden "draft" field, from the form's
+// other fields, or from an earlier version that the query selects. If the request has none of these, readDraft returns
+// the active mappings.
 //
-// If the mappings have changed since the draft was started, those changes are merged into the draft, and conflict asks
-// the user to review them.
+// If someone has changed the mappings since the draft was started, readDraft merges those changes into the draft. It
+// then also returns a conflict error, which asks the user to review them.
 func readDraft(req *Request) (in mappingDraft, conflict, err error) {
 	current, err := runOp(req, api.Do.GetAccess, api.None{})
 	if err != nil {
@@ -401,8 +402,8 @@ func removeDroppedRows(form url.Values) url.Values {
 	return result
 }
 
-// editMappings shows the form again, to add empty rows, to test the filter, or to continue editing a draft after a
-// review.
+// editMappings shows the form again. It is used to add empty rows, to test the filter, and to continue editing a draft
+// after a review.
 func editMappings(req *Request) (Result, error) {
 	if _, conflict, err := readDraft(req); conflict != nil || err != nil {
 		return Result{}, cmp.Or(err, conflict)

@@ -9,12 +9,12 @@ import (
 	"domicile/internal/collections"
 )
 
-// mappingMerger merges concurrent changes by others into a draft of the group mappings. If both sides changed a field,
-// the draft's value is kept and a conflict is recorded.
+// mappingMerger merges other users' concurrent changes into a draft of the group mappings. If both sides changed a
+// field, it keeps the draft's value and records a conflict.
 type mappingMerger struct{ conflicts []error }
 
-// merge performs a three-way merge, applying the changes between base and current to the draft in mine. If base is nil
-// because that version is no longer stored, no mappings are removed.
+// merge performs a three-way merge. It takes the changes from base to current, and applies them to the user's draft,
+// mine. If the base version is no longer stored, base is nil and no mappings are removed.
 func (m *mappingMerger) merge(base, mine, current *api.AccessFields) api.AccessFields {
 	if base == nil {
 		base = &api.AccessFields{Waiting: mine.Waiting, OwnerByGroup: mine.OwnerByGroup}

@@ -21,8 +21,8 @@ var overviewPages = []Page{
 	},
 }
 
-// overviewData is the data for the overview page: the organization's setup checklist, warnings and health, limited to
-// what the caller may see.
+// overviewData is the data for the overview page: the organization's setup checklist, warnings and health. It contains
+// only what the caller may see.
 type overviewData struct {
 	Steps    []Step
 	Warnings []Warning
@@ -142,8 +142,8 @@ func (o *overviewData) checkConnection(req *Request, c *connectionDetails) {
 	}
 }
 
-// checkConnectionRequests adds a warning for each connection request that the operator has reviewed and that now needs
-// action from the organization.
+// checkConnectionRequests adds a warning for each connection request that needs action from the organization after the
+// operator's review.
 func (o *overviewData) checkConnectionRequests(req *Request) error {
 	requests, err := pendingRequests(req)
 	for _, r := range requests {
@@ -161,8 +161,8 @@ func (o *overviewData) checkConnectionRequests(req *Request) error {
 	return err
 }
 
-// checkAlerts adds warnings for the other problems that owners are emailed about: large losses of access and failing
-// webhooks.
+// checkAlerts adds warnings for large losses of access and for failing webhooks. Owners also get emails about these
+// problems.
 func (o *overviewData) checkAlerts(req *Request) error {
 	losses, err := runOp(req, api.Do.ListLosses, api.Paging{PageSize: 1})
 	if err != nil {
@@ -186,7 +186,7 @@ func (o *overviewData) warn(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
-// ownersNeedProvider reports whether all users who could repair single sign-on need the identity provider to sign in.
+// ownersNeedProvider reports whether an identity provider outage would lock out everyone who can repair single sign-on.
 func ownersNeedProvider(req *Request, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
@@ -202,8 +202,8 @@ func ownersNeedProvider(req *Request, organization api.Organization) (bool, erro
 	}), err
 }
 
-// checkSignInHealth adds the time of the last sign-in. It reports a connection as failing if the last attempt to use it
-// was refused for a reason that an administrator has to fix.
+// checkSignInHealth adds the time of the last sign-in. It reports a connection as failing if its last sign-in was
+// refused and an administrator must fix the cause.
 func (o *overviewData) checkSignInHealth(req *Request, connections []connectionDetails) error {
 	health := Health{Title: "Sign-ins", URL: req.URL("/sign-ins")}
 	succeeded, err := runOp(req, api.Do.ListSignIns, api.SignInQuery{Outcome: "signed_in", Paging: api.Paging{PageSize: 200}})
@@ -267,8 +267,8 @@ func (o *overviewData) checkDirectorySync(req *Request) error {
 	return err
 }
 
-// findUnresolvedSyncFailure returns the newest directory sync failure of the last day that was not followed by a
-// successful request for the same user or group. It returns nil if there is none.
+// findUnresolvedSyncFailure returns the newest unresolved directory sync failure of the last day, or nil if there is
+// none. A failure is resolved if a later request for the same user or group succeeded.
 func findUnresolvedSyncFailure(req *Request) (*api.SyncRow, error) {
 	failed, err := runOp(req, api.Do.ListSyncLog, api.SyncQuery{Outcome: "failed", Paging: api.Paging{PageSize: 10}})
 	if err != nil {

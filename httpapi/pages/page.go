@@ -21,7 +21,7 @@ import (
 // Page is one page of the console.
 type Page struct {
 	Path     string    // relative to the root URL of the organization or region
-	Title    string    // in English, which is the key for translations
+	Title    string    // English title, which is also the translation key
 	File     string    // template name; see ui.Console
 	Group    string    // menu group, or noMenu to hide the page from the menu
 	Requires Operation // only callers who may run this operation can see the page
@@ -31,7 +31,7 @@ type Page struct {
 
 	Download func(*Request) (api.Download, error) // serves the page's list at Path + ".csv"; nil if there is no download
 
-	CallsExternalHost bool // some actions contact identity providers or DNS, which is rate limited per organization
+	CallsExternalHost bool // whether any action contacts an identity provider or DNS; such actions are rate limited per organization
 }
 
 // Operation is the part of an API operation that pages need: its permission check and its endpoint.
@@ -45,21 +45,22 @@ type Action func(*Request) (Result, error)
 
 // Result is the outcome of an Action.
 type Result struct {
-	Text         string           // success message in English, which is the key for translations
+	Text         string           // English success message, which is also the translation key
 	Args         []any            // format arguments for Text; an APIMessage is translated too
-	Redirect     string           // path of the next page, in the form of Page.Path; empty for the same page
+	Redirect     string           // path of the next page, in the same format as Page.Path; empty to stay on the same page
 	UndoPath     string           // path of the page that undoes the action, if any
-	ConflictPath string           // if the form is rejected, path of the conflicting resource's page, if any
-	Data         any              // if set, template data for a page that is shown once instead of a redirect
+	ConflictPath string           // page path of the resource that a rejected form conflicts with, if any
+	Data         any              // if set, File is rendered once with this data instead of redirecting
 	File         string           // template for Data
-	Created      bool             // the action created the resource in Data, so resubmitting the form must not create another
+	Created      bool             // whether the action created the resource in Data; if so, resubmitting the form must not create another
 	TestSignIn   *TestSignInSetup // if set, a test sign-in to start at the identity provider
 }
 
 // APIMessage is an English message from the API, which is translated before it is shown.
 type APIMessage string
 
-// TestSignInSetup is the environment of a test sign-in: a temporary ledger, and the connection that is active in it.
+// TestSignInSetup is the environment for a test sign-in. It consists of a temporary ledger in which the connection
+// under test is active.
 type TestSignInSetup struct {
 	Ledger     *connection.Sandbox
 	TargetID   string // ID of the connection request or connection under test
@@ -108,8 +109,8 @@ func (req *Request) APIEndpoint(page *Page, regionURL string) string {
 	return method + " " + regionURL + path
 }
 
-// NewCall returns an api.Call with the request's caller and organization. The optional IDs identify a resource and a
-// resource nested in it.
+// NewCall returns an api.Call with the request's caller and organization. The first ID, if given, identifies a
+// resource, and the second identifies a nested resource.
 func (req *Request) NewCall(ids ...string) api.Call {
 	call := api.Call{Caller: req.Caller, Organization: req.Organization.ID}
 	for i, id := range []*string{&call.ID, &call.ChildID} {
@@ -120,13 +121,13 @@ func (req *Request) NewCall(ids ...string) api.Call {
 	return call
 }
 
-// runOp runs an operation in the page's organization, on the resource that ids identify.
+// runOp runs an operation in the page's organization. The optional IDs identify the resource to operate on.
 func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
 	return api.Run(req, req.Console, o, req.NewCall(ids...), in)
 }
 
-// runForm is like runOp, but decodes the input from form or query values that use the API's field names. If the
-// operation takes a patch and values is the submitted form, only the fields that the user edited are sent.
+// runForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If the
+// operation takes a patch and the values argument is v.Form itself, only the fields that the user edited are sent.
 func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
 	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
@@ -139,8 +140,8 @@ func runForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Val
 	return runOp(req, o, in, ids...)
 }
 
-// buttonAction returns an action that runs an operation without input and returns result. The operation's IDs are the
-// page's resource ID, if it has one, followed by the values of the named form fields.
+// buttonAction returns an action that runs an operation without input and then returns the given result. The operation
+// receives the page's resource ID, if any, followed by the IDs in the named form fields.
 func buttonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
 	return func(req *Request) (Result, error) {
 		_, err := runOp(req, o, api.None{}, req.resourceIDs(fields)...)
@@ -164,7 +165,7 @@ func (req *Request) resourceIDs(fields []string) []string {
 	return ids
 }
 
-// editedFields returns a copy of values without the fields that the user did not edit.
+// editedFields returns a copy of the form values that contains only the fields that the user edited.
 func (req *Request) editedFields(values url.Values) url.Values {
 	edited := maps.Clone(values)
 	for _, field := range req.Untouched {
@@ -173,7 +174,7 @@ func (req *Request) editedFields(values url.Values) url.Values {
 	return edited
 }
 
-// nextPageURL returns the URL of the next page of a list with the same query, or "" if this is the last page.
+// nextPageURL returns the URL of a list's next page, or "" if this is the last page. The URL keeps the current query.
 func (req *Request) nextPageURL(path string, page api.NextPage) string {
 	if page.NextPageToken == "" {
 		return ""
@@ -186,7 +187,7 @@ func (req *Request) nextPageURL(path string, page api.NextPage) string {
 	return req.URL(path) + "?" + query.Encode()
 }
 
-// actorView is an actor as it is shown on a page: either a user with a name and a link, or only the kind of actor.
+// actorView is the display form of an actor. A user has a name and a link. Other actors have only a kind.
 type actorView struct{ Name, URL, Kind string }
 
 // lookupActor returns the display form of an actor. It caches the result, so that each name is looked up only once.
@@ -205,8 +206,8 @@ func (req *Request) lookupActor(actor string, cache map[string]actorView) actorV
 	return view
 }
 
-// newActorView returns the display form of an actor without looking up its name. A user is shown by ID, which is all
-// that is known of a deleted user.
+// newActorView returns the display form of an actor without looking up its name. A user is shown by ID, which works
+// even for deleted users.
 func newActorView(actor string) actorView {
 	kind, id, _ := strings.Cut(actor, ":")
 	switch {
@@ -231,8 +232,8 @@ func Home(all []Page, caller api.Caller, slug string) string {
 	return "/"
 }
 
-// ForbiddenFunc returns a function that reports whether the page at a path is forbidden to the caller. It returns nil
-// if the caller may open every page.
+// ForbiddenFunc returns a function that reports whether the caller is denied access to the page at a given path. If the
+// caller may open every page, ForbiddenFunc returns nil.
 func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string) bool {
 	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
 		return nil
@@ -244,7 +245,7 @@ func ForbiddenFunc(all []Page, caller api.Caller, slug string) func(path string)
 	}
 }
 
-// matches reports whether path matches the page's Path, in which :id stands for any single segment.
+// matches reports whether a path matches p.Path. The placeholder :id matches any single segment.
 func (p *Page) matches(path string) bool {
 	prefix, _, hasID := strings.Cut(p.Path, ":id")
 	id, hasPrefix := strings.CutPrefix(path, prefix)

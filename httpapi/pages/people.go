@@ -45,7 +45,7 @@ type peopleList struct {
 	Query url.Values // search filters
 	Roles []string
 	Teams choices
-	Lost  bool // the team in the filter does not exist
+	Lost  bool // whether the filter names a team that does not exist
 	Count int  // total across all pages; negative if there are too many to count
 	Next  string
 }
@@ -53,8 +53,8 @@ type peopleList struct {
 // Asked returns the value of a search filter.
 func (l peopleList) Asked(field string) string { return l.Query.Get(field) }
 
-// assignableRoles returns the roles that can be assigned to users: the built-in roles, highest first, followed by the
-// region's custom roles. It omits member, which every user has.
+// assignableRoles returns the roles that can be assigned to users. The built-in roles come first, from highest to
+// lowest, followed by the region's custom roles. The member role is omitted, because every user has it.
 func (req *Request) assignableRoles() ([]string, error) {
 	custom, err := runOp(req, api.Do.ListRolesToGive, api.None{})
 	all := []string{"owner", "administrator"}
@@ -149,7 +149,8 @@ func convertPeople(to string) Action {
 	}
 }
 
-// renamePreview is the data for the user names page, which lists some of the user names that would change.
+// renamePreview is the data for the page that previews a change of user names. The page lists some of the names that
+// would change.
 type renamePreview struct {
 	api.UserRenamingResult
 	Collisions []collision

@@ -6,8 +6,8 @@ import (
 	"domicile/internal/api"
 )
 
-// signInChecks lists the checks that a sign-in must pass, in order. Fails maps a reason code from the sign-in log to an
-// explanation of the failure.
+// signInChecks lists the checks that a sign-in must pass, in order. The Fails field of each check maps reason codes
+// from the sign-in log to explanations.
 var signInChecks = []struct {
 	Name  string
 	Fails map[string]string
@@ -80,7 +80,7 @@ const (
 	wrongPasskey = "The passkey was not accepted."
 )
 
-// explainRefusal returns an explanation of the reason code of a refused sign-in.
+// explainRefusal returns a human-readable explanation for a sign-in refusal code.
 func explainRefusal(reason string) string {
 	for _, check := range signInChecks {
 		if explanation, ok := check.Fails[reason]; ok {
@@ -107,8 +107,8 @@ type TestSignInResult struct {
 	Reason  string // reason code, as in the sign-in log; empty on success
 }
 
-// TestSignInOrigin returns the URL of the page that started a test sign-in. This is the page of the connection request
-// if v.ID identifies one, and the single sign-on page otherwise.
+// TestSignInOrigin returns the URL of the page that started a test sign-in. If v.ID identifies a connection request,
+// that is the request's page. Otherwise it is the single sign-on page.
 func TestSignInOrigin(req *Request) string {
 	if _, err := runOp(req, api.Do.GetConnectionRequest, api.None{}, req.ID); err != nil {
 		return req.URL("/sign-in")
@@ -127,8 +127,8 @@ type Check struct {
 	Advice string
 }
 
-// Checks returns the outcome of each check of a sign-in through an identity provider. Checks after the one that failed
-// have an empty state.
+// Checks returns the outcome of each check that an SSO sign-in must pass. If a check failed, all later checks have an
+// empty state.
 func (t TestSignInResult) Checks() []Check {
 	checks, failed := make([]Check, len(signInChecks)-1), false
 	for i := range checks {

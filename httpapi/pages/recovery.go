@@ -60,11 +60,11 @@ func showRecovery(req *Request) (any, error) {
 }
 
 const (
-	// maxStepsShown limits each table separately, so that a large number of optional steps does not hide what the
-	// restore changes.
+	// maxStepsShown limits the number of steps in each table. The tables are limited separately, so that many optional
+	// steps cannot crowd out the steps that the restore always applies.
 	maxStepsShown = 1000
-	// maxUndoChoices keeps the undo link short enough to fit in a cookie. The remaining optional steps can be selected
-	// in the preview of the undo.
+	// maxUndoChoices limits the number of optional steps in the undo link, so that the link fits in a cookie. The user
+	// can select the remaining steps when previewing the undo.
 	maxUndoChoices = 20
 )
 

@@ -71,7 +71,7 @@ func (b *lastBackup) Nodes(code string) string {
 // nodeRow is a cluster node with the health figures that the page shows.
 type nodeRow struct {
 	api.Member
-	Lag  int // number of changes that the node is behind
+	Lag  int // replication lag, in number of changes
 	Disk int // disk usage in percent, or 0 if unknown
 }
 

@@ -24,7 +24,7 @@ var restorePages = []Page{
 	},
 }
 
-// restoreData is the template data of the page that lists deleted users and losses that can be restored.
+// restoreData is the template data of the restore page, which lists deleted users and losses of access.
 type restoreData struct {
 	People     []deletedUserRow
 	NextPeople string
@@ -39,8 +39,8 @@ type deletedUserRow struct {
 	By actorView
 }
 
-// showRestorable lists deleted users and losses. The two lists are paginated separately: the query parameter "losses"
-// is the page token for the losses.
+// showRestorable lists deleted users and losses. The two lists are paginated separately. The page token for the second
+// list is in the query parameter "losses".
 func showRestorable(req *Request) (any, error) {
 	deleted, err := runForm(req, api.Do.ListDeletedUsers, req.Query)
 	if err != nil {

@@ -15,10 +15,10 @@ import (
 type reviewData struct {
 	api.AccessPreview
 	Draft    string // draft mappings, encoded as JSON
-	Everyone string // new default role, if it is higher than the current one
+	Everyone string // the new default role; empty unless it is higher than the current one
 	Changes  []userAccessChange
-	AllTeams int             // number of teams that change; Teams is truncated
-	Was      *previousCounts // counts from the previous review, if it is outdated
+	AllTeams int             // total number of teams that change; the Teams list may be truncated
+	Was      *previousCounts // counts from the previous review; nil unless that review is outdated
 	URL      string          // URL of the review page
 	Form     string          // URL of the mappings form
 }
@@ -37,7 +37,7 @@ type userAccessChange struct {
 	Gains, Loses []scopedRole
 }
 
-// scopedRole is a role in a team or, if Team is empty, in the organization.
+// scopedRole is a role in a team. If Team is empty, it is a role in the organization.
 type scopedRole struct{ Team, Name, Role string }
 
 func showReview(req *Request) (any, error) {
@@ -80,8 +80,8 @@ func showReview(req *Request) (any, error) {
 	return data, nil
 }
 
-// selectedConversions returns the invited users who were selected to be handed over to the identity provider along with
-// the change.
+// selectedConversions returns the invited users that are selected in the form. They are handed over to the identity
+// provider when the change is applied.
 func selectedConversions(req *Request) api.Conversion {
 	return api.Conversion{Convert: req.Form["convert"]}
 }
@@ -124,9 +124,11 @@ func reviewMappings(req *Request) (Result, error) {
 	return Result{Data: data, File: "review"}, err
 }
 
-// applyMappings applies a draft. If users would lose access, the caller must confirm by typing their number. The form
-// contains the counts from the review. They are still accurate if PutAccess accepts the digest of the review, so no new
-// preview is needed.
+// applyMappings applies a draft. If any users would lose access, the caller must confirm by typing the number of those
+// users.
+//
+// The counts of users who gain and lose access come from the review form, which avoids a new preview. If PutAccess
+// accepts the review's digest, the counts are still accurate.
 func applyMappings(req *Request) (Result, error) {
 	in, conflict, err := readDraft(req)
 	if conflict != nil || err != nil {

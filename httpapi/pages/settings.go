@@ -53,8 +53,8 @@ func showSettings(req *Request) (any, error) {
 	}, err
 }
 
-// saveSettings saves the settings. It asks for confirmation before it requires single sign-on, because that can lock
-// users out.
+// saveSettings saves the settings. If the change makes single sign-on mandatory, it asks for confirmation first,
+// because users could be locked out.
 func saveSettings(req *Request) (Result, error) {
 	save := formAction(api.Do.UpdateOrganization, Result{Text: "Saved."})
 	if !slices.Contains(req.editedFields(req.Form)["sign_in.require_sso"], "true") {

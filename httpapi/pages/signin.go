@@ -72,11 +72,11 @@ type singleSignOnData struct {
 	Providers   []idp.Provider
 }
 
-// breakGlassAddress is the email address of an account that can repair single sign-on when the identity provider fails,
-// provided that the account has credentials.
+// breakGlassAddress is the email address of a break-glass account. If the account has credentials, it can repair single
+// sign-on when the identity provider fails.
 type breakGlassAddress struct {
 	Email string
-	Known bool // Ready is valid; not every caller may list credentials
+	Known bool // false if the caller may not list credentials, in which case Ready is meaningless
 	Ready bool // the account has a passkey or recovery codes
 }
 
@@ -108,15 +108,15 @@ type connectionDetails struct {
 	Provider *idp.Provider
 	Last     *time.Time // time of the last sign-in; nil if none is found or the caller may not read the log
 	Unproved []string   // unverified domains, which are not routed to the connection
-	Others   bool       // some enabled connection lists its domains explicitly
-	Ahead    string     // name of the connection that handles all domains instead, if any
+	Others   bool       // whether any enabled connection lists its domains explicitly
+	Ahead    string     // name of the connection that shadows this one, if any; see shadowingConnection
 	Request  string     // ID of the pending request to change the connection, if any
 }
 
 // Unused reports whether the connection is enabled but has never been used to sign in.
 func (c connectionDetails) Unused() bool { return c.Enabled && c.Algorithm == "" && c.Last == nil }
 
-// expiryWarningPeriod is how long before a secret or certificate expires the console starts to warn.
+// expiryWarningPeriod is how far in advance the console warns that a secret or certificate will expire.
 const expiryWarningPeriod = 30 * 24 * time.Hour
 
 // EndsSoon reports whether the client secret expires soon.
@@ -173,8 +173,8 @@ func loadConnections(req *Request) ([]connectionDetails, error) {
 	return result, nil
 }
 
-// shadowingConnection returns the name of the connection that is used instead of the one with the given ID, or "" if
-// there is none. If several enabled connections list no domains, the oldest one handles all domains.
+// shadowingConnection returns the name of the connection that shadows the given one, or "" if there is none. If several
+// enabled connections list no domains, the oldest one handles all domains and shadows the others.
 func shadowingConnection(oldestFirst []api.Connection, id string) string {
 	all := slices.DeleteFunc(slices.Clone(oldestFirst), func(c api.Connection) bool { return !c.Enabled || len(c.Domains) > 0 })
 	if slices.IndexFunc(all, func(c api.Connection) bool { return c.ID == id }) < 1 {
@@ -316,8 +316,8 @@ func showConnect(req *Request) (any, error) {
 	return data, nil
 }
 
-// unassignedDomains returns the organization's domains that no enabled connection handles. A connection that lists no
-// domains handles all domains that other connections do not list.
+// unassignedDomains returns the organization's domains that no enabled connection handles. A connection without a
+// domain list handles every domain that is not assigned to another connection.
 func unassignedDomains(req *Request) (names []string, err error) {
 	domains, err := visibleDomains(req)
 	if err != nil {
@@ -334,17 +334,17 @@ func unassignedDomains(req *Request) (names []string, err error) {
 	return names, err
 }
 
-// initialConnectionForm returns the initial form values for a connection, including the organization-wide settings on
-// the same form. existing is nil for a new connection.
+// initialConnectionForm returns the initial values of a connection form, including the organization-wide settings on
+// that form. For a new connection, the first argument is nil.
 func initialConnectionForm(existing any, organization api.Organization) url.Values {
 	values := encodeForm(map[string]any{"break_glass": organization.BreakGlass, "phone": organization.Phone})
 	maps.Copy(values, encodeForm(existing))
 	return values
 }
 
-// mergeConnectionForm returns the initial values of a connection form, overlaid with the fields that the user changed.
-// All fields are sent, because the admin service determines which ones differ from the active connection. The initial
-// expiry date of the client secret is omitted, because it belongs to the existing secret.
+// mergeConnectionForm applies the user's edits to the initial values of a connection form. The result includes unedited
+// fields too, because the admin service determines which ones differ from the active connection. The exception is the
+// initial expiry date of the client secret, which applies only to the existing secret.
 func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 	values, touched := maps.Clone(initial), req.editedFields(req.Form)
 	values.Del("client_secret_expires_at")

@@ -49,7 +49,8 @@ type teamData struct {
 	All    bool // the caller may see all users and teams, not only this team
 }
 
-// teamMember is a member of a team and the sources of the membership, which determine what can be changed.
+// teamMember is a team member together with the sources of the membership. The sources determine what the page allows
+// to be changed.
 type teamMember struct {
 	api.TeamMember
 	ByGroup bool // the membership comes from a group

@@ -72,8 +72,8 @@ func TestAudit_eventsAndFieldsHaveLabels(t *testing.T) {
 	}
 }
 
-// auditEventCandidates returns the expressions in n that may name an audit event: the first argument of a call that
-// writes to the audit log, or a value that is assigned to an event variable or constant.
+// auditEventCandidates returns the expressions in n that may name an audit event. These are the first arguments of
+// calls that write to the audit log, and the values assigned to event variables or constants.
 func auditEventCandidates(n ast.Node) []ast.Expr {
 	switch n := n.(type) {
 	case *ast.CallExpr:

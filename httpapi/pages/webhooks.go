@@ -11,8 +11,8 @@ var (
 	regionWebhookPages = newWebhookPages(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations, "", "")
 )
 
-// newWebhookPages returns the event and webhook pages of an organization or of the region. logs and settings are the
-// menu groups for the event page and the webhook page.
+// newWebhookPages returns the event and webhook pages for an organization or for the region. The last two arguments are
+// the menu groups of the event page and the webhook page, respectively.
 func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, settings string) []Page {
 	return []Page{
 		{
@@ -50,8 +50,8 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 // maxEventsShown is the number of recent events that the page shows.
 const maxEventsShown = 100
 
-// eventRow is an event with the name of the user that it concerns. On the region's page, At is the name of the
-// organization.
+// eventRow is an event together with the affected user. On the region's page, the At field holds the organization's
+// name.
 type eventRow struct {
 	api.Event
 	Who actorView
@@ -86,7 +86,7 @@ func showEvents(list api.Operation[api.EventQuery, api.Events]) func(*Request) (
 	}
 }
 
-// inOrganization returns a copy of v, which is a request for a region page, that refers to the given organization.
+// inOrganization returns a copy of a region page request, scoped to the given organization.
 func (req *Request) inOrganization(organization string) *Request {
 	scoped := *req
 	scoped.Organization = Organization{ID: organization}
@@ -96,8 +96,8 @@ func (req *Request) inOrganization(organization string) *Request {
 	return &scoped
 }
 
-// webhookList and webhookData are the template data of the list of webhooks and of the page for a single webhook.
-// Begins holds the initial values of the form.
+// webhookList is the template data of the webhook list, and webhookData is the template data of a single webhook's
+// page. The Begins field holds the initial values of the form.
 type (
 	webhookList struct {
 		api.Webhooks

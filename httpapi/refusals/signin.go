@@ -76,8 +76,8 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	return pageForClass(refusal.Reason.Class())
 }
 
-// suspendedPage returns the page for users of a suspended organization, whichever sign-in method they used. It can
-// reveal the suspension because these users have already authenticated.
+// suspendedPage returns the page for users of a suspended organization. It is used for every sign-in method. Revealing
+// the suspension is safe because these users have already authenticated.
 func suspendedPage() Page {
 	return Page{http.StatusForbidden, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Your organization is suspended",
@@ -103,7 +103,7 @@ func MayBeRepeatedCallback(refusal *oidc.Refusal) bool {
 	}, refusal.Reason)
 }
 
-// NoCookiesPage returns the page for a browser that sent back none of the cookies that were set.
+// NoCookiesPage returns the page for a browser that did not return any of our cookies.
 func NoCookiesPage() Page {
 	return Page{http.StatusBadRequest, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Cookies are required",

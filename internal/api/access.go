@@ -32,7 +32,8 @@ type AccessFields struct {
 	Guard        Guard        `json:"guard"`
 }
 
-// Guard holds the thresholds for the alert that is sent when the identity provider removes access from many users.
+// Guard holds the thresholds for the access loss alert. The alert is sent when the identity provider removes access
+// from many users.
 type Guard struct {
 	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. Owners and the operator are notified by email if the number of users who lose a group membership or their account within the window exceeds both thresholds. The changes are still applied, and the lost access can be restored."`
 
@@ -68,7 +69,7 @@ type GroupRole struct {
 	GroupState
 }
 
-// GroupState indicates in responses whether the group of a mapping still exists.
+// GroupState indicates whether a mapped group still exists. It is used only in responses.
 type GroupState struct {
 	Gone bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
 	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of the group that can replace the deleted group in the mappings, if exactly one group now has the same name. Ignored in requests."`
@@ -84,7 +85,7 @@ type GroupTeam struct {
 	GroupState
 }
 
-// TakeOver selects the deleted groups whose mappings are moved to new groups of the same name.
+// TakeOver is a request to move the mappings of deleted groups to new groups of the same name.
 type TakeOver struct {
 	Groups []string `json:"groups" is:"items=1000 length=200 text=name" doc:"The IDs or former names of the deleted groups, as they appear in the mappings. If empty, selects every deleted group whose name is now used by exactly one group."`
 }
@@ -183,7 +184,7 @@ type UserAccess struct {
 	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that have no team because they do not match the filter."`
 }
 
-// ExplanationQuery selects the role or team for which a user's access is explained.
+// ExplanationQuery selects the role or team to explain.
 type ExplanationQuery struct {
 	Of string `json:"of" is:"required text=name" doc:"A role ID, or the ID or name of a team. Roles are matched first."`
 }

@@ -24,7 +24,7 @@ type BackupWarning struct {
 // BackupOnDataVolume is a BackupWarning code. The other codes are the values of backup.BlockReason.
 const BackupOnDataVolume = "data_volume"
 
-// BackupProgress is one line of the streamed response that reports the progress of a backup.
+// BackupProgress is one line of a streamed backup progress report.
 type BackupProgress struct {
 	_ struct{} `doc:"One line of the streamed response that reports the progress of a backup."`
 

@@ -10,15 +10,16 @@ type Authority uint8
 
 // Authority levels. The zero value grants no access.
 const (
-	Person        Authority = iota + 1 // any signed-in user: their own data and the teams they administer
-	BreakGlass                         // signed in with a break-glass address: sign-in settings only
+	Person        Authority = iota + 1 // any signed-in user; can access their own data and the teams they administer
+	BreakGlass                         // signed in with a break-glass address; can access only the sign-in settings
 	Administrator                      // manages users, teams and group mappings
 	Owner                              // the organization's root user or another owner
 	Operator                           // runs the region and holds the operator token
 )
 
-// AtLeast reports whether a includes the required authority. BreakGlass and Administrator do not include each other,
-// and Owner includes both. Every authority except Operator applies only within the caller's own organization.
+// AtLeast reports whether a is at least as high as the required authority. Owner is higher than both BreakGlass and
+// Administrator, but neither of those two includes the other. Only Operator applies outside the caller's own
+// organization.
 func (a Authority) AtLeast(required Authority) bool {
 	if a == BreakGlass || required == BreakGlass {
 		return a == required || a >= Owner
@@ -26,8 +27,8 @@ func (a Authority) AtLeast(required Authority) bool {
 	return a >= required && a != 0
 }
 
-// Permission is what an operation requires of its caller: a minimum authority and, if the caller is restricted to a
-// list of permissions, a scope that this list must include.
+// Permission describes what a caller needs to run an operation. Every caller needs the minimum authority. A caller that
+// is restricted to a list of permissions also needs the scope.
 type Permission struct {
 	MinAuthority Authority // higher authorities are also allowed
 	Scope        string    // a subject and an action (read, set-up or write), such as "people:read"
@@ -41,7 +42,7 @@ type Caller struct {
 	User         string // ID of the signed-in user; empty for the operator, break-glass sessions, API keys and guests
 	Organization string // the caller's own organization; empty if the caller is not tied to one
 
-	Rights        []string // permissions of an API key or setup link; if empty, only Authority limits the caller
+	Rights        []string // permissions of an API key or setup link; if empty, the caller is limited only by Authority
 	Organizations []string // organizations that a region API key is limited to; empty means all
 	Attributes    []string // user attributes that an API key or webhook receives
 	Guest         bool     // true if the caller uses a setup link and has no account
@@ -54,7 +55,8 @@ func (c *Caller) Can(perm Permission) bool {
 	return c.Authority.AtLeast(perm.MinAuthority) && c.HasScope(perm.Scope)
 }
 
-// CanAccess reports whether the caller may make requests about an organization and learn that it exists.
+// CanAccess reports whether the caller may access an organization. Other callers must not learn that the organization
+// exists.
 func (c *Caller) CanAccess(organization string) bool {
 	if c.Authority == Operator {
 		return len(c.Organizations) == 0 || slices.Contains(c.Organizations, organization)
@@ -62,7 +64,7 @@ func (c *Caller) CanAccess(organization string) bool {
 	return c.Organization != "" && c.Organization == organization
 }
 
-// impliedBy maps a permission to the permissions on other subjects that imply it.
+// impliedBy lists, for each permission, the permissions on other subjects that also grant it.
 var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
 	"owners:write":   {"teams:write", "region:write"},
@@ -72,9 +74,8 @@ var impliedBy = map[string][]string{
 	"nodes:write":    {"region:write"},
 }
 
-// HasScope reports whether the caller's permissions include scope. The write permission on a subject implies all other
-// permissions on it, and set-up implies read. Some permissions also imply permissions on another subject; see
-// impliedBy.
+// HasScope reports whether the caller's permissions include scope. For any subject, write implies set-up and read, and
+// set-up implies read. Some permissions also grant access to another subject; see impliedBy.
 func (c *Caller) HasScope(scope string) bool {
 	has := func(scope string) bool { return slices.Contains(c.Rights, scope) }
 	subject, action, _ := strings.Cut(scope, ":")
@@ -82,14 +83,13 @@ func (c *Caller) HasScope(scope string) bool {
 		slices.ContainsFunc(impliedBy[scope], has)
 }
 
-// CanChangeOwners reports whether the caller may create, change and remove owners. A caller without an authority is
-// allowed to, because it is either the region itself or a user changing their own record.
+// CanChangeOwners reports whether the caller may create, change and remove owners. It returns true if Authority is
+// zero, because such a caller is either the region itself or a user who is changing their own record.
 func (c *Caller) CanChangeOwners() bool {
 	return c.Authority == 0 || c.Can(Permission{Owner, "owners:write"})
 }
 
-// Call holds the caller and the path parameters of an operation: everything that the operation needs apart from its
-// input.
+// Call holds the caller and the path parameters of an operation.
 type Call struct {
 	Caller
 	Organization string // empty for operations on the whole region

@@ -13,7 +13,7 @@ type EventOperations struct {
 	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source of *" is:"after-move" more:"Store the source with your copy of the data, and check that it is unchanged before you resume reading or load a new snapshot."`
 }
 
-// Event is a change to the data that applications receive about an organization.
+// Event describes a change to an organization's data that is reported to applications.
 type Event struct {
 	ID           string           `json:"id,omitempty" doc:"The position of the event in the feed. Pass it as after to get later events. Snapshot events have no ID."`
 	Type         string           `json:"type" doc:"The event type, such as user.created or team.member.added."`

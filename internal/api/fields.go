@@ -20,9 +20,9 @@ func (f *Field) HasRule(name string) bool {
 	return ok
 }
 
-// FieldsOf returns the JSON fields of the struct type t, with embedded structs flattened. A nested object is returned
-// as a single field, unless expand is non-nil and returns true for it, in which case its own fields are returned
-// instead.
+// FieldsOf returns the JSON fields of the struct type t, with embedded structs flattened. A nested object is normally
+// returned as a single field. If expand returns true for that field, the object's own fields are returned instead.
+// expand may be nil.
 func FieldsOf(t reflect.Type, expand func(reflect.StructField) bool) []Field {
 	var all []Field
 	for i := range t.NumField() {

@@ -74,7 +74,7 @@ type ImportAccount struct {
 	Subject  string `json:"subject" is:"required text=exact"`
 }
 
-// ImportSCIM is the organization's SCIM endpoint at the previous service.
+// ImportSCIM describes the SCIM endpoint that the organization used with its previous service.
 type ImportSCIM struct {
 	_ struct{} `doc:"The SCIM endpoint to take over. This activates SCIM, so send it with the last part."`
 

@@ -65,7 +65,8 @@ type KeyRevocation struct {
 	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links that the key created" doc:"Whether to also revoke the keys and setup links that the key created, directly or indirectly. Also works for a key that has already been revoked."`
 }
 
-// KeyDescendant is a key or setup link that a key created, directly or through other keys.
+// KeyDescendant is an API key or setup link that was created with a given API key, either directly or through other
+// keys.
 type KeyDescendant struct {
 	ID           string    `json:"id"`
 	Kind         string    `json:"kind" is:"enum=program|setup_link"`

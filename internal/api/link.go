@@ -2,7 +2,8 @@ package api
 
 import "time"
 
-// LinkOperations are the operations on the links between users and their identities at identity providers.
+// LinkOperations are the operations on identity links. A link associates a user with an identity at an identity
+// provider.
 type LinkOperations struct {
 	ListLinks     Operation[Paging, Links] `call:"GET /organizations/:id/links" may:"owner people:read" doc:"List the identities that are linked to users" is:"refuses=404"`
 	ListUserLinks Operation[None, Links]   `call:"GET /organizations/:id/users/:user/links" may:"owner people:read" doc:"List the identities that are linked to a user"`
@@ -10,7 +11,7 @@ type LinkOperations struct {
 	DeleteLink    Operation[None, None]    `call:"DELETE /organizations/:id/users/:user/links/:link" may:"owner people:write" doc:"Unlink an identity from a user" more:"Also ends the user's sessions that were created through the connection. The next sign-in is treated as a first sign-in and links the identity again."`
 }
 
-// Link associates an identity at an identity provider with a user.
+// Link associates a user with their identity at an identity provider.
 type Link struct {
 	_ struct{} `doc:"A link between a user and their identity at an identity provider."`
 

@@ -10,7 +10,8 @@ type LossOperations struct {
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss"`
 }
 
-// Loss is the access that the identity provider or one user removed in a single series of changes.
+// Loss records the access that was removed in one series of changes, made either by the identity provider or by a
+// single user.
 type Loss struct {
 	ID          string    `json:"id"`
 	Begun       time.Time `json:"begun_at" label:"begun"`
@@ -30,7 +31,7 @@ type Loss struct {
 type LossCause struct {
 	Why string `json:"why,omitempty" doc:"A human-readable description of the cause. For a whole loss, this is the cause that affected the most users."`
 
-	Reason string `json:"-"` // format string of Why, for translation
+	Reason string `json:"-"` // format string for the Why field, used for translation
 	Values []any  `json:"-"`
 }
 
@@ -48,7 +49,7 @@ type LossWithPeople struct {
 	NextPage
 }
 
-// LossStep is a part of a loss: a series of changes with the same cause that are less than ten seconds apart.
+// LossStep is one step of a loss. It groups changes that have the same cause and are less than ten seconds apart.
 type LossStep struct {
 	At      time.Time `json:"at"`
 	Last    time.Time `json:"last_at"`
@@ -103,7 +104,7 @@ type LossRestored struct {
 	LeftOut int `json:"left_out" label:"left out" doc:"The number of users who were skipped because they are deactivated or deleted."`
 }
 
-// RestorationEnd selects the user whose restored access is removed.
+// RestorationEnd is a request to remove restored access, optionally for only one user.
 type RestorationEnd struct {
 	User string `json:"user" is:"length=128 text=word" doc:"Only remove the restored access of this user. If omitted, it is removed for all users."`
 }

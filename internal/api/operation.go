@@ -14,10 +14,10 @@ import (
 // the type parameters are its request and response types. The tags define the rest:
 //
 //   - call: the HTTP method and the path below /api/v1.
-//   - may: the minimum authority, followed by the permission that an API key needs. Without a permission, any user with
-//     a session can run the operation. Without the tag, the operation is public.
-//   - doc: the summary. An operation that exists both for organizations and for the region uses * as a placeholder for
-//     "an organization" or "the region".
+//   - may: the minimum authority, followed by the permission that an API key needs. If the tag names no permission, any
+//     signed-in user can run the operation. If the tag is missing, the operation is public.
+//   - doc: the summary. Some operations exist both for organizations and for the region. In their summaries, * stands
+//     for "an organization" or "the region".
 //   - more: the longer description.
 //   - is: a list of options.
 //
@@ -27,10 +27,10 @@ import (
 //   - status: the success status, if it is not the default.
 //   - media: the media type of a response that is not JSON.
 //   - query: the input is read from the query string, even for a POST.
-//   - large: the request can contain thousands of IDs or a document.
+//   - large: the request can be large, such as a document or thousands of IDs.
 //   - waits: the response can take a long time.
 //   - asks-others: the region contacts a host that the caller chooses.
-//   - refuses: error statuses in addition to those of all similar operations.
+//   - refuses: the error statuses that the operation can return, besides the standard ones.
 //   - after-move: the operation also works for an organization that has moved away.
 type Operations struct {
 	RegionOperations        `chapter:"Region"`
@@ -81,14 +81,17 @@ var Do, specs = buildOperations()
 func Specs() []Spec { return specs }
 
 // Operation is an API operation. In is the type of its request body or query, and Out is the type of its response.
-// Operation declares no methods, because every package that refers to Do would compile them for every operation.
+//
+// Operation declares no methods, to keep builds fast. Every package that uses Do would otherwise compile each method
+// once per operation.
 type Operation[In, Out any] struct {
 	Spec
 	_ [0]*In
 	_ [0]*Out
 }
 
-// Spec describes an operation independently of its type parameters. See Operations for the tags from which it is built.
+// Spec is the non-generic description of an operation. It is built from the struct tags that are documented on
+// Operations.
 type Spec struct {
 	ID      string // such as "createRole"
 	Chapter string // section of the OpenAPI document
@@ -123,7 +126,7 @@ func (s Spec) Endpoint(organization, id string) string {
 	return s.Method + " " + path
 }
 
-// Base is the path prefix of the API. All resources of an organization are below OrganizationsPath, followed by the
+// Base is the path prefix of the API. The paths of an organization's resources start with OrganizationsPath and the
 // organization's ID.
 const (
 	Base              = "/api/v1"
@@ -231,8 +234,8 @@ type Method[In, Out any] = func(context.Context, Call, In) (Out, error)
 type Handler struct {
 	Spec
 	method any // a Method with the operation's In and Out types
-	// Run runs the operation for callers that do not know its types. It calls read with a pointer to the request to
-	// fill in, and returns a pointer to the response.
+	// Run runs the operation without requiring the caller to know its types. It passes a pointer to an empty request to
+	// the read function, which fills it in. Run returns a pointer to the response.
 	Run func(ctx context.Context, call Call, read func(in any) error) (out any, err error)
 }
 

@@ -16,7 +16,7 @@ func TestSpec_Endpoint(t *testing.T) {
 	}
 }
 
-// The region variant of an operation has its own ID and summary, and requires the operator.
+// The region-wide variant of an operation has its own ID and summary, and only the operator may run it.
 func TestOperations_regionVariantRequiresOperator(t *testing.T) {
 	regional, perOrg := Do.Region.TestWebhook, Do.TestWebhook
 	if regional.ID != "testRegionWebhook" || regional.Summary != "Send a test event to a webhook of the region" ||

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// OwnOperations are the operations that signed-in users run on their own sessions and phone number.
+// OwnOperations are the operations that let signed-in users manage their own sessions and phone number.
 type OwnOperations struct {
 	GetSession       Operation[None, Session]               `call:"GET /session" may:"person" doc:"Get the current session" is:"refuses=401|503" more:"Authenticated by the session cookie. The response comes from this node's memory, without contacting other nodes."`
 	ListOwnSessions  Operation[None, OwnSessions]           `call:"GET /session/sessions" may:"person" doc:"List the signed-in user's sessions" is:"refuses=401|403|503" more:"Authenticated by the session cookie. Sessions are sorted oldest first."`

@@ -7,11 +7,11 @@ import (
 	"slices"
 )
 
-// Patch is a partial update of a T. It holds only the fields that a request sets. Other fields are left unchanged,
-// including those of nested objects. Lists are replaced as a whole.
+// Patch is a partial update of a T. It holds only the fields that a request sets. Omitted fields are left unchanged,
+// even in nested objects. A list is always replaced as a whole.
 type Patch[T any] struct{ fields map[string]any }
 
-// NewPatch returns a patch that sets the fields in the JSON encoding of fields, which may be of any type.
+// NewPatch builds a patch from the JSON encoding of its argument, which may be of any type.
 func NewPatch[T any](fields any) (p Patch[T], err error) {
 	data, err := json.Marshal(fields)
 	if err != nil {

@@ -21,7 +21,7 @@ type ProviderConnection struct {
 	Enabled      bool   `json:"enabled"`
 }
 
-// Move records that the host of an endpoint in the discovery document changed.
+// Move records that an endpoint in the discovery document has moved to another host.
 type Move struct {
 	_ struct{} `doc:"A change to the host of an endpoint in the discovery document."`
 

@@ -10,8 +10,8 @@ type RecoveryOperations struct {
 	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Restore an organization from a backup" is:"refuses=409 waits" more:"Restores what was deleted or manually changed since the backup. Other organizations are not affected. A deleted organization is first restored to its state at the time of deletion. A large recovery stops after 10 seconds and returns the number of remaining steps; repeat the request until that number is 0."`
 }
 
-// BackupLocationRetry is the Retry-After delay for a request that failed because of the backup location. Retrying
-// rarely helps in this case, so the command line fails instead of waiting.
+// BackupLocationRetry is the Retry-After delay for requests that fail because of a problem with the backup location.
+// Retrying rarely helps in this case, so the CLI fails instead of waiting.
 const BackupLocationRetry = time.Minute
 
 // Backups lists the backups in the region's backup location.

@@ -34,7 +34,7 @@ type RequestFields struct {
 	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. It is approved together with the request, and an owner can activate it once the connection is active."`
 }
 
-// NewConnectionRequest creates a connection request in the draft state.
+// NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
 	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not part of the request. They keep whatever value they have when the request is activated."`
 
@@ -42,7 +42,7 @@ type NewConnectionRequest struct {
 	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. Omit it to request a new connection, in which case issuer and client_id are required."`
 }
 
-// ConnectionRequestEdit updates the fields of a connection request.
+// ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
 	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not changed by the request. They keep whatever value they have when the request is activated. The request returns to the draft state."`
 

@@ -49,7 +49,7 @@ type NodeReport struct {
 	BackupWarnings []string `json:"backup_warnings,omitempty" doc:"The codes of the node's warnings about scheduled backups. They are the same codes that getLastBackup returns."`
 }
 
-// Allowed lists the destinations of one kind that the configuration allows a node to contact.
+// Allowed lists the destinations that a node is configured to contact for one kind of connection.
 type Allowed struct {
 	Kind string `json:"kind"`
 	Gets string `json:"gets" doc:"The data that is sent to these destinations."`

@@ -23,7 +23,7 @@ type NewRole struct {
 	RoleFields
 }
 
-// Role is a custom role that users can have in addition to owner, administrator or member.
+// Role is a custom role. Custom roles are assigned in addition to the built-in roles: owner, administrator and member.
 type Role struct {
 	ID string `json:"id"`
 	RoleFields

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// NewSetupLink is a request to create a setup link, with which an administrator who has no account can connect the
+// NewSetupLink is a request to create a setup link. The link lets an administrator who has no account connect the
 // organization's identity provider.
 type NewSetupLink struct {
 	Steps     []string   `json:"steps" is:"required items=3 enum=sign-in|domains|directory-sync" flag:"step" usage:"step that the link allows: sign-in, domains or directory-sync" doc:"The setup steps that the link allows."`

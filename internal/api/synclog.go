@@ -14,8 +14,8 @@ type SyncLogOperations struct {
 	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail; status and body contain the response that the identity provider would receive."`
 }
 
-// SyncRow is an entry in the sync log. It records a write or failed request by the identity provider, or an
-// administrative action such as converting users.
+// SyncRow is an entry in the sync log. It records a write or a failed request from the identity provider.
+// Administrative actions, such as converting users, are also recorded.
 type SyncRow struct {
 	_ struct{} `doc:"A sync log entry. It records a write or failed request by the identity provider, or an administrative action such as converting users."`
 

@@ -59,7 +59,7 @@ type UserChange struct {
 	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting it to false ends the user's sessions. Only owners can change this field, and not in the same request as the email address."`
 }
 
-// User is a user of an organization, however the user was created.
+// User is a user of an organization. It is used for users from all sources.
 type User struct {
 	ID          string    `json:"id"`
 	UserName    string    `json:"user_name"`
@@ -81,7 +81,7 @@ type User struct {
 	Invitation *Invitation                `json:"invitation,omitempty"`
 }
 
-// UserWithGroups is an existing or deleted user with their direct group memberships.
+// UserWithGroups is a user and their direct group memberships. The user may be a deleted user.
 type UserWithGroups struct {
 	User
 	Phone     string `json:"phone,omitempty" doc:"The user's effective phone number, such as +15550100199."`
@@ -119,7 +119,7 @@ type DeletedUsers struct {
 	NextPage
 }
 
-// UserConversion is a request to convert users between manual management and management by the identity provider.
+// UserConversion is a request to convert manually managed users to SCIM users, or the reverse.
 type UserConversion struct {
 	IDs []string `json:"ids" is:"required items=3000 length=128 text=word"`
 	To  string   `json:"to" is:"required enum=scim|invited"`
@@ -153,8 +153,8 @@ type Renaming struct {
 	To   string `json:"to"`
 }
 
-// RenamingCollision is a user who cannot be renamed, because another user has that email address as their user name or
-// would get it first.
+// RenamingCollision describes a user who cannot be renamed. The new name is already another user's name, or would be
+// assigned to another user first.
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`

@@ -41,8 +41,8 @@ func Count[T any](rows iter.Seq[T]) (n int) {
 	return n
 }
 
-// ExactOrSimilar chooses the predicate for a search. It returns exact if any row satisfies it, and similar otherwise,
-// so that similar rows are only found when there is no exact match.
+// ExactOrSimilar chooses the predicate for a search. If any row satisfies the exact predicate, it returns that
+// predicate. Otherwise it falls back to the similar predicate.
 func ExactOrSimilar[T any](rows iter.Seq[T], exact, similar func(T) bool) func(T) bool {
 	for row := range rows {
 		if exact(row) {

@@ -15,8 +15,9 @@ const (
 	forbidden
 )
 
-// forbiddenRanges returns the ranges that no configuration can allow. They are either special-use (see the IANA
-// special-purpose registries and RFC 6890) or embed an IPv4 address that is not checked.
+// forbiddenRanges returns the ranges that are always blocked, regardless of the configuration. Each range is either
+// special-use (see RFC 6890 and the IANA special-purpose registries), or embeds an IPv4 address that would not be
+// checked.
 func forbiddenRanges() []netip.Prefix {
 	return mustParsePrefixes(
 		"0.0.0.0/8",          // this network

@@ -31,8 +31,8 @@ const (
 	pingAfter             = 5 * time.Second // idle time before an HTTP/2 connection is pinged
 )
 
-// Config specifies what a Client can reach, and its limits. The zero value is the strictest configuration, which allows
-// only HTTPS to public addresses on port 443.
+// Config sets a Client's limits and the destinations that it can reach. The zero value is the strictest configuration:
+// it allows only HTTPS to public addresses on port 443.
 type Config struct {
 	Kind Kind // category under which connections are counted
 
@@ -43,7 +43,7 @@ type Config struct {
 	Ports         func() []uint16 // like AllowPorts, but called for each connection; may be nil
 	RootCAs       *x509.CertPool  // nil for the system roots
 
-	ConnectTimeout time.Duration // for DNS and TCP, and separately for the TLS handshake; default 5s
+	ConnectTimeout time.Duration // covers DNS plus TCP; applies again to the TLS handshake; default 5s
 	HeaderTimeout  time.Duration // for receiving the response headers; default 10s
 	TotalTimeout   time.Duration // for the whole request, including the body; default 15s
 	MaxBody        int64         // maximum response size in bytes; default 768 KiB
@@ -54,7 +54,8 @@ type Config struct {
 	BeforeConnect func(netip.AddrPort) error // for tests; called after the address check; may be nil
 }
 
-// Client is the guarded client for outbound requests. It is safe for concurrent use and should be shared.
+// Client makes outbound requests and blocks those to disallowed addresses. It is safe for concurrent use and should be
+// shared.
 type Client struct {
 	cfg       Config
 	addresses addressClassifier
@@ -80,7 +81,7 @@ func New(cfg Config) *Client {
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		ForceAttemptHTTP2:      true, // there is no per-host limit, because tenants share hosts; callers limit each tenant
+		ForceAttemptHTTP2:      true, // no per-host connection limit, because tenants share hosts; callers apply per-tenant limits
 		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
 		MaxIdleConns:           idleConnections,
 		MaxIdleConnsPerHost:    idlePerHost,
@@ -94,11 +95,11 @@ func New(cfg Config) *Client {
 	return c
 }
 
-// HTTP returns the guarded http.Client, for libraries that require one. Its errors are of type *url.Error and wrap an
-// *Error. It returns redirect responses without following them.
+// HTTP returns the guarded http.Client, for libraries that require one. That client does not follow redirects. Its
+// errors are of type *url.Error and wrap an *Error.
 func (c *Client) HTTP() *http.Client { return c.http }
 
-// Dial opens a guarded TCP connection.
+// Dial opens a TCP connection if the address is allowed.
 func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := c.dial(ctx, network, address)
 	if err != nil {
@@ -274,7 +275,8 @@ type cappedBody struct {
 	release context.CancelFunc
 }
 
-// Read reads up to the remaining limit. It requests one extra byte to detect a body that is too large.
+// Read reads at most the remaining number of allowed bytes. It asks the underlying body for one extra byte, to detect a
+// body that is too large.
 func (b *cappedBody) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil

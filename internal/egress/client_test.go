@@ -102,7 +102,7 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 			tt.cfg.Resolver = resolver
 			c := newTestClient(t, tt.cfg)
 			var v any
-			// only URLs that this test serves are requested; the others are just validated
+			// Only URLs that this test serves are fetched. The others are validated without a request.
 			err := c.ValidateURL(t.Context(), tt.url)
 			if strings.Contains(tt.url, port) || err == nil {
 				err = c.GetJSON(t.Context(), tt.url, 0, &v)
@@ -343,7 +343,7 @@ func TestClient_setsUserAgent(t *testing.T) {
 	}
 }
 
-// The default timeouts leave time for DNS and TCP to retry lost packets, and for a server that is slow to respond after
+// The default timeouts allow DNS and TCP to retry lost packets. They also allow for a server that responds slowly after
 // being idle.
 func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	cfg := New(Config{}).cfg
@@ -353,8 +353,8 @@ func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 	}
 }
 
-// The name resolves to a public address on the first lookup, which a separate check would have seen. It resolves to
-// loopback on the second lookup, which is the one that is dialed.
+// The name first resolves to a public address, so a check before dialing would pass. The second lookup returns a
+// loopback address, and that is the address that the client dials.
 func TestAttack40_rebinding(t *testing.T) {
 	var lookups atomic.Int32
 	resolver := newFakeResolver(t, func() net.IP {
@@ -381,8 +381,7 @@ func TestAttack40_rebinding(t *testing.T) {
 	}
 }
 
-// newFakeResolver returns a resolver that answers every A query with the result of next, and all other queries with no
-// records.
+// newFakeResolver returns a resolver that calls next to answer each A query. All other queries return no records.
 func newFakeResolver(t *testing.T, next func() net.IP) *net.Resolver {
 	t.Helper()
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")

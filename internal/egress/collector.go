@@ -10,9 +10,9 @@ import (
 	"golang.org/x/net/http/httpproxy"
 )
 
-// Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters use their own HTTP client,
-// because it applies the certificates in OTEL_EXPORTER_OTLP_*. Callers must pass Proxy to that client, and export with
-// a context from WithCounting.
+// Collector is a telemetry collector configured by the operator. The OpenTelemetry exporters keep their own HTTP
+// client, because that client supports the certificates in OTEL_EXPORTER_OTLP_*. Callers must configure the exporter
+// with the Proxy method, and export with a context from WithCounting.
 type Collector struct {
 	url   *url.URL
 	proxy func(*url.URL) (*url.URL, error)
@@ -29,8 +29,8 @@ func (c Collector) WithCounting(ctx context.Context) context.Context {
 	return WithCounting(ctx, ToTelemetry, c.url.Host)
 }
 
-// Proxy is a function for http.Transport.Proxy, which is called before each request. It rejects redirects to other
-// hosts, because the residency report does not list those as allowed.
+// Proxy is meant to be used as http.Transport.Proxy, so it runs before each request. It rejects redirects to other
+// hosts, because the residency report lists only the collector as an allowed destination.
 func (c Collector) Proxy(req *http.Request) (*url.URL, error) {
 	if !strings.EqualFold(req.URL.Hostname(), c.url.Hostname()) {
 		return nil, fmt.Errorf("%w: %s redirects to another host, %s", ErrRefusedURL, c.url.Host, req.URL.Host)

@@ -46,8 +46,9 @@ func Dial(ctx context.Context, kind Kind, network, address string) (net.Conn, er
 	return new(net.Dialer).DialContext(WithCounting(ctx, kind, address), network, address)
 }
 
-// The number of rows must be limited, because tenants choose hosts and hosts change their addresses. Beyond
-// maxAddresses rows, new addresses of a host share a row. Beyond maxHosts rows, new hosts also share a row.
+// The number of rows must be limited, because tenants can choose any host and a host's addresses can change. Once there
+// are maxAddresses rows, the new addresses of a host are combined into one row. Once there are maxHosts rows, new hosts
+// are combined too.
 const (
 	maxAddresses  = 30_000
 	maxHosts      = 40_000

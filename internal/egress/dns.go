@@ -20,7 +20,7 @@ const (
 
 // DNSConfig configures a Resolver.
 type DNSConfig struct {
-	Servers []string      // host:port of each recursive resolver to query; if empty, the system's name servers act as one
+	Servers []string      // recursive resolvers, as host:port; if empty, the system's name servers are used as a single resolver
 	Timeout time.Duration // for a lookup on all servers; default 5s
 }
 

@@ -35,7 +35,7 @@ type FieldTypeError struct{ Name string }
 // Error returns a message that contains the field name.
 func (e *FieldTypeError) Error() string { return e.Name + " has the wrong type" }
 
-// Error combines a reason that is safe to show to anyone with a cause that is only for operators.
+// Error describes a failed request. Its reason is safe to show to anyone, but its cause is for operators only.
 type Error struct {
 	Reason error // one of this package's sentinel errors, or a *FieldTypeError
 	Cause  error // may contain addresses; for logs only

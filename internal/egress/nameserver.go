@@ -15,13 +15,13 @@ import (
 const (
 	nextServerDelay     = time.Second // delay before the next name server is also queried
 	attemptsPerServer   = 2           // more than one, because a packet may be lost
-	unresponsivePenalty = time.Minute // how long an unresponsive server is queried last
+	unresponsivePenalty = time.Minute // how long an unresponsive server stays at the end of the list
 	resolvConf          = "/etc/resolv.conf"
 )
 
 // nameservers is a set of interchangeable recursive name servers. The Go resolver waits five seconds for each server
-// before it tries the next, which is too long for the connect timeout. This type queries the next server after one
-// second, and still accepts responses from the earlier ones.
+// before trying the next, which would use up the connect timeout. This type queries the next server after only one
+// second, and still accepts responses from the earlier servers.
 type nameservers struct {
 	list  func() []netip.AddrPort // in order of preference; if empty, the Go resolver chooses
 	delay time.Duration           // before the next server is also queried
@@ -46,7 +46,8 @@ func SystemResolver() *net.Resolver {
 // /etc/hosts, search lists and truncated responses.
 func (n *nameservers) resolver() *net.Resolver { return &net.Resolver{PreferGo: true, Dial: n.dial} }
 
-// dial returns the connection for one query of the Go resolver. address is the server that the Go resolver would use.
+// dial returns a connection on which the Go resolver sends one query. The address argument is the server that the Go
+// resolver would otherwise use.
 func (n *nameservers) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	servers := n.orderedServers()
 	if len(servers) == 0 {
@@ -77,7 +78,7 @@ func (n *nameservers) orderedServers() []netip.AddrPort {
 	return servers
 }
 
-// recordResult records which server responded and which of the servers before it did not.
+// recordResult records which server responded, and which servers were queried earlier but did not respond.
 func (n *nameservers) recordResult(responder netip.AddrPort, unresponsive []netip.AddrPort) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -102,7 +103,8 @@ type queryConn struct {
 	timers  []*time.Timer
 }
 
-// Write sends the query to the first server, and schedules it for the other servers in case there is no response.
+// Write sends the query to the first server. It also schedules the same query for the other servers, in case the first
+// does not respond.
 func (q *queryConn) Write(message []byte) (int, error) {
 	message = bytes.Clone(message)
 	q.message = message
@@ -155,8 +157,8 @@ const (
 	rcodeRefused       = 5
 )
 
-// normalizeAddr prepares an address for comparison. It converts an IPv4-mapped address to IPv4, and removes the zone,
-// which can be either a name or a number.
+// normalizeAddr prepares an address for comparison. It converts an IPv4-mapped address to IPv4. It also removes the
+// zone, because the same zone can be written as a name or a number.
 func normalizeAddr(a netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
 }

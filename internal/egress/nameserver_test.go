@@ -34,7 +34,7 @@ func startDNSServer(t *testing.T) *dnstest.Server {
 }
 
 // If the first server is silent, fails or sends garbage, the second server responds within the connect timeout. A
-// silent server is queried last from then on. A response that is too large for UDP is also retrieved.
+// silent server then moves to the end of the list. Responses that are too large for UDP still arrive.
 func TestNameservers_failOverToNextServer(t *testing.T) {
 	for name, mode := range map[string]dnstest.Mode{
 		"silent": dnstest.Silent, "failing": dnstest.Failing, "refusing": dnstest.Refusing, "garbled": dnstest.Garbled,

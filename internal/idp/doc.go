@@ -1,7 +1,7 @@
-// Package idp describes the known identity providers, with one entry for each in providers.json. An entry specifies how
-// to recognize the identity provider, how it deviates from the standards, and the labels of the fields that an
+// Package idp describes the known identity providers. Each one has an entry in providers.json, which specifies how to
+// recognize it and how it deviates from the standards. The entry also has the labels of the fields that an
 // administrator must fill in.
 //
-// The package holds only data. The SCIM service tolerates deviations by type, regardless of the identity provider (see
-// scim/schema).
+// The package holds only data. SCIM deviations are not listed per identity provider: the SCIM service tolerates each
+// kind of deviation from any client (see scim/schema).
 package idp

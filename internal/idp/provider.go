@@ -17,11 +17,12 @@ type Provider struct {
 	Hosts []string `json:"hosts"` // issuer hosts; ".okta.com" matches every subdomain of okta.com
 	Path  string   `json:"path"`  // substring of the issuer path, for products that can run on any host
 
-	// Immutable is the claim that holds the identity provider's own user ID, which SCIM may send as externalId. It is
-	// needed because some identity providers use a different subject for each application.
+	// Immutable is the claim that holds the identity provider's own user ID. SCIM requests may send the same ID as
+	// externalId. The sub claim is not enough, because some identity providers use a different subject for each
+	// application.
 	Immutable string `json:"immutable"`
-	// Authoritative means that an email address counts as verified if the identity provider does not state otherwise,
-	// because it comes from the organization's own tenant.
+	// Authoritative means that email addresses count as verified unless the identity provider says otherwise. They can
+	// be trusted because they come from the organization's own tenant.
 	Authoritative bool `json:"authoritative"`
 	// VerifiedClaim is the claim to check if the identity provider does not send email_verified. It may be empty.
 	VerifiedClaim string `json:"verified_claim"`
@@ -31,8 +32,8 @@ type Provider struct {
 	// Certificate means that private_key_jwt requires an uploaded certificate, because the identity provider does not
 	// fetch keys.
 	Certificate bool `json:"certificate"`
-	// NoPromptLogin means that the identity provider does not support prompt=login (OpenID Connect Core §3.1.2.1). It
-	// may respond to an unsupported prompt with its own error page and never redirect back.
+	// NoPromptLogin means that the identity provider does not support prompt=login (OpenID Connect Core §3.1.2.1).
+	// Sending the parameter anyway could leave the user on the identity provider's error page, with no redirect back.
 	NoPromptLogin bool `json:"no_prompt_login"`
 	// Failures maps prefixes of the identity provider's error descriptions to failure types.
 	Failures map[string]Failure `json:"failures"`
@@ -54,7 +55,7 @@ type SignInGuide struct {
 	Notes        []string     `json:"notes"`
 }
 
-// GuideField is a field in the identity provider's settings and the Domicile URL to enter in it.
+// GuideField pairs a field in the identity provider's settings with the Domicile URL to enter there.
 type GuideField struct {
 	Field string `json:"field"`
 	Value string `json:"value"` // name of the URL in api.ConnectionSetup
@@ -86,7 +87,7 @@ const (
 //go:embed providers.json
 var providersJSON []byte
 
-// All lists the known identity providers. The last entry is the generic one, which is used for all others.
+// All lists the known identity providers. The last entry is a generic fallback for unknown identity providers.
 var All = func() (all []Provider) {
 	decoder := json.NewDecoder(bytes.NewReader(providersJSON))
 	decoder.DisallowUnknownFields()
@@ -149,7 +150,7 @@ func DisplayName(issuer string) string {
 // prefix is compared.
 func (p *Provider) ClassifyError(description string) Failure {
 	for _, known := range []map[string]Failure{p.Failures, All[len(All)-1].Failures} {
-		for prefix, failure := range known { // any order: no prefix begins with another one
+		for prefix, failure := range known { // any order: the prefixes do not overlap
 			if strings.HasPrefix(description, prefix) {
 				return failure
 			}

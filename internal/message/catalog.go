@@ -33,8 +33,8 @@ func NewCatalog(formats []string) *Catalog {
 // maxParseLength limits the cost of Parse, which backtracks, on messages that repeat long user input.
 const maxParseLength = 2048
 
-// Parse returns a message whose String is exactly text. If several formats match, the one with the most literal text wins.
-// Text longer than 2,048 bytes matches no format.
+// Parse finds the format and arguments that produce exactly the given text. If several formats match, the one with the
+// most literal text wins.
 func (c *Catalog) Parse(text string) (Message, bool) {
 	if len(text) > maxParseLength {
 		return Message{}, false

@@ -17,7 +17,7 @@ type Message struct {
 type Field string
 
 // New returns a message. It converts the arguments to the types that Catalog.Parse returns: int for %d, and string for
-// %q, %s and %v. An argument that is a Message or has a Message method becomes a nested Message.
+// %q, %s and %v. If an argument is a Message or has a Message method, it becomes a nested Message.
 func New(format string, args ...any) Message {
 	m := Message{Format: format, Args: slices.Clone(args)}
 	for i, verb := range m.Verbs() {
@@ -28,7 +28,7 @@ func New(format string, args ...any) Message {
 	return m
 }
 
-// Text returns a message for already formatted text whose format is unknown.
+// Text wraps already formatted text in a Message. Use it when the original format is unknown.
 func Text(text string) Message { return Message{Format: "%s", Args: []any{text}} }
 
 // normalizeArg converts arg to a basic type that produces the same output with the given verb.

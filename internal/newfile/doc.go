@@ -1,3 +1,3 @@
-// Package newfile writes files atomically. A file appears at its path only once it is complete and synced to disk, so
-// the path never holds a partial file and an existing file is not replaced until then.
+// Package newfile writes files atomically. A file appears at its path only after it is complete and synced to disk.
+// Until then, any existing file stays in place, so the path never holds a partial file.
 package newfile

@@ -13,8 +13,8 @@ type File struct {
 	done bool
 }
 
-// Create creates a file that only its owner can read. Until it is closed, the file has a temporary name that ends in
-// .partial, in the same directory as path.
+// Create creates a file that only its owner can read. The file is written in the destination directory under a
+// temporary name that ends in .partial. Close renames it.
 func Create(path string) (*File, error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.partial") // mode 0600
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// number is the version of the current release or, between releases, the next version with the suffix -dev.
+// number is the version of the current release. Between releases, it is the next version with the suffix -dev.
 const number = "v0.14"
 
 // commit is set by the Makefile through a linker flag, so that it is known even if the go command's VCS stamping is
@@ -37,8 +37,9 @@ func Commit() string {
 	return resolveCommit(commit, archived, info)
 }
 
-// resolveCommit returns the first available commit from the linker, git archive or the go command. The go command comes
-// last, because it may pick up an unrelated repository above the source directory.
+// resolveCommit returns the commit from the first source that has one: the linker flag, git archive, or the go
+// command's build information. The build information comes last, because the go command may pick up an unrelated
+// repository in a parent directory.
 func resolveCommit(linked, archived string, info *debug.BuildInfo) string {
 	if linked != "" {
 		return linked

@@ -29,8 +29,8 @@ var (
 	ErrExpired          = errors.New("it has expired or is not yet valid")
 )
 
-// Authorities is the content of a CA file, which holds the CAs of one cluster and their revocation lists. The file is
-// trusted as a whole, so a revocation applies regardless of which CA signed it, and never expires.
+// Authorities is the content of a CA file, which holds one cluster's CAs and their revocation lists. The file is
+// trusted as a whole. A revocation therefore applies no matter which CA signed it, and it never expires.
 type Authorities struct {
 	Identity     Identity
 	certificates []*x509.Certificate // the first CA signs new certificates
@@ -98,7 +98,7 @@ func (a *Authorities) Encode() (raw []byte) {
 // NewestID returns the ID of the CA that signs new certificates.
 func (a *Authorities) NewestID() string { return authorityID(a.certificates[0]) }
 
-// IssuerID returns the ID of the CA that signed a certificate, or "" if that CA is not in a.
+// IssuerID returns the ID of the CA that signed a certificate, or "" if that CA is not in the CA file.
 func (a *Authorities) IssuerID(leaf *x509.Certificate) string {
 	for _, certificate := range a.certificates {
 		if leaf.CheckSignatureFrom(certificate) == nil {
@@ -122,8 +122,8 @@ func (a *Authorities) DropOlder() int {
 	return older
 }
 
-// Revoke revokes a node's certificate and returns the node's identity. key must be the private key of the newest CA,
-// which signs the revocation.
+// Revoke revokes a node's certificate and returns the node's identity. The revocation is signed with the given key,
+// which must be the private key of the newest CA.
 func (a *Authorities) Revoke(key Secret, certPEM []byte, now time.Time) (Identity, error) {
 	signer, err := tls.X509KeyPair(a.Encode(), []byte(key.Reveal()))
 	if err != nil {
@@ -197,8 +197,8 @@ func (a *Authorities) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage, at 
 	return node, nil
 }
 
-// translateChainError replaces common x509 verification errors with this package's errors, for which callers can give
-// advice.
+// translateChainError converts common x509 verification errors to this package's errors, so that callers can recognize
+// them and suggest a fix.
 func translateChainError(leaf *x509.Certificate, err error) error {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return ErrUnknownAuthority

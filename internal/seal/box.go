@@ -35,14 +35,14 @@ const (
 	maxOpeners = 256
 )
 
-// header holds the format, key ID and salt, which are needed to derive the key of a message or stream.
+// header holds the format, key ID and salt. The encryption key for a message or stream is derived from these values.
 type header [headerSize]byte
 
-// Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. Another Box can open the data only
-// if it has the same purpose and identity, and its key ring contains the key.
+// Box encrypts and authenticates data with AES-256-GCM for one purpose and identity. To open the data, another Box
+// needs the same purpose and identity, and a key ring that contains the key.
 //
-// A Box is safe for concurrent use and should be long-lived, because it generates a random salt when it is created and
-// caches derived keys. It picks up new keys after Keyring.Replace.
+// A Box is safe for concurrent use. Reuse it instead of creating one per message, because it generates a random salt at
+// creation and caches derived keys. It picks up new keys after Keyring.Replace.
 type Box struct {
 	roots   *atomic.Pointer[rootKeys] // shared with the Keyring
 	info    string                    // purpose and identity
@@ -50,8 +50,8 @@ type Box struct {
 	derived atomic.Pointer[boxKeys]
 }
 
-// boxKeys holds all keys that a Box has derived from one set of root keys. It is replaced as a whole, so that a key
-// that is removed from the key ring does not stay in the cache.
+// boxKeys holds all keys that a Box has derived from one set of root keys. When the root keys change, the whole value
+// is replaced, so that a removed key does not stay in the cache.
 type boxKeys struct {
 	from    *rootKeys
 	keys    map[keyID][]byte
@@ -68,8 +68,8 @@ type sealer struct {
 	used   atomic.Int64
 }
 
-// Box returns a Box for a purpose, such as "log", "cookie" or "snapshot", and an identity, such as the cluster and
-// region. Both are inputs to the key derivation.
+// Box returns a Box for the given purpose and identity, which are both inputs to the key derivation. The purpose is a
+// name such as "log", "cookie" or "snapshot". The identity is typically the cluster and region.
 func (k *Keyring) Box(purpose string, aad ...string) *Box {
 	info := string(joinParts(append([]string{"domicile box", purpose}, aad...)...))
 	b := &Box{roots: k.roots, info: info, limit: messagesPerSalt}
@@ -85,8 +85,8 @@ func (b *Box) currentKeys() *boxKeys {
 	return b.rederive()
 }
 
-// rederive derives the Box's keys from the current root keys. Concurrent calls may race, but if a stale result is
-// stored last, the next call to currentKeys replaces it.
+// rederive derives the Box's keys from the current root keys. Concurrent calls may race and store a stale result. This
+// is harmless, because the next call to currentKeys replaces it.
 func (b *Box) rederive() *boxKeys {
 	roots := b.roots.Load()
 	k := &boxKeys{from: roots, keys: make(map[keyID][]byte, len(roots.keys)), openers: map[header]cipher.AEAD{}}
@@ -99,8 +99,8 @@ func (b *Box) rederive() *boxKeys {
 }
 
 // Seal encrypts plaintext, appends the result to dst and returns the extended slice. It allocates only if dst has no
-// room for len(plaintext) + Overhead more bytes. aad is not stored, so the same value must be passed to Open. dst and
-// plaintext must not overlap.
+// room for len(plaintext) + Overhead more bytes. The associated data aad is not stored, so pass the same value to Open.
+// The dst and plaintext slices must not overlap.
 func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	k := b.currentKeys()
 	s := k.sealing.Load()
@@ -114,8 +114,10 @@ func (b *Box) Seal(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(dst[:len(dst)+nonceSize], nonce, plaintext, aad)
 }
 
-// SealDeterministic is like Seal but deterministic, for values that must be identical on every node. The same plaintext
-// and aad produce the same output under the same active key, so an observer can tell whether two messages are equal.
+// SealDeterministic is like Seal but deterministic. Use it for values that must be identical on every node. With the
+// same active key, the same plaintext and aad always produce the same output, so an observer can tell whether two
+// messages are equal.
+//
 // The salt is derived from the message, so each message has its own key and needs no random nonce. Each call costs two
 // key derivations.
 func (b *Box) SealDeterministic(dst, plaintext, aad []byte) []byte {
@@ -126,8 +128,8 @@ func (b *Box) SealDeterministic(dst, plaintext, aad []byte) []byte {
 	return s.aead.Seal(append(append(dst, s.header[:]...), nonce[:]...), nonce[:], plaintext, aad)
 }
 
-// Open decrypts sealed, appends the plaintext to dst and returns the extended slice. It returns ErrUnknownKey or
-// ErrNotAuthentic if the data cannot be decrypted. dst and sealed must not overlap.
+// Open decrypts sealed data, appends the plaintext to dst and returns the extended slice. It returns ErrUnknownKey or
+// ErrNotAuthentic if the data cannot be decrypted. The dst and sealed slices must not overlap.
 func (b *Box) Open(dst, sealed, aad []byte) ([]byte, error) {
 	id, head, rest, err := splitHeader(sealed, boxFormat)
 	if err != nil {

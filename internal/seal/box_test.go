@@ -133,7 +133,8 @@ func FuzzBoxOpen(f *testing.F) {
 	f.Add([]byte{boxFormat})
 	f.Add(make([]byte, Overhead))
 	f.Fuzz(func(t *testing.T, sealed []byte) {
-		// Each process generates new keys, so any input that opens, other than the first seed, is a forgery.
+		// Each process generates new keys, so only the first seed can be valid. Any other input that opens is a
+		// forgery.
 		got, err := box.Open(nil, sealed, nil)
 		if err == nil && string(got) != "cookie" {
 			t.Fatalf("opened a forgery: %q", got)

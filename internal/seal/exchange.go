@@ -11,16 +11,19 @@ import (
 // ErrPublicKey is returned if a string is not a valid public key of a cluster.
 var ErrPublicKey = errors.New("invalid cluster public key")
 
-// PublicKey returns the X25519 public key that other clusters use to encrypt data for this cluster. It is derived from
-// the active root key.
+// PublicKey returns the X25519 public key that other clusters use to encrypt data for this cluster. The key is derived
+// from the active root key.
 func (k *Keyring) PublicKey(id Identity) string {
 	roots := k.roots.Load()
 	return encodePublicKey(deriveExchangeKey(roots.keys[roots.active], id))
 }
 
-// SharedBox returns a Box that only this cluster and the cluster with the public key other can open, so whoever carries
-// messages between them cannot read them. own is a public key of this cluster, possibly from before a rotation.
-// SharedBox returns ErrUnknownKey if own matches no root key, and ErrPublicKey if other is invalid.
+// SharedBox returns a Box that is shared between this cluster and one other cluster. Whoever carries messages between
+// the two cannot read them.
+//
+// The own argument is this cluster's public key, which may be from before a rotation. If it matches no root key,
+// SharedBox returns ErrUnknownKey. The other argument is the other cluster's public key. If it is invalid, SharedBox
+// returns ErrPublicKey.
 func (k *Keyring) SharedBox(id Identity, own, other string) (*Box, error) {
 	raw, decodeErr := base64.RawURLEncoding.Strict().DecodeString(other)
 	public, err := ecdh.X25519().NewPublicKey(raw)

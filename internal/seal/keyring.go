@@ -34,8 +34,8 @@ var (
 	ErrNotAuthentic = errors.New("sealed data is not authentic")
 )
 
-// keyID identifies a root key in the data sealed with it. It is derived from the key, so a corrupt or mixed-up key file
-// is detected when it is loaded, instead of when decryption fails.
+// keyID identifies a root key, and is stored in all data that the key seals. Because the ID is derived from the key, a
+// corrupt or mixed-up key file is detected at load time rather than during decryption.
 type keyID [4]byte
 
 func (id keyID) String() string { return hex.EncodeToString(id[:]) }
@@ -64,11 +64,12 @@ type keyringFile struct {
 // GenerateKeyring returns a key ring with one random key.
 func GenerateKeyring() *Keyring { return addActiveKey(map[keyID][keySize]byte{}) }
 
-// Replace replaces the keys of k with those of next. Every Box of k uses the new keys from its next call, but a stream
-// in progress keeps its key. The caller must ensure that no key that is missing from next is still needed.
+// Replace replaces the keys in k with the keys in the given key ring. Every Box created from k switches to the new keys
+// on its next call, but a stream in progress keeps its key. The caller must ensure that the new key ring has every key
+// that is still needed.
 func (k *Keyring) Replace(next *Keyring) { k.roots.Store(next.roots.Load()) }
 
-// Clone returns a key ring with the current keys of k. It is not affected by later calls to k.Replace.
+// Clone returns a key ring with the current keys of k. Later calls to k.Replace do not affect the clone.
 func (k *Keyring) Clone() *Keyring {
 	roots := k.roots.Load()
 	return newKeyring(roots.active, roots.keys)
@@ -80,8 +81,9 @@ func (k *Keyring) Equal(other *Keyring) bool {
 	return a.active == b.active && maps.Equal(a.keys, b.keys)
 }
 
-// Rotate returns a key ring with all keys of k and a new active key. First distribute the new key ring with the old key
-// still active (see Activate), because a node that lacks the new key cannot open what other nodes seal with it.
+// Rotate returns a key ring with all keys of k and a new active key. A node that lacks the new key cannot open data
+// sealed with it. So distribute the new key ring with the old key still active (see Activate), and activate the new key
+// afterward.
 func (k *Keyring) Rotate() *Keyring { return addActiveKey(maps.Clone(k.roots.Load().keys)) }
 
 // addActiveKey adds a random key to keys and returns a key ring in which that key is active.
@@ -109,7 +111,7 @@ func (k *Keyring) Activate(id string) (*Keyring, error) {
 	return nil, fmt.Errorf("activate key %q: not found in the key ring", id)
 }
 
-// WithoutKey returns a copy of the key ring without the key with the given ID, which must not be the active key.
+// WithoutKey returns a copy of the key ring that omits the key with the given ID. The active key cannot be removed.
 func (k *Keyring) WithoutKey(id string) (*Keyring, error) {
 	roots := k.roots.Load()
 	keys := maps.Clone(roots.keys)
@@ -196,7 +198,7 @@ func (k *Keyring) Encode() []byte {
 	return append(raw, '\n')
 }
 
-// Format prints only the active key's ID and the number of keys, for every verb. Like LogValue, it has a value
+// Format prints only the active key's ID and the number of keys, regardless of the verb. Like LogValue, it has a value
 // receiver, so that a copy of a Keyring also hides its keys.
 func (k Keyring) Format(f fmt.State, _ rune) {
 	roots := k.roots.Load()

@@ -14,12 +14,12 @@ import (
 	"domicile/internal/textfile"
 )
 
-// RenewAdvice is the next step for a node whose certificate is not trusted.
+// RenewAdvice tells the operator how to fix a node whose certificate is not trusted.
 const RenewAdvice = "give the node a new certificate (domicile pki node --replace) and the current ca.pem"
 
-// PeerCredentials holds the certificate, private key and CAs with which a node connects to the other nodes of its
-// region. The three files are read again for every handshake, so they can be replaced without a restart.
-// PeerCredentials is safe for concurrent use.
+// PeerCredentials holds the certificate, private key and CAs that a node uses to connect to the other nodes of its
+// region. The three files are reread for every handshake, so they can be replaced without a restart. PeerCredentials is
+// safe for concurrent use.
 type PeerCredentials struct {
 	certFile, keyFile, caFile string
 
@@ -36,8 +36,10 @@ type peerFiles struct {
 }
 
 // PeerTLS loads a node's certificate, private key and CA file. The key file must not be readable by other users. The CA
-// file holds one CA, or two during a rotation. PeerTLS returns an error if the CAs belong to a different region or
-// cluster than the certificate, if none of them signed it, or if it is not currently valid.
+// file holds one CA, or two during a rotation.
+//
+// PeerTLS returns an error unless the certificate is currently valid, was signed by one of the CAs, and belongs to the
+// same region and cluster as the CAs.
 func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	p := &PeerCredentials{certFile: certFile, keyFile: keyFile, caFile: caFile}
 	if err := p.Refresh(); err != nil {
@@ -46,9 +48,9 @@ func PeerTLS(certFile, keyFile, caFile string) (*PeerCredentials, error) {
 	return p, nil
 }
 
-// Refresh reloads the files if they have changed. If that fails, for example because the files belong to another node,
-// the previous credentials stay in use. Handshakes also reload the files but ignore errors, so a health check calls
-// Refresh to report them to the operator.
+// Refresh reloads the files if they have changed. If reloading fails, for example because the files belong to another
+// node, the previous credentials stay in use. Handshakes also reload the files, but they ignore errors. A health check
+// calls Refresh so that the operator sees those errors.
 func (p *PeerCredentials) Refresh() error {
 	_, err := p.refresh()
 	return err
@@ -64,9 +66,9 @@ func (p *PeerCredentials) NotAfter() time.Time { return p.cachedFiles().pair.Lea
 // until a file changes.
 func (p *PeerCredentials) Certificate() *x509.Certificate { return p.cachedFiles().pair.Leaf }
 
-// CheckTrusted returns an error if the CA file on disk does not trust the certificate that the node presents. Refresh
-// rejects such a file, so this is how a node learns that its certificate was revoked. If the CA file cannot be read or
-// belongs to another cluster, the last valid one is used.
+// CheckTrusted checks the node's own certificate against the CA file on disk, and returns an error if the certificate
+// is not trusted. This is how a node learns that its certificate was revoked, because Refresh does not load such a CA
+// file. If the CA file cannot be read or belongs to another cluster, the last valid CA file is used.
 func (p *PeerCredentials) CheckTrusted() error {
 	files := p.latestFiles()
 	authorities, err := LoadAuthorities(p.caFile)
@@ -80,8 +82,8 @@ func (p *PeerCredentials) CheckTrusted() error {
 // must not modify the result.
 func (p *PeerCredentials) Authorities() *Authorities { return p.latestFiles().authorities }
 
-// ServerConfig returns a new TLS configuration for accepting connections from peers. It requires TLS 1.3, and
-// certificates of this region and cluster on both sides. The caller may set NextProtos.
+// ServerConfig returns a new TLS configuration for accepting connections from peers. It requires TLS 1.3, and both
+// sides must present a certificate from this region and cluster. The caller may set NextProtos.
 func (p *PeerCredentials) ServerConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -97,9 +99,9 @@ func (p *PeerCredentials) ServerConfig() *tls.Config {
 	}
 }
 
-// ClientConfig returns a new TLS configuration for connecting to peers, as the counterpart of ServerConfig. If node is
-// not empty, the peer must be that node. The peer is verified by the identity in its certificate and not by its host
-// name, because a node's address can change. The caller may set NextProtos.
+// ClientConfig returns a new TLS configuration for connecting to peers. It is the counterpart of ServerConfig. If a
+// node name is given, the peer must be that node. The peer is verified by the identity in its certificate rather than
+// by its host name, because a node's address can change. The caller may set NextProtos.
 func (p *PeerCredentials) ClientConfig(node string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -144,8 +146,8 @@ func (p *PeerCredentials) cachedFiles() *peerFiles {
 	return p.current
 }
 
-// latestFiles reloads the files and returns their content. Three small reads cost far less than a handshake, and
-// comparing content instead of modification times never misses a change.
+// latestFiles reloads the files and returns their content. Reading three small files costs far less than a handshake.
+// Changes are detected by comparing content, because modification times can miss a change.
 func (p *PeerCredentials) latestFiles() *peerFiles {
 	files, _ := p.refresh() // on failure, keep the previous files; Refresh reports the error
 	return files
@@ -166,7 +168,7 @@ func (p *PeerCredentials) refresh() (*peerFiles, error) {
 	return fresh, nil
 }
 
-// readFiles returns the current content of the files, or old if they have not changed.
+// readFiles returns the current content of the files. If they have not changed, it returns the old value.
 func (p *PeerCredentials) readFiles(old *peerFiles) (*peerFiles, error) {
 	certPEM, err := textfile.Read(p.certFile)
 	if err != nil {

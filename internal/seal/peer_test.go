@@ -129,7 +129,7 @@ func TestPeerTLS_rejectsOtherClusters(t *testing.T) {
 			outsider := newPeer(t, t.TempDir(), tt.outsider, "n1")
 			own := `this node belongs to region "us", cluster "` + us.identity(t).Cluster
 
-			// The foreign node connects to our node without verifying it.
+			// The foreign node connects to our node and skips verifying our certificate.
 			insecureClient := outsider.ClientConfig("")
 			insecureClient.VerifyConnection = nil
 			_, _, serverErr, clientErr := handshake(t, server.ServerConfig(), insecureClient)
@@ -270,8 +270,8 @@ func TestPeerTLS_reload(t *testing.T) {
 		t.Error("the new certificate is not in use")
 	}
 
-	// If the files are partly updated or belong to another node, the old credentials stay in use and Refresh returns an
-	// error.
+	// If the files are only partly updated, or belong to another node, Refresh returns an error. The old credentials
+	// stay in use.
 	other, otherKey := us.issue(t, "n7", time.Now(), time.Hour)
 	for want, content := range map[string][2]string{
 		"private key": {string(cert), otherKey.Reveal()},

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// authorityValidity is long because a region's CA is rotated by adding a second one (see RenewAuthority), not by
-	// letting it expire.
+	// authorityValidity is long because a CA is not meant to expire. To rotate a region's CA, add a second one (see
+	// RenewAuthority).
 	authorityValidity = 10 * 365 * 24 * time.Hour
 
 	// backdating makes a new certificate valid on nodes whose clocks are behind.
@@ -41,13 +41,13 @@ func (i Identity) SameCluster(other Identity) bool {
 
 // NewAuthority creates the CA of a new cluster. It returns a self-signed ECDSA P-256 certificate and its PKCS #8
 // private key, both in PEM. The certificate is valid for ten years, and contains the region and a new random cluster
-// ID. region must consist of lowercase letters, digits and hyphens.
+// ID. The region name must consist of lowercase letters, digits and hyphens.
 func NewAuthority(region string, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	return newAuthority(Identity{Region: region, Cluster: NewID()}, now)
 }
 
-// RenewAuthority creates a second CA, with a new key, for the cluster of an existing CA. To rotate the CA, put both
-// certificates in every node's CA file, issue new node certificates, and then remove the old CA.
+// RenewAuthority creates a second CA for the same cluster as an existing CA. The new CA has a new key. To rotate the
+// CA, put both certificates in every node's CA file, issue new node certificates, and then remove the old CA.
 func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	old, err := ParseAuthorities(oldPEM)
 	if err != nil {
@@ -57,11 +57,12 @@ func RenewAuthority(oldPEM []byte, now time.Time) (certPEM []byte, keyPEM Secret
 }
 
 // IssueNode creates a certificate and private key for a node. The certificate is signed by the given CA and inherits
-// its region and cluster. It can be used for both server and client authentication. It is valid from five minutes
-// before now until validity after now, or until the CA expires if that is earlier.
+// its region and cluster. It can be used for both server and client authentication. It is backdated by five minutes. It
+// expires after the given validity period, or when the CA expires if that is earlier.
 //
-// node is the node's name, which consists of lowercase letters, digits, hyphens and dots. hosts lists the DNS names and
-// IP addresses at which ordinary TLS clients reach the node. Peers verify the identity instead and do not need them.
+// The node name must consist of lowercase letters, digits, hyphens and dots. The hosts argument lists the node's DNS
+// names and IP addresses for ordinary TLS clients. Peers do not need these hosts, because they verify the identity
+// instead.
 func IssueNode(
 	caCertPEM []byte, caKeyPEM Secret, node string, hosts []string, now time.Time, validity time.Duration,
 ) (certPEM []byte, keyPEM Secret, err error) {
@@ -172,8 +173,8 @@ func (i Identity) uri() *url.URL {
 	return &url.URL{Scheme: identityScheme, Host: i.Cluster, Path: path}
 }
 
-// parseIdentity parses the identity URI, which must be the only URI in the certificate. To rule out ambiguity, it must
-// be exactly what Identity.uri produces, with no port, query or escapes.
+// parseIdentity parses the identity URI, which must be the only URI in the certificate. To rule out ambiguity, the URI
+// must exactly match the output of Identity.uri, with no port, query or escapes.
 func parseIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 || cert.URIs[0].Scheme != identityScheme {
 		return Identity{}, errors.New("the certificate has no domicile identity")

@@ -59,8 +59,8 @@ func RandomText(n int) string {
 	}
 }
 
-// RandomBase32 returns n random bytes as unpadded lowercase base32. It is for values that are copied to places that may
-// not preserve case, such as DNS records.
+// RandomBase32 returns n random bytes as unpadded lowercase base32. Use it where case may not be preserved, such as in
+// DNS records.
 func RandomBase32(n int) string {
 	raw := make([]byte, n)
 	_, _ = rand.Read(raw)

@@ -163,7 +163,7 @@ func TestReadTokenFile(t *testing.T) {
 	}
 }
 
-// ReadTokenFile returns the token, or an error that explains what is wrong with the file.
+// If a token file is malformed, ReadTokenFile returns an error that explains the problem.
 func TestReadTokenFile_explainsMalformedFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	for content, want := range map[string]string{

@@ -23,8 +23,8 @@ type signature struct {
 	Signature   []byte    `json:"signature"`
 }
 
-// message returns the bytes to sign. The node's key is also used for TLS, so they start with a prefix that no TLS
-// message has.
+// message returns the bytes to sign. Because the node's key is also used for TLS, the bytes start with a prefix that
+// never occurs in a TLS message.
 func (s *signature) message(text []byte) []byte {
 	return fmt.Appendf(nil, "domicile statement 1\n%s\n%x\n", s.At.Format(time.RFC3339Nano), sha256.Sum256(text))
 }
@@ -52,15 +52,15 @@ func (p *PeerCredentials) Sign(text []byte, now time.Time) ([]byte, error) {
 	return append(append(text, line...), '\n'), err
 }
 
-// Statement is a text that a node has signed with the key of its certificate.
+// Statement is text that a node has signed with its private key.
 type Statement struct {
 	Text []byte
 	By   Identity
 	At   time.Time
 }
 
-// Verify checks that a statement was signed by a node of the cluster, with a certificate that was valid at the time of
-// signing and has not been revoked.
+// Verify checks that a statement was signed by a node of the cluster. The node's certificate must have been valid at
+// the time of signing, and must not be revoked.
 func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	text, last := splitStatement(signed)
 	var s signature

@@ -21,8 +21,8 @@ const chunkSize = 64 << 10
 var errClosed = errors.New("write to a closed sealed stream")
 
 // NewWriter returns a writer that encrypts data in 64 KiB chunks and writes it to w. Close writes the last chunk but
-// does not close w. A stream that was not closed cannot be read to the end. aad is not stored, so the same value must
-// be passed to NewReader. The writer is not safe for concurrent use.
+// does not close w. Without the last chunk, reading the stream fails at the end. The associated data aad is not stored,
+// so pass the same value to NewReader. The writer is not safe for concurrent use.
 func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
 	s := b.currentKeys().newSealer(streamFormat)
 	if _, err := w.Write(s.header[:]); err != nil {
@@ -36,12 +36,12 @@ func (b *Box) NewWriter(w io.Writer, aad []byte) (io.WriteCloser, error) {
 	}, nil
 }
 
-// NewReader reads the header of a stream that was written with NewWriter and returns a reader that decrypts the rest. r
-// must end where the stream ends.
+// NewReader reads the header of a stream that was written with NewWriter, and returns a reader that decrypts the rest.
+// There must be no data in r after the stream.
 //
-// The reader returns data only after its chunk has been authenticated, and returns io.EOF only after the last chunk.
-// Until then, the caller must not assume that the stream is complete. Errors wrap ErrUnknownKey, ErrNotAuthentic or an
-// error from r. The reader is not safe for concurrent use.
+// The reader authenticates each chunk before returning its data. It returns io.EOF only after the last chunk, so the
+// caller must not treat the stream as complete before then. Errors wrap ErrUnknownKey, ErrNotAuthentic or an error from
+// r. The reader is not safe for concurrent use.
 func (b *Box) NewReader(r io.Reader, aad []byte) (io.Reader, error) {
 	var head header
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -104,7 +104,7 @@ type streamWriter struct {
 	err    error  // sticky error
 }
 
-// Write buffers p, and seals and writes each full chunk once more data follows it.
+// Write buffers p. A full chunk is sealed and written only when more data arrives, because it might be the last chunk.
 func (s *streamWriter) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 && s.err == nil {
@@ -167,8 +167,8 @@ func (s *streamReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// fill decrypts the next chunk. It peeks one byte past the chunk to detect the end of the input, where the chunk must
-// be marked as the last one.
+// fill decrypts the next chunk. It peeks one byte ahead to detect the end of the input. A chunk at the end of the input
+// must be marked as the last chunk.
 func (s *streamReader) fill() {
 	peeked, err := s.r.Peek(chunkSize + tagSize + 1)
 	if err != nil && !errors.Is(err, io.EOF) {

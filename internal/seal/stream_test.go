@@ -128,8 +128,8 @@ func TestStream_boundToAADAndKey(t *testing.T) {
 	}
 }
 
-// An empty last chunk after full chunks has a valid tag, but the writer never produces one. The reader rejects it so
-// that each stream has only one valid encoding.
+// The writer never ends a non-empty stream with an empty chunk. The reader rejects such a chunk even though its tag is
+// valid, so that each stream has only one valid encoding.
 func TestStream_rejectsEmptyLastChunk(t *testing.T) {
 	box := GenerateKeyring().Box("snapshot")
 	var out bytes.Buffer

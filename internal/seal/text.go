@@ -12,7 +12,7 @@ func (b *Box) SealText(plaintext, aad []byte) string {
 }
 
 // OpenText decrypts the output of SealText and returns the same errors as Open. Different strings can decrypt to the
-// same plaintext, so do not use the string to identify its content.
+// same plaintext, so do not use a sealed string as an identifier.
 func (b *Box) OpenText(text string, aad []byte) ([]byte, error) {
 	sealed, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {

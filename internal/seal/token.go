@@ -18,9 +18,10 @@ const (
 	tokenScheme = "dom_"
 )
 
-// MintToken generates a token and returns it with its hash. The token consists of prefix (such as "dom_us_"), 43 random
-// base62 characters (256 bits), and a 6-character base62 CRC-32 of the preceding text. The checksum lets secret
-// scanners rule out false positives offline. Show the token once and store only the hash.
+// MintToken generates a token and returns it with its hash. The token has three parts: the given prefix (such as
+// "dom_us_"), 43 random base62 characters (256 bits), and a 6-character checksum. The checksum is the base62 CRC-32 of
+// the first two parts, and lets secret scanners rule out false positives offline. Show the token once and store only
+// the hash.
 func MintToken(prefix string) (Secret, [32]byte) {
 	body := prefix + randomBase62(tokenChars)
 	token := body + checksum(body)
@@ -34,8 +35,8 @@ func HashToken(s string) [32]byte { return sha256.Sum256([]byte(s)) }
 // EqualHash compares two token hashes in constant time.
 func EqualHash(a, b [32]byte) bool { return subtle.ConstantTimeCompare(a[:], b[:]) == 1 }
 
-// TokenRegion extracts the region from a token of the form "dom_{region}_…", so that a client that calls the wrong
-// region can be pointed to the right one. It does not look up or validate the token.
+// TokenRegion extracts the region from a token of the form "dom_{region}_…". It is used to tell a client that it has
+// called the wrong region. It does not look up or validate the token.
 func TokenRegion(s string) (region string, ok bool) {
 	rest, ok := strings.CutPrefix(s, tokenScheme)
 	if !ok {
@@ -48,8 +49,8 @@ func TokenRegion(s string) (region string, ok bool) {
 	return region, true
 }
 
-// randomBase62 returns n uniformly random base62 characters. It discards bytes of 248 (4 × 62) and above, which would
-// bias the result toward the start of the alphabet.
+// randomBase62 returns n uniformly random base62 characters. It discards random bytes with a value of 248 (4 × 62) or
+// more, because they would bias the result toward the start of the alphabet.
 func randomBase62(n int) string {
 	text := make([]byte, 0, n)
 	var pool [64]byte

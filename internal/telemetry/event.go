@@ -21,11 +21,11 @@ const (
 	OutcomeFailed  Outcome = "failed"
 )
 
-// Event is the single log line of a request. Packages fill it in as they handle the request. It holds only IDs and
-// codes, and has no setter for personal data.
+// Event collects the fields for a request's single log line. Packages fill it in as they handle the request. It holds
+// only IDs and codes, and has no setter for personal data.
 //
-// Only the request's goroutine may use an Event, except for SetSeq and SetForwarded, because a request's writes may run
-// concurrently. All methods accept a nil receiver, so callers need not check whether there is an event.
+// Only the request's goroutine may use an Event. The exceptions are SetSeq and SetForwarded, because a request's writes
+// may run concurrently. All methods accept a nil receiver, so callers need not check whether there is an event.
 type Event struct {
 	method       string
 	route        string
@@ -63,7 +63,7 @@ func (e *Event) SetOrganization(id string) {
 	}
 }
 
-// SetRequestID records the ID of a request that does not use its trace ID as the request ID.
+// SetRequestID records the request ID. It is needed only if the request ID is not the trace ID.
 func (e *Event) SetRequestID(id string) {
 	if e != nil {
 		e.requestID = id
@@ -142,8 +142,8 @@ func NewEventLog(logger *slog.Logger, cfg EventLogConfig) *EventLog {
 	return &EventLog{log: logger, threshold: samplingThreshold(cfg.Sample), slow: cfg.Slow}
 }
 
-// Finish logs the event. Call it once, at the end of the request. Sampling is based on the trace ID, so if logs and
-// traces use the same sample rate, every sampled trace also has a log line.
+// Finish logs the event. Call it once, at the end of the request. Sampling is based on the trace ID. If logs and traces
+// use the same sample rate, every sampled trace therefore has a log line.
 func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) {
 	if e == nil || !l.shouldLog(ctx, e, latency) || !l.log.Enabled(ctx, slog.LevelInfo) {
 		return
@@ -165,7 +165,7 @@ func (l *EventLog) Finish(ctx context.Context, e *Event, latency time.Duration) 
 	if e.forwarded.Load() {
 		attrs = append(attrs, slog.Bool("forwarded", true))
 	}
-	r := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0) // bypass the Logger, whose caller lookup is not needed
+	r := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0) // bypass the Logger to avoid looking up the caller
 	r.AddAttrs(attrs...)
 	_ = l.log.Handler().Handle(ctx, r)
 }

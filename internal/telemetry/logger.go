@@ -18,8 +18,8 @@ const (
 const traceIDKey = "trace_id"
 
 // NewLogger creates the process logger. It writes JSON lines unless format is FormatText, and its level can be changed
-// at run time. A record whose context carries a span gets a trace_id attribute. If an attribute's key is already in
-// use, by a built-in key or an earlier attribute, it is prefixed with "attr_": "level" becomes "attr_level".
+// at run time. If a record's context carries a span, the record gets a trace_id attribute. An attribute that repeats a
+// built-in or earlier key is prefixed with "attr_". For example, "level" becomes "attr_level".
 func NewLogger(w io.Writer, level *slog.LevelVar, format string) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: level} // no ReplaceAttr, which forces slog's slow path for every line
 	builtIn := []string{slog.TimeKey, slog.LevelKey, slog.MessageKey, traceIDKey}
@@ -46,8 +46,8 @@ func formatDurations(attrs []slog.Attr) (changed bool) {
 	return changed
 }
 
-// lineHandler adds the trace ID to each log line and makes the line's keys unique, because a parser would keep only one
-// of two values with the same key.
+// lineHandler adds the trace ID to each log line. It also renames duplicate keys, because a parser would keep only one
+// of their values.
 type lineHandler struct {
 	slog.Handler
 	usedKeys []string // keys in the current group, or at the top level if no group is open
@@ -87,7 +87,7 @@ func (h lineHandler) WithGroup(name string) slog.Handler {
 	return lineHandler{h.Handler.WithGroup(group[0].Key), []string{traceIDKey}}
 }
 
-// renameDuplicates prefixes each key that is already used by the handler or by an earlier attribute with "attr_". It
+// renameDuplicates adds the prefix "attr_" to each key that the handler or an earlier attribute already uses. It
 // reports whether it renamed any key.
 func (h lineHandler) renameDuplicates(attrs []slog.Attr) (renamed bool) {
 	for i := range attrs {

@@ -32,8 +32,8 @@ func buildInfo() prometheus.Collector {
 	}, func() float64 { return 1 })
 }
 
-// ClusterInfo returns an info metric that distinguishes the clusters of a region. Queries must join on it, because
-// adding a label to every metric would change the existing series.
+// ClusterInfo returns an info metric that distinguishes the clusters of a region. Queries join on this metric to get
+// the cluster ID. Adding a cluster label to every metric instead would change the existing series.
 func ClusterInfo(id string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "domicile_cluster_info",
@@ -97,7 +97,7 @@ type HTTPClass struct {
 	duration prometheus.Observer
 	inFlight prometheus.Gauge
 
-	// counters are created on first use, so that only the combinations of method and status that occur are exported.
+	// counters are created on first use, so that unused combinations of method and status are not exported.
 	counters [methodCount][statusCount]atomic.Pointer[prometheus.Counter]
 }
 

@@ -68,7 +68,7 @@ func ExportMetrics(
 	return ignoreError(provider.Shutdown), nil
 }
 
-// ignoreError wraps an exporter's stop function to discard its error, because an unreachable collector should not make
+// ignoreError wraps an exporter's stop function and discards its error. An unreachable collector should not make
 // shutdown fail.
 func ignoreError(stop func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {

@@ -43,8 +43,8 @@ func (c *fakeCollector) setDown(down bool) {
 	c.down = down
 }
 
-// The signal's path is added to a URL without a path, as with OTEL_EXPORTER_OTLP_ENDPOINT. A URL with a path is
-// unchanged.
+// If a URL has no path, the signal's default path is added, as with OTEL_EXPORTER_OTLP_ENDPOINT. A URL that has a path
+// is unchanged.
 func TestExport_addsDefaultSignalPath(t *testing.T) {
 	for given, want := range map[string]string{
 		"http://host:4318": "http://host:4318/v1/traces", "http://host:4318/": "http://host:4318/v1/traces",
@@ -66,7 +66,7 @@ func TestExport_addsDefaultSignalPath(t *testing.T) {
 	}
 }
 
-// A collector outage of any length logs one line when it starts and one when it ends.
+// However long a collector outage lasts, only two lines are logged: one at the start and one at the end.
 func TestExport_logsOutageOnce(t *testing.T) {
 	c := newFakeCollector(t)
 	var log bytes.Buffer

@@ -31,7 +31,7 @@ func (t *Tracing) Continue(ctx context.Context, parent trace.SpanContext) contex
 	return trace.ContextWithRemoteSpanContext(ctx, parent)
 }
 
-// NewRequestID returns an ID for a request that cannot use its trace ID because other requests may share the trace.
+// NewRequestID returns a new request ID. Use it instead of the trace ID when several requests may share one trace.
 func NewRequestID() string { return newTraceID().String() }
 
 // RequestID returns the X-Request-Id of the request that ctx belongs to, or "".

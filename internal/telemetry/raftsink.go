@@ -28,8 +28,8 @@ type sample struct {
 	unit float64
 }
 
-// raftMetric maps a library metric to a Prometheus metric. The library's value is multiplied by unit to convert it to
-// the base unit.
+// raftMetric maps a library metric to a Prometheus metric. The unit field is the factor that converts the library's
+// value to the Prometheus base unit.
 type raftMetric struct {
 	library string
 	name    string
@@ -38,7 +38,7 @@ type raftMetric struct {
 	buckets []float64
 }
 
-// milli converts milliseconds, which the libraries report, to seconds.
+// milli converts milliseconds to seconds. The libraries report durations in milliseconds.
 const milli = 1e-3
 
 func raftGauges() []raftMetric {
@@ -146,7 +146,8 @@ func NewRaftSink(reg prometheus.Registerer) *RaftSink {
 	return s
 }
 
-// Install makes s the process-wide sink of both libraries. Only cmd calls it, once, before a node starts.
+// Install makes s the process-wide sink of both libraries. The cmd package calls it once, before any node starts.
+// Nothing else may call it.
 func (s *RaftSink) Install() error {
 	// Avoid DefaultConfig, which adds the host name to keys and starts a goroutine for runtime metrics. Timers are in
 	// milliseconds.

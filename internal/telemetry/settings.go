@@ -34,8 +34,8 @@ type Settings struct {
 // precedence. If getenv is nil, the environment is ignored.
 //
 // As the OpenTelemetry specification requires, an empty variable is treated as unset, and an invalid one is ignored
-// with a warning. Unlike in the specification, there is no default collector. The SDK reads additional variables
-// itself, but none of them selects a destination.
+// with a warning. Resolve departs from the specification by having no default collector. The SDK reads additional
+// variables itself, but none of them selects a destination.
 func Resolve(file FileSettings, getenv func(string) string) Settings {
 	env := &environment{getenv: getenv}
 	if env.choice("OTEL_SDK_DISABLED", "true", "false") == "true" {
@@ -123,7 +123,7 @@ func (e *environment) collectorURL(signal, file string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
-// exportsOTLP reports whether the named variable, a list of exporters, is unset or includes OTLP.
+// exportsOTLP reports whether an environment variable that lists exporters allows OTLP. An unset variable allows it.
 func (e *environment) exportsOTLP(name string) bool {
 	list := strings.ToLower(e.get(name))
 	for exporter := range strings.SplitSeq(list, ",") {
@@ -183,7 +183,7 @@ func (e *environment) sampler(file *float64) sampler {
 	return selected
 }
 
-// withDefaultPath sets the path of the URL address if it does not have one.
+// withDefaultPath adds the given path to a URL that has no path.
 func withDefaultPath(address, path string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.Path != "" && u.Path != "/" {

@@ -12,11 +12,11 @@ import (
 	"go.opentelemetry.io/otel/trace/embedded"
 )
 
-// maxUnsampledAttributes limits the number of attributes, and of errors, that an unsampled span stores.
+// maxUnsampledAttributes limits how many attributes an unsampled span stores. The same limit applies to errors.
 const maxUnsampledAttributes = 32
 
-// provider and tracer make the sampling decision before calling the SDK, because the SDK allocates a full span for
-// every operation that might be exported later.
+// provider and tracer make the sampling decision before calling the SDK. Otherwise the SDK would allocate a full span
+// for every operation, in case the span has to be exported later.
 type provider struct {
 	embedded.TracerProvider
 	tracing *Tracing

@@ -22,7 +22,7 @@ type TraceConfig struct {
 	Endpoint    string  // full URL for OTLP/HTTP
 	File        string  // file for spans as JSON lines; for development and tests
 	Sample      float64 // fraction of traces to export, in [0, 1]; failed spans are always exported
-	ParentBased bool    // use the caller's sampling decision instead of Sample in continued traces
+	ParentBased bool    // when continuing a caller's trace, use its sampling decision instead of Sample
 	Source      Source
 
 	// Log receives export failures. If it is nil, they are discarded.
@@ -32,8 +32,8 @@ type TraceConfig struct {
 // Tracing manages the span pipeline of a process.
 //
 // The sampling decision is made once per trace, based on the trace ID. Sampled traces use the SDK's spans. Other traces
-// use lightweight spans that store just enough to be exported if they end with an error status, so an unsampled request
-// that succeeds costs well under a microsecond.
+// use lightweight spans, which store just enough to be exported if they end with an error. As a result, tracing a
+// successful unsampled request takes well under a microsecond.
 type Tracing struct {
 	provider    *sdktrace.TracerProvider // nil if export is disabled
 	file        *os.File
@@ -55,8 +55,8 @@ const (
 	exportTimeout = maxRetryTime + 2*maxRetryDelay + attemptTimeout
 )
 
-// NewTracing creates the span pipeline. ctx applies only to setting up the exporter. The caller must call Shutdown when
-// done.
+// NewTracing creates the span pipeline. The context is used only while setting up the exporter. The caller must call
+// Shutdown when done.
 func NewTracing(ctx context.Context, cfg TraceConfig) (*Tracing, error) {
 	t := &Tracing{threshold: samplingThreshold(cfg.Sample), parentBased: cfg.ParentBased, log: cfg.Log}
 	if t.log == nil {
@@ -161,8 +161,8 @@ func samplingThreshold(fraction float64) uint64 {
 	}
 }
 
-// traceNumber returns the 63-bit number that OpenTelemetry's ratio sampler derives from a trace ID, so that all
-// services sample the same traces.
+// traceNumber derives a 63-bit number from a trace ID. It uses the same method as OpenTelemetry's ratio sampler, so
+// that all services sample the same traces.
 func traceNumber(id trace.TraceID) uint64 {
 	return binary.BigEndian.Uint64(id[8:16]) >> 1
 }

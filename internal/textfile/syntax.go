@@ -25,7 +25,8 @@ var expectations = []struct{ suffix, want string }{
 }
 
 // CheckJSON returns an error if text is not valid JSON or has a duplicate key. The error gives the position and what
-// was expected there. Its message, such as "is not valid JSON: …", is meant to follow the file name.
+// was expected there. The message starts with a verb, as in "is not valid JSON: …", so that the caller can put the file
+// name before it.
 func CheckJSON(text []byte) error {
 	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		valid := strings.ToValidUTF8(string(text), "\x00")
@@ -99,8 +100,8 @@ func formatPosition(text []byte, offset int) string {
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(before[line:])+1)
 }
 
-// syntaxHint returns a hint to append to a syntax error if text starts with a character that is invisible or indicates
-// a common mistake. Otherwise it returns "".
+// syntaxHint returns a hint to append to a syntax error, or "" if there is none. There is a hint if the first character
+// of text is invisible or suggests a common mistake.
 func syntaxHint(text []byte) string {
 	r, _ := utf8.DecodeRune(text)
 	switch {
@@ -134,8 +135,8 @@ func describeRune(r rune) string {
 }
 
 // ExplainYAML adds a hint to a YAML error if the text has invalid UTF-8, a Markdown code fence, or a character that
-// only looks like a space. In these cases, the parser's own message points to the wrong cause or shows two keys that
-// look identical.
+// only looks like a space. The parser's own message is misleading in these cases: it points to the wrong cause, or
+// shows two keys that look identical.
 func ExplainYAML(text []byte, err error) error {
 	if err == nil {
 		return nil
@@ -156,8 +157,9 @@ func ExplainYAML(text []byte, err error) error {
 	return err
 }
 
-// findSpaceLookalike returns the first character that looks like a space and appears where YAML requires a real one: in
-// the indentation, after a list dash, around the first colon, or at the end of the line. It returns 0 if there is none.
+// findSpaceLookalike returns the first space-like character in a position where YAML requires a real space, or 0 if
+// there is none. It checks the indentation, the position after a list dash, both sides of the first colon, and the end
+// of the line.
 func findSpaceLookalike(line string) rune {
 	line = strings.TrimSuffix(line, "\r")
 	content := strings.TrimLeftFunc(line, isInvisible)
@@ -183,8 +185,8 @@ func findSpaceLookalike(line string) rune {
 	return 0
 }
 
-// SingleLine returns the content of a single-line file, such as a token file, with surrounding invisible characters
-// trimmed. It returns an error if the rest contains a line break or a control or format character.
+// SingleLine trims invisible characters from both ends of a single-line file, such as a token file. It returns an error
+// if the remaining text contains a line break, a control character or a Unicode format character.
 func SingleLine(text []byte) (string, error) {
 	line := strings.TrimFunc(string(text), isInvisible)
 	if lines := strings.Count(line, "\n") + 1; lines > 1 {

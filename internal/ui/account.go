@@ -12,7 +12,7 @@ type Account struct {
 	Notice   string
 }
 
-// Session is a browser in which the user is signed in.
+// Session describes one of the user's browser sessions.
 type Session struct {
 	ID      string
 	Browser string

@@ -1,25 +1,25 @@
 package ui
 
-// LeaveApplication is the page that asks the user to confirm a sign-out that an application requested.
+// LeaveApplication is the page that asks the user to confirm signing out at an application's request.
 type LeaveApplication struct {
 	Frame
 	Name        string // user's name; empty if unknown
 	Application string // application name; empty if unknown
 	Elsewhere   bool   // the session belongs to another browser
 	Action      string // URL that the form is submitted to
-	Back        string // URL to continue to without signing out; empty for the home page
+	Back        string // URL to open if the user does not sign out; empty for the home page
 	Hidden      []Field
 }
 
 func (LeaveApplication) template() string { return "leave.html" }
 
-// ChooseAccount is the page that asks which account to use when an application expects a different user than the one
-// who is signed in.
+// ChooseAccount is the page that asks which account to use. It is shown when the signed-in user is not the user that an
+// application expects.
 type ChooseAccount struct {
 	Frame
 	Application  string // application name
 	Expected     string // email address that the application expects, if any
-	Organization string // requested organization, if it is not the user's
+	Organization string // requested organization, if it differs from the user's organization
 	Unknown      bool   // the requested organization is not in this region
 	Person       string // signed-in user
 	Own          string // organization of the signed-in user

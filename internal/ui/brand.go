@@ -28,8 +28,8 @@ type Brand struct {
 	assets assets
 }
 
-// BrandSettings are the operator's settings for a brand. Empty fields default to Domicile's brand for a region, and to
-// the region's brand for an organization.
+// BrandSettings are the operator's settings for a brand. For a region, empty fields default to Domicile's brand. For an
+// organization, they default to the region's brand.
 type BrandSettings struct {
 	Name    string
 	Color   string // "#1f6153"
@@ -40,8 +40,8 @@ type BrandSettings struct {
 // Domicile is the default brand.
 var Domicile = &Brand{Name: "Domicile", Color: "#1f6153", OnColor: "#ffffff"}
 
-// BrandsRoot is the URL path under which the assets of organization brands must be served, in a subdirectory for each
-// organization ID.
+// BrandsRoot is the URL path where organizations' brand assets must be served. Each organization has a subdirectory
+// named after its ID.
 const BrandsRoot = StaticRoot + "brands/"
 
 const maxBrandName = 60 // characters
@@ -65,9 +65,9 @@ func newBrandError(field, format string, values ...any) error {
 // NewBrand returns the brand of a region. If a setting is invalid, the error is a *BrandError.
 func NewBrand(c BrandSettings) (*Brand, error) { return Domicile.withSettings(c, StaticRoot) }
 
-// ForOrganization returns the brand of the organization with the given ID and name, using the region's brand b for
-// defaults. The name and logo are replaced together, so that a customer's name never appears beside the operator's
-// logo.
+// ForOrganization returns the brand of the organization with the given ID and name. The receiver is the region's brand,
+// which supplies the defaults. The name and logo are replaced together, so that a customer's name never appears beside
+// the operator's logo.
 func (b *Brand) ForOrganization(id, name string, c BrandSettings) *Brand {
 	own, err := b.withSettings(c, BrandsRoot+url.PathEscape(id)+"/")
 	if err != nil { // an archive may contain invalid values
@@ -115,7 +115,7 @@ func (b Brand) withSettings(c BrandSettings, root string) (*Brand, error) {
 	return &b, nil
 }
 
-// Asset returns the brand's asset with the given file name, which is the last element of its URL.
+// Asset returns the brand's asset with the given file name. The file name is the last element of the asset's URL.
 func (b *Brand) Asset(name string) (Asset, bool) {
 	asset, ok := b.assets.byName[name]
 	return asset, ok

@@ -18,7 +18,7 @@ var (
 
 const (
 	minTextContrast   = 4.5 // required by WCAG 2.2, 1.4.3
-	targetContrast    = 6   // used where the color can be adjusted freely
+	targetContrast    = 6   // target for colors that can be adjusted freely
 	minButtonContrast = 1.5 // below this, a button needs a border to be visible
 )
 
@@ -30,9 +30,9 @@ func parseColor(text string) (color, bool) {
 	return color{float64(raw[0]) / 255, float64(raw[1]) / 255, float64(raw[2]) / 255}, true
 }
 
-// brandStyleSheet returns the style sheet for a brand color. Links are darkened as much as needed in light mode, and
-// lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The classes
-// in-light and in-dark are for previews.
+// brandStyleSheet returns the style sheet for a brand color. To reach enough contrast, links are darkened in light mode
+// and lightened in dark mode. Buttons use the color unchanged, unless it has too little contrast in dark mode. The CSS
+// classes "in-light" and "in-dark" are for previews.
 func brandStyleSheet(c color) []byte {
 	light := c.mixToContrast(black, lightBackground, minTextContrast)
 	dark := c.mixToContrast(white, darkBackground, targetContrast)
@@ -55,7 +55,7 @@ func formatCSSVariables(accent, button, deeper, background color) string {
 		button.textColor())
 }
 
-// mixToContrast mixes just enough of other into c to reach the wanted contrast with background.
+// mixToContrast blends c toward another color, just far enough to reach the wanted contrast against the background.
 func (c color) mixToContrast(other, background color, wanted float64) color {
 	mixed := c
 	for share := 0.0; contrast(mixed, background) < wanted; share += 0.05 {
@@ -64,8 +64,8 @@ func (c color) mixToContrast(other, background color, wanted float64) color {
 	return mixed
 }
 
-// textColor returns the color for text on a background of c. This is white if white has enough contrast. Otherwise it
-// is black, which then always has enough.
+// textColor returns the text color to use when c is the background. It returns white if white has enough contrast.
+// Otherwise it returns black, which always has enough contrast in that case.
 func (c color) textColor() color {
 	if contrast(c, white) < minTextContrast {
 		return black
@@ -78,7 +78,7 @@ func (c color) String() string {
 	return fmt.Sprintf("#%02x%02x%02x", int(math.Round(c[0]*255)), int(math.Round(c[1]*255)), int(math.Round(c[2]*255)))
 }
 
-// mix blends c with other. share is the proportion of other, from 0 to 1.
+// mix blends c with another color. The share argument is the proportion of the other color, from 0 to 1.
 func (c color) mix(other color, share float64) color {
 	for i := range c {
 		c[i] = math.Round((c[i]+(other[i]-c[i])*share)*255) / 255 // round to 8 bits, as in the CSS output

@@ -20,11 +20,11 @@ type Console struct {
 	Operator     bool                   // the caller can also open the region's pages
 	Closed       func(path string) bool // reports whether a page is forbidden; nil if all are allowed
 	Menu         []Menu
-	Done         string                            // result of the previous form submission, if any
+	Done         string                            // message about the previous form submission, if any
 	Undo         string                            // URL of the page that undoes the submission, if any
 	Faults       []FormError                       // errors of a rejected form
-	There        string                            // URL of the page of the conflicting resource, if any
-	Typed        url.Values                        // submitted values of a form that is shown again
+	There        string                            // link to the conflicting resource, if any
+	Typed        url.Values                        // submitted values, if the form is being redisplayed
 	Keep         func(field, secret string) string // seals a submitted secret, so that a rejected form can retain it
 	Call         string                            // equivalent API call, such as "GET /api/v1/…"
 	Data         any                               // template data, defined in package httpapi/pages
@@ -49,11 +49,12 @@ func (c Console) template() string { return "console/" + c.File + ".html" }
 // Problem reports whether a submitted form was rejected.
 func (c Console) Problem() bool { return len(c.Faults) > 0 }
 
-// Value returns the initial value of a field unchanged. Render restores any submitted input afterward.
+// Value returns its second argument, the field's initial value. If the form was submitted, Render later replaces that
+// value with the user's input.
 func (Console) Value(_, initial string) string { return initial }
 
-// fieldArgs builds the argument of the "field" template. name is the field's name in the API. options holds key-value
-// pairs, with the keys "type", "begins" (the initial value), "hint", "example" and "required".
+// fieldArgs builds the argument for the "field" template. The name argument is the field's name in the API. The options
+// are key-value pairs, with the keys "type", "begins" (the initial value), "hint", "example" and "required".
 func fieldArgs(page Console, name, label string, options ...any) map[string]any {
 	args := map[string]any{"name": name, "label": label, "type": "text", "begins": ""}
 	for i := 0; i+1 < len(options); i += 2 {
@@ -63,8 +64,8 @@ func fieldArgs(page Console, name, label string, options ...any) map[string]any 
 	return args
 }
 
-// lastDay returns the date of the last second before an RFC 3339 timestamp, or "" if the timestamp is invalid. A date
-// in a form means the end of that day.
+// lastDay returns the last day of a period that ends at the given RFC 3339 timestamp, or "" if the timestamp is
+// invalid. It subtracts one second first, because a date in a form means the end of that day.
 func lastDay(timestamp string) string {
 	end, err := time.Parse(time.RFC3339, timestamp)
 	if err != nil {

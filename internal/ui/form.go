@@ -11,10 +11,10 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Form is a console form that posts to its own page, parsed from the rendered HTML. Templates contain plain HTML. This
-// file and formerror.go add the behavior that all forms share, so that no template can omit it.
+// Form is a console form that posts to its own page. It is parsed from the rendered HTML. Templates contain only plain
+// HTML forms. This file and formerror.go add the behavior that all forms share, so that no template can omit it.
 //
-// The hidden fields of a form identify the resource, and the other fields hold its values.
+// The hidden fields of a form identify the resource, and the other fields hold the resource's values.
 type Form struct {
 	parts    []part // markup from <form> to </form>
 	controls []*control
@@ -25,7 +25,7 @@ type Form struct {
 // Names of hidden fields that forms use internally. They are not part of any API operation.
 const (
 	fieldDigests = "_was"  // digests of the field values at the time the form was rendered
-	FieldKept    = "_kept" // secret from a rejected form: the field name, a space, and the result of Console.Keep
+	FieldKept    = "_kept" // holds a secret from a rejected form, as the field name, a space, and the result of Console.Keep
 )
 
 // control is an input, select or textarea element.
@@ -35,7 +35,7 @@ type control struct {
 	start   int    // index of the start tag in Form.parts
 	end     int    // index of the part after which an error message can be inserted
 	options []int  // indexes of the options of a select
-	details []int  // indexes of the enclosing details elements
+	details []int  // indexes of the enclosing <details> elements
 	label   string // text of the enclosing label
 }
 
@@ -103,7 +103,7 @@ func (f *Form) Fields() []string {
 	return names
 }
 
-// Values returns the values that a browser submits for a field that the user has not changed.
+// Values returns the values that a browser would submit for a field if the user left it unchanged.
 func (f *Form) Values(name string) (values []string) {
 	for _, c := range f.controls {
 		if c.name == name {
@@ -157,8 +157,8 @@ func (f *Form) Matches(submitted url.Values) bool {
 	return true
 }
 
-// hasDynamicRows reports whether the form has a variable number of rows. The page of such a form merges and restores
-// the submitted input itself.
+// hasDynamicRows reports whether the form has a variable number of rows. For such forms, the page itself is responsible
+// for merging and restoring the submitted input.
 func (f *Form) hasDynamicRows() bool { return f.parts[0].hasAttr("data-rows") }
 
 // encodeDigests returns a digest of each field's values, encoded as a query string.
@@ -179,9 +179,9 @@ func hashValues(values []string) string {
 	return base64.RawURLEncoding.EncodeToString(sum.Sum(nil)[:6])
 }
 
-// Merge compares submitted values with the current state of the form. It replaces the values of fields that the user
-// did not change with the current ones, and returns those fields in untouched. conflicts lists the fields that the user
-// and someone else changed to different values.
+// Merge compares the submitted values with the current state of the form. If the user did not change a field, Merge
+// replaces its submitted value with the current value, and lists the field as untouched. If the user and someone else
+// changed a field to different values, Merge lists the field as a conflict.
 func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	digests, err := url.ParseQuery(submitted.Get(fieldDigests))
 	if err != nil || f.hasDynamicRows() {
@@ -204,8 +204,9 @@ func (f *Form) Merge(submitted url.Values) (untouched, conflicts []string) {
 	return untouched, conflicts
 }
 
-// rewriteForms copies page and calls change for each form that posts to the page itself. change receives the output so
-// far and the offsets of the enclosing details elements, and returns the output with the form appended.
+// rewriteForms copies a page and calls the change function for each form that posts to that page. The function receives
+// the output so far and the offsets of the enclosing <details> elements. It must append the form to the output and
+// return the result.
 func rewriteForms(page []byte, change func(f *Form, before []byte, folds []int) []byte) []byte {
 	out := make([]byte, 0, len(page)+len(page)/8)
 	var openDetails []int
@@ -282,9 +283,9 @@ func (f *Form) parseControls() {
 	f.extractHiddenFields()
 }
 
-// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. Hidden fields
-// with the same name as a visible field stay in f.controls. They hold the value of an unchecked checkbox or of a
-// read-only table cell.
+// extractHiddenFields moves the hidden fields that identify the resource from f.controls to f.hidden. A hidden field
+// stays in f.controls if a visible field has the same name. Such a field holds the value of an unchecked checkbox or of
+// a read-only table cell.
 func (f *Form) extractHiddenFields() {
 	visible := f.Fields()
 	f.controls = slices.DeleteFunc(f.controls, func(c *control) bool {

@@ -19,8 +19,8 @@ type FormError struct {
 	At    string // HTML ID of the field, set by Render; empty if the page has no such field
 }
 
-// completeForms adds to the forms in page what their templates cannot know. Each form gets a digest of its field
-// values. A rejected form also gets the submitted input, and an error message next to each invalid field.
+// completeForms adds data to a page's forms that is not available to their templates. Each form gets a digest of its
+// field values. A rejected form also gets the submitted input, and an error message next to each invalid field.
 func (c *Console) completeForms(l *Language, page []byte) []byte {
 	return rewriteForms(page, func(f *Form, before []byte, openDetails []int) []byte {
 		added := make(map[int]string) // markup to insert after the part with each index
@@ -47,8 +47,7 @@ func hiddenField(name, value string) string {
 	return fmt.Sprintf(`<input type="hidden" name="%s" value="%s">`, name, html.EscapeString(value))
 }
 
-// expandDetails adds the open attribute to the details elements that start at the given offsets, so that their content
-// is visible.
+// expandDetails expands the <details> elements at the given offsets by adding the "open" attribute.
 func expandDetails(page []byte, offsets []int) []byte {
 	for _, offset := range slices.Backward(offsets) {
 		page = slices.Insert(page, offset+len("<details"), []byte(" open")...)
@@ -85,7 +84,7 @@ func (f *Form) restoreInput(submitted url.Values) {
 
 func (f *Form) selectOption(c *control, value string) {
 	if !slices.ContainsFunc(c.options, func(option int) bool { return f.optionValue(option) == value }) {
-		return // the value is not, or no longer, one of the options
+		return // the value is not among the current options
 	}
 	for _, option := range c.options {
 		if f.parts[option].removeAttr("selected"); f.optionValue(option) == value {
@@ -104,8 +103,8 @@ func (f *Form) setTextarea(c *control, text string) {
 	f.parts[c.start].raw = append(slices.Clip(f.parts[c.start].raw), text...)
 }
 
-// retainSecrets stores submitted secrets in sealed hidden fields, so that they survive a rejected form without
-// appearing in the page as plain text.
+// retainSecrets stores submitted secrets in encrypted hidden fields. The user then does not have to reenter them after
+// a form is rejected, and they never appear in the page as plain text.
 func (f *Form) retainSecrets(l *Language, submitted url.Values, seal func(field, secret string) string, added map[int]string) {
 	for _, c := range f.controls {
 		if secret := submitted.Get(c.name); c.kind == "password" && secret != "" && seal != nil {
@@ -146,9 +145,9 @@ func (f *Form) showErrors(errs []FormError, added map[int]string) {
 
 var listIndex = regexp.MustCompile(`\[(\d+)\]`)
 
-// findControl returns the visible control for the field that an error refers to, or nil. For a list, this is the
-// control of the item, if the item has its own. For an object or a table, it is the control whose value the error
-// quotes, or else the first control.
+// findControl returns the visible control for the field that an error refers to, or nil if there is none. For a list
+// item, it prefers that item's own control. For an object or a table, it prefers the control whose value is quoted in
+// the error, and falls back to the first control.
 func (f *Form) findControl(formErr *FormError) *control {
 	if formErr.Field == "" {
 		return nil

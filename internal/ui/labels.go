@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// labels maps API names to display names. The first group has the fields of a connection request, for the owner's form
-// and the operator's review. The other groups have names that appear in the audit log and in error messages.
+// labels maps API names to display names. The first group covers the fields of a connection request, which appear in
+// the owner's form and the operator's review. The other groups cover names that appear in the audit log and in error
+// messages.
 var labels = map[string]string{
 	"issuer":                   "Issuer",
 	"client_id":                "Client ID",
@@ -138,7 +139,7 @@ var valueLabels = map[string]string{
 	"changed": "new", "off": "disabled", "requested": "In review", "approved": "Approved", "active": "Enabled",
 }
 
-// Label returns the display name for a name from the API or the ledger, or the name itself if it has no label.
+// Label returns the display name for an API or ledger name. A name without a label is returned unchanged.
 func (l *Language) Label(name string) string {
 	if label, ok := labels[name]; ok {
 		return l.Text(label)

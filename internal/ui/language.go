@@ -49,7 +49,7 @@ func (f *pluralForms) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*map[string]string)(f))
 }
 
-// languageName is the key that each language translates to its own name.
+// languageName is the translation key for a language's own name. For example, German translates it as "Deutsch".
 const languageName = "English"
 
 func readLanguages() []*Language {
@@ -85,8 +85,8 @@ func readLanguage(code string) *Language {
 // Has reports whether the language has a translation of an English string.
 func (l *Language) Has(english string) bool { return l.texts[english] != nil }
 
-// Text translates an English string. If values are given, the string is a fmt format, and the first int among the
-// values selects the plural form.
+// Text translates an English string. If values are given, the string is treated as a fmt format, and the first int
+// value selects the plural form.
 func (l *Language) Text(english string, values ...any) string {
 	format := english
 	if forms, ok := l.texts[english]; ok {
@@ -101,7 +101,8 @@ func (l *Language) Text(english string, values ...any) string {
 	return l.printer.Sprintf(format, values...)
 }
 
-// FormatTime formats a time in UTC, to the minute. In the browser, console.js replaces it with the local time.
+// FormatTime formats a time in UTC, with minute precision. In the browser, console.js replaces the result with the
+// local time.
 func (l *Language) FormatTime(t time.Time) string {
 	return t.UTC().Format(l.Text("Jan 2, 2006, 3:04 PM UTC"))
 }
@@ -109,7 +110,7 @@ func (l *Language) FormatTime(t time.Time) string {
 // FormatDate formats the date of t in UTC.
 func (l *Language) FormatDate(t time.Time) string { return t.UTC().Format(l.Text("Jan 2, 2006")) }
 
-// FormatLastDay formats the last day of a period that ends just before end.
+// FormatLastDay formats the last day of a period, given the period's exclusive end time.
 func (l *Language) FormatLastDay(end time.Time) string { return l.FormatDate(end.Add(-time.Second)) }
 
 // FormatDuration formats a duration in the largest unit that divides it evenly.
@@ -155,8 +156,8 @@ func (l *Language) pluralCategory(values []any) string {
 // Languages returns all languages, with English first.
 func (p *Pages) Languages() []*Language { return p.languages }
 
-// LanguageFor returns the language with the code chosen. If there is none, it returns the best match for the
-// Accept-Language header accept (RFC 9110 §12.5.4).
+// LanguageFor returns the language whose code the user has chosen. If no language has that code, it returns the best
+// match for the given Accept-Language header (RFC 9110 §12.5.4).
 func (p *Pages) LanguageFor(chosen, accept string) *Language {
 	for _, l := range p.languages {
 		if l.Code == chosen {

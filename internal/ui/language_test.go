@@ -63,7 +63,8 @@ func TestTranslations_keepPlaceholders(t *testing.T) {
 	}
 }
 
-// A string that has plural forms in another language also has them in English, so that no page says "1 requests".
+// If a string has plural forms in another language, it must also have them in English, so that no page says "1
+// requests".
 func TestTranslations_haveEnglishPluralForms(t *testing.T) {
 	languages := New().Languages()
 	for _, l := range languages[1:] {

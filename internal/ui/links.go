@@ -8,7 +8,7 @@ import (
 	"golang.org/x/net/html"
 )
 
-// Opens reports whether the caller may open the page at address, which may be relative to the current page.
+// Opens reports whether the caller may open the given URL, which may be relative to the current page.
 func (c Console) Opens(address string) bool {
 	self, err := url.Parse(c.Self)
 	if err != nil || c.Closed == nil {

@@ -11,17 +11,17 @@ import (
 type LocalSignIn struct {
 	Frame
 	Action       string // URL prefix for the forms, followed by /passkey, /recovery or /mail
-	Emergency    bool   // for root users and break-glass accounts, which use recovery codes instead of emailed codes
+	Emergency    bool   // true for root users and break-glass accounts, which use recovery codes instead of emailed codes
 	Options      string // JSON options for the WebAuthn API; empty if passkeys are unavailable
-	Email        string // as entered by the user, if at all
+	Email        string // email address that the user entered, if any
 	Organization string // organization slug, if known
 	ReturnTo     string
 	Back         string // URL for signing in with an identity provider
 	Notice       string // optional message above the forms
 }
 
-// MailedCode is the page that asks for an emailed code. The code was only sent if the input of the first step was
-// valid.
+// MailedCode is the page that asks for an emailed code. A code has actually been sent only if the input in the previous
+// step was valid.
 type MailedCode struct {
 	Frame
 	Action   string // URL that the form is submitted to
@@ -31,7 +31,7 @@ type MailedCode struct {
 	Address  bool   // the code confirms a new email address for the root user
 }
 
-// SetUp is the page on which the holder of an enrollment link sets up a passkey and recovery codes.
+// SetUp is the page that an enrollment link opens. It lets the user set up a passkey and recovery codes.
 type SetUp struct {
 	Frame
 	Action       string // URL prefix for the forms, followed by /passkey or /codes
@@ -82,8 +82,8 @@ type Keys struct {
 	Notice   string
 }
 
-// RevertEmailChange is the page on which the owner of the root user's previous email address can undo the change of
-// address.
+// RevertEmailChange is the page for undoing a change to the root user's email address. It is meant for the owner of the
+// previous address.
 type RevertEmailChange struct {
 	Frame
 	Organization string
@@ -107,8 +107,8 @@ func (RecoveryCodes) template() string     { return "codes.html" }
 func (Keys) template() string              { return "keys.html" }
 func (RevertEmailChange) template() string { return "takeback.html" }
 
-// UsesScript reports whether a page loads JavaScript. This is true for console pages, and for pages that request a
-// passkey or copy recovery codes.
+// UsesScript reports whether a page loads JavaScript. This is true for console pages, pages that request a passkey, and
+// pages that let the user copy recovery codes.
 func UsesScript(page Page) bool {
 	switch page := page.(type) {
 	case Console, RecoveryCodes:

@@ -8,8 +8,8 @@ import (
 	"io"
 )
 
-// The functions in this file check that an image is complete without decoding it, because a small file can have 16
-// million pixels.
+// The functions in this file check that an image is complete. They avoid decoding it, because even a small file can
+// expand to 16 million pixels.
 
 // pngChannels is the number of samples in a pixel, by color type.
 var pngChannels = map[byte]int{0: 1, 2: 3, 3: 1, 4: 2, 6: 4}

@@ -81,8 +81,8 @@ func openSVG(file string) (xml.StartElement, *svgDocument, error) {
 	return root, document, err
 }
 
-// nextElement returns the next start tag, checking any declarations before it. It is used for the content before and
-// after the root element.
+// nextElement returns the next start tag, and checks any declarations that precede the tag. It is used only outside the
+// root element.
 func (d *svgDocument) nextElement() (xml.StartElement, error) {
 	for {
 		token, err := d.Token()
@@ -100,8 +100,8 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 			for _, declared := range entityDeclaration.FindAllStringSubmatch(declarations, -1) {
 				d.Entity[declared[1]] = declared[2]
 			}
-			// A browser would also apply other declarations, and so see a different document than the one that was
-			// checked.
+			// Reject all other declarations. A browser would apply them, so it would see a different document than the
+			// one that was checked.
 			if strings.Count(declarations, "<!ENTITY") > len(d.Entity) || strings.Contains(declarations, "<!ATTLIST") {
 				d.err = newUnsupportedError("DOCTYPE")
 			}
@@ -109,7 +109,7 @@ func (d *svgDocument) nextElement() (xml.StartElement, error) {
 	}
 }
 
-// checkSVG returns an error unless an SVG contains only known elements and does not refer to other files.
+// checkSVG returns an error if an SVG contains unknown elements or refers to other files.
 func checkSVG(file string) error {
 	start, document, err := openSVG(file)
 	var root svgNode
@@ -125,8 +125,8 @@ func checkSVG(file string) error {
 	return root.check(false)
 }
 
-// check validates an element and its content. It allows unknown elements in other namespaces and in metadata, where
-// editors store their own data, because browsers ignore them.
+// check validates an element and its content. Unknown elements are allowed in other namespaces and inside metadata.
+// Editors store their own data there, and browsers ignore it.
 func (n *svgNode) check(inMetadata bool) error {
 	name, space := n.XMLName.Local, n.XMLName.Space
 	switch {
@@ -198,8 +198,8 @@ var (
 	cssLoad      = regexp.MustCompile(`@import|(?:url|src|image|image-set)\(`)
 )
 
-// loadsFile reports whether a style sheet or attribute value refers to anything other than embedded data or a part of
-// the same image.
+// loadsFile reports whether a style sheet or attribute value refers to an external resource. Embedded data and
+// references within the same image are not external.
 func loadsFile(css string) bool {
 	css = strings.ToLower(cssEscape.ReplaceAllStringFunc(css, func(escape string) string {
 		if code, err := strconv.ParseInt(strings.TrimSpace(escape[1:]), 16, 32); err == nil {

@@ -86,7 +86,8 @@ func TestCheckLogo_allocatesLittleMemory(t *testing.T) {
 	}
 }
 
-// logoTestCases returns logo files, each with a substring of the expected error, or "" if the logo is valid.
+// logoTestCases returns test logos, each paired with a substring of the expected error. The substring is empty for a
+// valid logo.
 func logoTestCases(t testing.TB) map[string]struct{ file, refusal string } {
 	var photo bytes.Buffer
 	if err := jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 8, 8)), nil); err != nil {

@@ -17,8 +17,8 @@ type part struct {
 	attr []html.Attribute
 }
 
-// splitAtTags splits a page at the given tags. Only those tags are parsed, because tables contain a large number of
-// other tags. Templates escape < and > in text and attributes, so every occurrence in a page belongs to a tag.
+// splitAtTags splits a page at the given tags. For speed, it parses only those tags, because tables contain a large
+// number of other tags. Searching for < and > is safe, because templates escape both characters in text and attributes.
 func splitAtTags(page []byte, tags ...string) []part {
 	var parts []part
 	var tagMarkup []byte
@@ -46,8 +46,8 @@ func splitAtTags(page []byte, tags ...string) []part {
 	return parts
 }
 
-// nextTag returns the offsets and name of the first start or end tag in page that is one of tags. If there is none,
-// both offsets are len(page).
+// nextTag finds the first start or end tag whose name is in the given list, and returns its offsets and name. If there
+// is no such tag, both offsets are len(page).
 func nextTag(page []byte, tags []string) (begin, end int, tag string) {
 	for {
 		open, length := bytes.IndexByte(page[end:], '<'), -1

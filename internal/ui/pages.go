@@ -37,7 +37,7 @@ type Page interface {
 	template() string // returns the name of the template file
 }
 
-// layouts lists, for each template directory, the layout file followed by the partial templates that its pages share.
+// layouts maps each template directory to the files that its pages share: first the layout, then the partial templates.
 var layouts = map[string][]string{
 	".":       {"base.html", "passkey.html", "languages.html", "brand.html"},
 	"console": {"console/layout.html", "console/parts.html", "languages.html", "brand.html"},
@@ -112,8 +112,8 @@ func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 // fixedText matches a translation call without arguments, such as {{t "Active"}}.
 var fixedText = regexp.MustCompile(`\{\{t "([^"\\]*)"\}\}`)
 
-// parseTemplate adds a file to a set of templates. Constant strings that need no escaping are translated at parse time,
-// because each function call costs about a microsecond and a list can have hundreds of them.
+// parseTemplate adds a file to a set of templates. Constant strings that need no escaping are translated at parse time.
+// This speeds up rendering, because a list page can have hundreds of translation calls, at about a microsecond each.
 func parseTemplate(set *template.Template, file string, l *Language) *template.Template {
 	source := fixedText.ReplaceAllStringFunc(string(must(templates.ReadFile(file))), func(action string) string {
 		if text := l.Text(fixedText.FindStringSubmatch(action)[1]); !strings.ContainsAny(text, `<>&"'+{}`) {
@@ -158,7 +158,7 @@ func (p *Pages) assetURL(name string) (string, error) {
 	return address, nil
 }
 
-// Asset returns the asset with the given file name, which is the last element of its URL.
+// Asset returns the asset with the given file name. The file name is the last element of the asset's URL.
 func (p *Pages) Asset(name string) (Asset, bool) {
 	asset, ok := p.assets.byName[name]
 	return asset, ok

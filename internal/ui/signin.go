@@ -12,7 +12,7 @@ type Frame struct {
 	Self   string // URL of the page, to return to after choosing a language
 	Region string // name of the region that serves the page
 	Brand  *Brand // nil for the default brand
-	Dev    bool   // show a banner that warns of a development region
+	Dev    bool   // show a banner that marks this as a development region
 }
 
 // Look returns the brand that the page shows.
@@ -20,7 +20,7 @@ func (f Frame) Look() *Brand { return cmp.Or(f.Brand, Domicile) }
 
 // Region is an entry in the region picker.
 type Region struct {
-	ID      string // used by the form that passes the entered email address to the region
+	ID      string // identifies the region in the form that forwards the entered email address
 	Name    string // "European Union"
 	URL     string // URL of the same page in that region; unused for the current region
 	Current bool
@@ -31,7 +31,7 @@ type Login struct {
 	Frame
 	Regions      []Region
 	Remembered   bool   // this browser has signed in here before
-	Organization string // set for an organization's sign-in link, which needs no email address
+	Organization string // set if the user followed an organization's sign-in link, so no email address is needed
 	Slug         string // slug of Organization
 	Plain        string // URL of the page that asks for an email address instead
 	Email        string // initial value supplied by an application, if any
@@ -86,14 +86,15 @@ type Message struct {
 	Advice    string // suggested next step, if any
 	Reference string // reference code to give to an administrator, if any
 	Action    string // button label; empty for no button
-	Retry     string // ID of the connection that the button signs in with; if empty, the button opens Link
-	Send      string // path that the button posts an empty form to, if any
-	Another   string // ID of the connection for choosing another account; empty if not offered
+	Retry     string // ID of the connection to retry the sign-in with; if empty, the button opens Link
+	Send      string // if set, the button posts an empty form to this path
+	Another   string // ID of the connection for signing in with another account; empty if not offered
 	Login     bool   // force reauthentication, because the identity provider ignored the request to choose an account
-	ReturnTo  string // URL to open after that sign-in, if any
+	ReturnTo  string // URL to open after signing in, if any
 	Link      string // path on this origin, or the URL of an application
 	Back      string // path back to the application that requested the sign-in, if any
-	// values of a rejected form; if set, a button resubmits them to this page's URL, and Link opens in a new tab
+	// Typed holds the values of a rejected form. If it is set, a button resubmits the values to this page's URL, and
+	// Link opens in a new tab.
 	Typed url.Values
 }
 

@@ -44,7 +44,7 @@ type Sink struct {
 	// Token, if non-nil, validates a username and access token (XOAUTH2). Clients must then authenticate before they
 	// send a message. Set it before starting the server.
 	Token func(username, token string) bool
-	// Reject, if non-nil, is called for each recipient and returns the error to reply with, or nil to accept the
+	// Reject, if non-nil, is called for each recipient. It returns the error to reply with, or nil to accept the
 	// recipient. It must be safe for concurrent use. Set it before starting the server.
 	Reject func(to string) *smtp.SMTPError
 
@@ -88,8 +88,8 @@ func (s *Sink) Add(m Message) {
 	}
 }
 
-// Handler returns an HTTP handler that serves the messages as a web page at GET / and as JSON, for tests, at GET
-// /messages.
+// Handler returns an HTTP handler that serves the messages. GET / returns a web page, and GET /messages returns JSON
+// for tests.
 func (s *Sink) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /messages", func(w http.ResponseWriter, _ *http.Request) {
@@ -226,7 +226,7 @@ func readBody(message *mail.Message) (text, html string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if mediaType == "text/plain" { // sent by an older release without HTML emails
+	if mediaType == "text/plain" { // older releases send only plain text
 		body, err := io.ReadAll(quotedprintable.NewReader(message.Body))
 		return strings.ReplaceAll(string(body), "\r\n", "\n"), "", err
 	}

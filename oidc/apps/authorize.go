@@ -15,9 +15,9 @@ type AuthorizeResult struct {
 	// Location is the application's redirect URI with the authorization response. It is empty if the user must sign in
 	// first.
 	Location string
-	// Request is the encrypted authorization request, set if the user must sign in. The caller carries it through the
-	// sign-in and then passes it to Resume, however long the sign-in takes. InspectRequest returns its requirements for
-	// the sign-in.
+	// Request is the encrypted authorization request. It is set if the user must sign in. The caller keeps it during
+	// the sign-in and then passes it to Resume, no matter how long the sign-in took. Use InspectRequest to read the
+	// request's sign-in requirements.
 	Request string
 	// Target is where the sign-in should start.
 	Target SignInTarget
@@ -25,7 +25,7 @@ type AuthorizeResult struct {
 	AccountChoice *AccountChoice
 }
 
-// AuthRequirements holds an authorization request's requirements for the sign-in (OpenID Connect Core §3.1.2.1).
+// AuthRequirements holds the sign-in requirements of an authorization request (OpenID Connect Core §3.1.2.1).
 type AuthRequirements struct {
 	Login  bool  // the user must reauthenticate
 	Select bool  // the user must select an account
@@ -43,8 +43,9 @@ type authCode struct {
 	Expires   directory.Time `json:"exp"`
 }
 
-// Authorize handles an authorization request from a browser with the given session cookie. The error is either of
-// KindUnavailable or an *authserver.Error, whose Redirect is set if the error may be sent to the application.
+// Authorize handles an authorization request from a browser with the given session cookie. Any error either has
+// KindUnavailable or is an *authserver.Error. The Redirect field of an *authserver.Error is set if the error may be
+// sent to the application.
 func (s *Service) Authorize(ctx context.Context, session string, values url.Values) (AuthorizeResult, error) {
 	result, err := s.authorize(ctx, session, values)
 	s.countAuthorization("authorize", result, err)
@@ -69,8 +70,8 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 		return AuthorizeResult{}, s.unavailableError(r, err)
 	}
 	if r.requirements() != (AuthRequirements{}) {
-		// Only a session newer than the request can satisfy it, and this node's local view may be missing the latest
-		// sessions.
+		// Record the current seq, so that sessions opened after this request can be recognized. Use a confirmed view,
+		// because the local view may be missing the latest sessions.
 		confirmed, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return AuthorizeResult{}, s.unavailableError(r, err)
@@ -81,7 +82,7 @@ func (s *Service) authorize(ctx context.Context, session string, values url.Valu
 }
 
 // unavailableError converts err to a temporarily_unavailable response if the request has prompt=none. Otherwise it
-// returns err, to be shown to the user.
+// returns err unchanged, and the caller shows the error to the user.
 func (s *Service) unavailableError(r *request, err error) error {
 	if r.Silent {
 		return s.redirectError(r,
@@ -95,9 +96,9 @@ func (s *Service) unavailableError(r *request, err error) error {
 // application.
 var ErrRequest = authserver.NewError(authserver.CodeInvalidRequest, "this sign-in link is incomplete or too old")
 
-// Resume continues a pending authorization request after the user has signed in. After RequestLifetime the application
-// has probably forgotten the request, so the user is sent to its initiate_login_uri instead, if it has one. Resume
-// returns the same errors as Authorize, or ErrRequest.
+// Resume continues a pending authorization request after the user has signed in. If the request is older than
+// RequestLifetime, the application has probably discarded it. In that case, the user is sent to the application's
+// initiate_login_uri, if one is registered. Resume returns the same errors as Authorize, or ErrRequest.
 func (s *Service) Resume(ctx context.Context, session, sealed string) (AuthorizeResult, error) {
 	result, err := s.resume(ctx, session, sealed)
 	s.countAuthorization("resume", result, err)
@@ -125,8 +126,8 @@ func (s *Service) resume(ctx context.Context, session, sealed string) (Authorize
 }
 
 // Abandon cancels a pending authorization request because the user cannot or does not want to sign in. It always
-// returns an error: normally an access_denied error that redirects to the application, and otherwise one of the errors
-// of Resume.
+// returns an error. Normally this is an access_denied error that redirects to the application, but it can be any error
+// that Resume returns.
 func (s *Service) Abandon(ctx context.Context, sealed string) error {
 	r, err := s.loadRequest(ctx, sealed)
 	if err == nil {
@@ -166,8 +167,8 @@ func (s *Service) loadRequest(ctx context.Context, sealed string) (*request, err
 	return r, nil
 }
 
-// lookupRegistration returns a view in which the redirect URI is registered for the application, or an error if it is
-// not registered.
+// lookupRegistration checks that the redirect URI is registered for the application, and returns the view that contains
+// the registration.
 func (s *Service) lookupRegistration(ctx context.Context, id directory.ApplicationID, redirect string) (*state.View, error) {
 	var authErr *authserver.Error
 	view, ok, err := s.findInView(ctx, func(view *state.View) bool {
@@ -195,7 +196,7 @@ func (s *Service) decide(ctx context.Context, r *request, session string) (Autho
 	switch {
 	case err != nil:
 		return AuthorizeResult{}, s.unavailableError(r, err)
-	case signedOut && r.resumed: // show a page, or a browser that drops its session cookie would loop through the IdP
+	case signedOut && r.resumed: // show a page to avoid a redirect loop if the browser drops its session cookie
 		return s.requireSignIn(r, SignInTarget{Hint: r.Hint, Unknown: r.Unknown})
 	case signedOut:
 		return s.requireSignIn(r, r.signInTarget(view))

@@ -13,8 +13,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// wantOAuthError checks that err is an OAuth error with the given code, and whether it is redirected to the
-// application.
+// wantOAuthError checks that err is an OAuth error with the given code. It also checks whether the error is redirected
+// to the application.
 func wantOAuthError(t *testing.T, err error, code authserver.Code, redirected bool) *authserver.Error {
 	t.Helper()
 	authErr, ok := errors.AsType[*authserver.Error](err)
@@ -132,7 +132,7 @@ func addOtherUser(h *harness) directory.ResourceID {
 	return "tom"
 }
 
-// Without a session, the browser holds the request, which resumes after the user signs in.
+// If there is no session, the browser stores the request. The request resumes after the user signs in.
 func TestAuthorize_resumesAfterSignIn(t *testing.T) {
 	h := newHarness(t)
 	long := strings.Repeat("s", 2000)
@@ -202,8 +202,9 @@ func TestAuthorize_promptNoneNeverShowsPage(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeLoginRequired, true)
 }
 
-// prompt=login and max_age require a recent authentication and pass that requirement on to the sign-in. A new session
-// is rejected if the IdP did not reauthenticate the user or, for prompt=login, if the authentication time is unknown.
+// prompt=login and max_age require a recent authentication, and the requirement is passed on to the sign-in. A new
+// session is rejected if the IdP did not reauthenticate the user. With prompt=login, the session is also rejected if
+// its authentication time is unknown.
 func TestAuthorize_enforcesReauthentication(t *testing.T) {
 	for name, test := range map[string]struct {
 		want  apps.AuthRequirements
@@ -320,7 +321,7 @@ func TestAuthorize_deniesBreakGlassSession(t *testing.T) {
 	h.mustAuthorize(h.signInLocally("root@acme.example"))
 }
 
-// A partitioned node reports that it is unavailable instead of claiming that the user is signed out.
+// A partitioned node returns an unavailable error. It does not report the user as signed out.
 func TestAuthorize_isUnavailableWhenPartitioned(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})

@@ -26,9 +26,9 @@ type logoutToken struct {
 
 const eventLogout = "http://schemas.openid.net/event/backchannel-logout"
 
-// buildLogoutRequest returns the URL and form body of the request that notifies an application of an ended session. The
-// URL is empty if the application was deleted or has no back-channel logout URI. Each call creates a new token, because
-// applications reject tokens that they have seen before. It may fail with KindUnavailable.
+// buildLogoutRequest builds the request that notifies an application that a session has ended. It returns the URL and
+// the form body. The URL is empty if the application was deleted or has no back-channel logout URI. Each call creates a
+// new token, because applications reject tokens that they have seen before. The call may fail with KindUnavailable.
 func (s *Service) buildLogoutRequest(ctx context.Context, message *directory.Message) (uri, form string, err error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
@@ -50,7 +50,7 @@ func (s *Service) buildLogoutRequest(ctx context.Context, message *directory.Mes
 }
 
 // DeliverLogout notifies an application that a session has ended (Back-Channel Logout §2.5). It returns nil if the
-// application was notified or needs no notification. On error, the caller should retry. The error is of KindInvalid if
+// application was notified or needs no notification. On error, the caller should retry. The error has KindInvalid if
 // the application is healthy but rejected this particular logout.
 func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message) (err error) {
 	defer func() {

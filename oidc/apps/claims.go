@@ -26,8 +26,9 @@ const (
 // allScopes lists the supported scopes.
 var allScopes = []string{scopeOpenID, scopeProfile, scopeEmail, scopePhone, scopeOffline}
 
-// maxTeams limits the teams in an ID token or identity header. ID tokens appear in logout URLs, and proxies allow only
-// a few KiB for a URL or a header. maxUserinfoTeams limits the teams in a UserInfo response.
+// maxTeams limits the number of teams in an ID token or identity header. The limit is needed because ID tokens appear
+// in logout URLs, and proxies allow only a few KiB for a URL or a header. maxUserinfoTeams limits the number of teams
+// in a UserInfo response.
 const (
 	maxTeams         = 50
 	maxUserinfoTeams = 1000
@@ -55,20 +56,20 @@ type Claims struct {
 	Zone        json.RawMessage      `json:"zoneinfo,omitempty"`
 	// only the attributes configured for the application
 	Attributes directory.Attributes `json:"attributes,omitempty"`
-	// the UserInfo endpoint returns the full set
+	// true if attributes were omitted; the UserInfo endpoint returns all of them
 	AttributesTruncated bool   `json:"attributes_truncated,omitempty"`
 	Email               string `json:"email,omitempty"`
-	// the address is in one of the organization's domains
+	// true if the address is in one of the organization's domains
 	EmailVerified *bool  `json:"email_verified,omitempty"`
 	Phone         string `json:"phone_number,omitempty"` // in ITU-T E.164 format
-	// the user entered a verification code sent to the number
+	// true if the user entered a verification code that was sent to the number
 	PhoneVerified  *bool              `json:"phone_number_verified,omitempty"`
 	Organization   claimOrganization  `json:"organization"`
 	Role           directory.RoleID   `json:"organization_role"`
 	Roles          []directory.RoleID `json:"organization_roles,omitempty"` // additional region-defined roles
 	Teams          []claimTeam        `json:"teams"`
 	TeamsTruncated bool               `json:"teams_truncated,omitempty"` // the user has more teams than are listed
-	// where to fetch the remaining teams with the access token
+	// endpoint that returns the remaining teams; requires the access token
 	TeamsURL      string              `json:"teams_endpoint,omitempty"`
 	Session       directory.SessionID `json:"sid"`
 	AuthTime      int64               `json:"auth_time"` // Unix seconds, like all timestamps here
@@ -182,8 +183,8 @@ func organizationClaim(principal Principal) claimOrganization {
 	return c
 }
 
-// teamClaims returns a user's teams, sorted by name. If there are more than limit, it keeps the teams of the oldest
-// groups.
+// teamClaims returns a user's teams, sorted by name. If the number of teams exceeds the limit, it keeps the teams that
+// come from the oldest groups.
 func teamClaims(access *directory.Access, limit int) []claimTeam {
 	teams := make([]claimTeam, min(limit, len(access.Teams)))
 	for i := range teams {
@@ -199,8 +200,9 @@ func authTime(session *directory.Session) directory.Time {
 	return cmp.Or(session.AuthTime, session.Created)
 }
 
-// knownAuthTime returns when the user authenticated. It returns 0 if the identity provider sent no auth_time and was
-// not asked to reauthenticate the user, since the authentication could then be much older than the session.
+// knownAuthTime returns when the user authenticated, or 0 if that is unknown. The time is unknown if the identity
+// provider sent no auth_time and was not asked to reauthenticate the user. The authentication could then be much older
+// than the session.
 func knownAuthTime(session *directory.Session) directory.Time {
 	if session.Kind == directory.SessionSSO {
 		return session.AuthTime

@@ -20,8 +20,9 @@ func authenticateClient(view *state.View, r *authserver.Request) (*directory.App
 	return application, nil
 }
 
-// isValidSecret reports whether secret matches the application's current secret or, during a rotation, its previous
-// one. A public client must not send a secret, because its developer might wrongly assume that it is checked.
+// isValidSecret reports whether the given secret matches the application's current secret. During a rotation, the
+// previous secret is also valid. A public client must not send a secret, because the client's developer might wrongly
+// assume that the secret is checked.
 func isValidSecret(a *directory.Application, secret string) bool {
 	if a.IsPublic() {
 		return secret == ""

@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Identity headers, in the same order as Identity.Values. A proxy copies them from the response, replacing any that the
-// client sent.
+// Identity headers, in the same order as Identity.Values. A proxy copies these headers from the response to the
+// forwarded request, replacing any values that the client sent.
 const (
 	HeaderUser          = "X-Auth-User"
 	HeaderEmail         = "X-Auth-Email"
@@ -45,11 +45,11 @@ func (i *Identity) Values() []string {
 	return []string{i.User, i.Email, i.Name, i.Organization, i.Role, i.Teams, i.Session, i.Phone, i.PhoneVerified}
 }
 
-// Verify authenticates a request by its session cookie, using this node's local state. The email address and name are
-// percent-encoded UTF-8, and the teams are a comma-separated list of IDs.
+// Verify authenticates a request by its session cookie, using this node's local state. In the returned identity, the
+// email address and name are percent-encoded UTF-8, and the teams are a comma-separated list of IDs.
 //
-// The error is of KindUnauthenticated if the session is invalid, KindForbidden if it is restricted to the console, or
-// KindUnavailable if this node cannot tell.
+// The error has KindUnauthenticated if the session is invalid, KindForbidden if the session is restricted to the
+// console, or KindUnavailable if this node cannot check the session.
 func (s *Service) Verify(ctx context.Context, session string) (identity Identity, err error) {
 	defer s.countRequest("verify", &err)
 	principal, err := s.Resolve(ctx, session)
@@ -77,7 +77,7 @@ func (s *Service) Verify(ctx context.Context, session string) (identity Identity
 		verified = strconv.FormatBool(phone.Confirmed)
 	}
 	email := principal.User.Email()
-	if principal.User.EmailUnverified { // no header marks an address as unverified, and it may not belong to this user
+	if principal.User.EmailUnverified { // the address may not belong to this user, and no header could warn about that
 		email = ""
 	}
 	return Identity{
@@ -107,11 +107,12 @@ func teamIDs(access *directory.Access) string {
 // the rd parameter.
 func (s *Service) StartURL() string { return s.origin + PathStart }
 
-// maxReturnURL is the maximum length of an absolute return URL, which is embedded in a local path during the sign-in.
+// maxReturnURL is the maximum length of an absolute return URL. During the sign-in, the URL is embedded in a local
+// path.
 const maxReturnURL = 700
 
-// IsAllowedReturnURL reports whether an absolute URL has the same origin as the sign-in page, or as an application's
-// redirect URI or initiate_login_uri. It may fail with KindUnavailable.
+// IsAllowedReturnURL reports whether an absolute URL has an allowed origin. The allowed origins are those of the
+// sign-in page and of each application's redirect URIs and initiate_login_uri. The call may fail with KindUnavailable.
 func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, error) {
 	if len(rawURL) > maxReturnURL || strings.ContainsFunc(rawURL, isUnsafeInURL) {
 		return false, nil
@@ -140,6 +141,6 @@ func (s *Service) IsAllowedReturnURL(ctx context.Context, rawURL string) (bool, 
 	return ok, err
 }
 
-// isUnsafeInURL reports whether r is a character that browsers may parse differently than Go does: a space, a control
-// or non-ASCII character, a backslash, or the start of a fragment, which a redirect would lose.
+// isUnsafeInURL reports whether r is unsafe in a return URL. Browsers and Go may disagree on how to parse spaces,
+// control characters, non-ASCII characters and backslashes. A "#" is unsafe because a redirect would lose the fragment.
 func isUnsafeInURL(r rune) bool { return r <= ' ' || r > '~' || r == '\\' || r == '#' }

@@ -188,8 +188,8 @@ func (h *harness) addSigningKeyFor(use directory.KeyUse) string {
 	return id
 }
 
-// signIn opens a session and returns its cookie. The authed argument is the auth_time reported by the IdP, or zero for
-// none.
+// signIn opens a session and returns its cookie. The time argument is the auth_time that the IdP reported, or zero if
+// there is none.
 func (h *harness) signIn(id directory.ResourceID, authed time.Time) string {
 	h.t.Helper()
 	cookie := seal.NewID()
@@ -230,8 +230,8 @@ func (h *harness) session(cookie string) *directory.Session {
 	return session
 }
 
-// authorizeParams returns a valid authorization request for the billing application, with the given name-value pairs as
-// overrides. An empty value removes the parameter.
+// authorizeParams returns a valid authorization request for the billing application. The name-value pairs override its
+// parameters. An empty value removes a parameter.
 func authorizeParams(pairs ...string) url.Values {
 	values := url.Values{
 		"response_type": {"code"}, "client_id": {string(billing)}, "redirect_uri": {callback},
@@ -274,8 +274,8 @@ func parseQuery(t testing.TB, rawURL string) url.Values {
 	return u.Query()
 }
 
-// codeGrantRequest returns a valid token request for the billing application, with the given name-value pairs as
-// overrides.
+// codeGrantRequest returns a valid token request for the billing application. The name-value pairs override its
+// parameters.
 func codeGrantRequest(code string, pairs ...string) authserver.Request {
 	return authserver.Request{Form: overrideParams(url.Values{
 		"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {callback}, "code_verifier": {verifier},

@@ -17,7 +17,7 @@ import (
 	"domicile/internal/seal"
 )
 
-// keyUses lists the key types that sign tokens for applications, one per algorithm.
+// keyUses lists the types of keys that sign tokens for applications. There is one type per algorithm.
 var keyUses = []directory.KeyUse{directory.KeyIDToken, directory.KeyIDTokenRSA}
 
 // algorithms lists the signing algorithms that an application can choose.
@@ -34,8 +34,8 @@ func (s *Service) keyScope(id string) seal.Scope {
 	return directory.SigningKeyRow(id).SealContext(s.Identity.Region, s.Identity.Cluster, "")
 }
 
-// signingKey returns the active signing key and its key ID. A background job on the leader generates the keys, so a new
-// region briefly has none.
+// signingKey returns the active signing key and its key ID. A new region briefly has no key, until a background job on
+// the leader generates one.
 func (s *Service) signingKey(view *state.View, use directory.KeyUse) (crypto.Signer, string, error) {
 	key, ok := directory.ActiveSigningKey(view.SigningKeys(use), s.now())
 	if !ok {
@@ -69,8 +69,8 @@ func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// sign returns claims as a JWT signed for the application. The typ header prevents one type of token from being
-// mistaken for another (RFC 8725 §3.11).
+// sign encodes the claims as a JWT and signs it for the application. The typ header prevents one type of token from
+// being mistaken for another (RFC 8725 §3.11).
 func (s *Service) sign(view *state.View, a *directory.Application, typ string, claims any) (string, error) {
 	key, kid, err := s.signingKey(view, a.KeyUse())
 	if err != nil {
@@ -120,8 +120,8 @@ type idTokenHint struct {
 
 const maxHintToken = 32 << 10 // bytes
 
-// verifyIDTokenHint verifies and parses an id_token_hint. It accepts any ID token that one of this region's keys
-// signed, even an expired one (RP-Initiated Logout §2).
+// verifyIDTokenHint verifies and parses an id_token_hint. It accepts any ID token that was signed with one of this
+// region's keys, even if the token has expired (RP-Initiated Logout §2).
 func (s *Service) verifyIDTokenHint(view *state.View, text string) (idTokenHint, bool) {
 	if text == "" || len(text) > maxHintToken {
 		return idTokenHint{}, false

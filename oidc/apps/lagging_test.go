@@ -25,7 +25,7 @@ func (l laggingViewer) View(ctx context.Context, f state.Freshness) (*state.View
 	return l.harness.View(ctx, f)
 }
 
-// An existing session must not count as new just because a lagging node applies it after the request arrives.
+// A lagging node may learn about an existing session only after the request arrives. The session must not count as new.
 func TestAuthorize_enforcesPromptOnLaggingNode(t *testing.T) {
 	h := newHarness(t)
 	lagging := laggingViewer{h, h.FSM.View()}

@@ -17,10 +17,10 @@ import (
 type expectedUser struct {
 	Hint         string                   `json:"hint,omitempty"` // login_hint
 	Organization directory.OrganizationID `json:"org,omitempty"`  // only users of this organization satisfy the request
-	// set if the organization was identified by domain; selects the connection
+	// set if the organization was identified by domain; used to select the connection
 	Domain    string `json:"domain,omitempty"`
 	Unknown   bool   `json:"unknown,omitempty"` // the requested organization is not in this region
-	movedSlug string // slug of an organization that moved away; needed only for the first redirect
+	movedSlug string // slug of an organization that moved to another region; needed only for the first redirect
 }
 
 // SignInTarget describes where a sign-in starts. The zero value is the page that prompts for an email address.
@@ -44,7 +44,7 @@ type AccountChoice struct {
 func (s *Service) parseExpectedUser(ctx context.Context, values url.Values) (expectedUser, error) {
 	var e expectedUser
 	if hint := strings.TrimFunc(values.Get("login_hint"), text.IsBlank); len(hint) <= maxLoginHint {
-		// a longer hint cannot match any user
+		// A hint that exceeds the limit is ignored, because it cannot match any user.
 		e.Hint = hint
 		if address, err := text.ParseEmail(hint); err == nil {
 			e.Hint = address
@@ -98,8 +98,9 @@ func (e *expectedUser) isOtherOrganization(principal Principal) bool {
 	return e.Organization != "" && e.Organization != principal.Organization.ID
 }
 
-// isExpectedUser reports whether principal is the user that the application expects. The login hint is ignored if the
-// request has an id_token_hint, which is more precise, or prompt=select_account, which leaves the choice to the user.
+// isExpectedUser reports whether the principal is the user that the application expects. The login hint is ignored if
+// the request has an id_token_hint, which is more precise. It is also ignored with prompt=select_account, which leaves
+// the choice to the user.
 func (r *request) isExpectedUser(principal Principal) bool {
 	if r.Unknown || r.isOtherOrganization(principal) {
 		return false
@@ -181,8 +182,8 @@ func countEnabledConnections(o *state.Organization) (n int) {
 	return n
 }
 
-// reauthTarget returns where a user who already has a session should sign in again. It reuses the previous sign-in
-// method, unless the request may be for a different account.
+// reauthTarget returns the sign-in target for a user who already has a session. It reuses the previous sign-in method,
+// unless the request might be for a different account.
 func (r *request) reauthTarget(view *state.View, principal Principal) SignInTarget {
 	if r.SelectAccount || r.Subject != "" && r.Subject != principal.User.ID {
 		return r.signInTarget(view)

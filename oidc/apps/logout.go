@@ -12,20 +12,20 @@ import (
 
 // LogoutResult tells the caller how to proceed with an application's logout request.
 type LogoutResult struct {
-	// NeedsConfirmation reports whether the user must confirm the logout, because the request has no ID token for the
-	// browser's current session.
+	// NeedsConfirmation reports whether the user must confirm the logout. Confirmation is required if the request has
+	// no ID token for the browser's current session.
 	NeedsConfirmation bool
 	// OtherSession reports whether the logout targets a session that this browser does not have. The browser's own
 	// session, if any, must stay open.
 	OtherSession bool
 	// Location is the application's post-logout redirect URL, or empty if there is none.
 	Location string
-	// SealedLocation is an encrypted form of Location for a browser that visits its identity provider first. The caller
-	// stores it in a cookie and passes it to ResumeLogout when the browser returns. It is empty if Location is empty or
-	// too long for a cookie.
+	// SealedLocation is an encrypted form of Location. It is used if the browser must first sign out at the identity
+	// provider. The caller stores the value in a cookie and passes it to ResumeLogout when the browser returns.
+	// SealedLocation is empty if Location is empty or too long for a cookie.
 	SealedLocation string
-	// Application and DisplayName are the names of the application and the user for the confirmation page. Application
-	// is empty if the request does not identify one.
+	// Application and DisplayName are the application name and the user's name to show on the confirmation page.
+	// Application is empty if the request does not identify an application.
 	Application string
 	DisplayName string
 	// Parameters must be submitted with the confirmation form.
@@ -35,8 +35,8 @@ type LogoutResult struct {
 // fieldSession is the field of the confirmation form that holds an encrypted logoutTarget.
 const fieldSession = "session"
 
-// logoutTarget identifies the session that an id_token_hint refers to. The confirmation form carries it instead of the
-// token, which contains personal data.
+// logoutTarget identifies the session that an id_token_hint refers to. The confirmation form carries a logoutTarget
+// instead of the token, because the token contains personal data.
 type logoutTarget struct {
 	Session      directory.SessionID `json:"sid"`
 	OtherSession bool                `json:"elsewhere,omitempty"`
@@ -60,7 +60,7 @@ func (r *postLogoutRedirect) location() string {
 
 // Logout validates a logout request (OpenID Connect RP-Initiated Logout §2) from a browser with the given session
 // cookie. Depending on the result, the caller either ends the browser's session, or prompts the user and then calls
-// ConfirmLogout. The error is either of KindUnavailable or an *authserver.Error without Redirect.
+// ConfirmLogout. Any error either has KindUnavailable or is an *authserver.Error without Redirect.
 func (s *Service) Logout(ctx context.Context, session string, values url.Values) (res LogoutResult, err error) {
 	defer s.countRequest("logout", &err)
 	if authErr := authserver.RejectDuplicates(values); authErr != nil {
@@ -108,9 +108,9 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	return res, err
 }
 
-// ConfirmLogout ends the session identified by the request's id_token_hint after the user has confirmed the logout. The
-// values are the Parameters that Logout returned. The caller must end the browser's session unless OtherSession is set.
-// It returns the same errors as Logout.
+// ConfirmLogout is called after the user has confirmed the logout. It ends the session that the request's id_token_hint
+// identified. The values argument holds the Parameters that Logout returned. The caller must end the browser's session
+// unless OtherSession is set. ConfirmLogout returns the same errors as Logout.
 func (s *Service) ConfirmLogout(ctx context.Context, session string, values url.Values) (LogoutResult, error) {
 	res, err := s.Logout(ctx, session, values)
 	if err != nil || !values.Has(fieldSession) {
@@ -180,9 +180,9 @@ func (s *Service) setPostLogoutRedirect(
 	return nil
 }
 
-// ResumeLogout returns the post-logout redirect URL for a browser that has returned from signing out at its identity
-// provider. It returns "" if sealed is invalid or older than RequestLifetime, or if the URI is no longer registered for
-// the application.
+// ResumeLogout returns the post-logout redirect URL after a browser has signed out at the identity provider. It returns
+// "" if the sealed value is invalid or older than RequestLifetime, or if the URI is no longer registered for the
+// application.
 func (s *Service) ResumeLogout(ctx context.Context, sealed string) string {
 	var target postLogoutRedirect
 	if err := openJSON(s.logouts, sealed, "", &target); err != nil || s.now() >= target.Expires {

@@ -17,8 +17,8 @@ import (
 	"domicile/oidc/apps"
 )
 
-// An ID token for the current session skips the confirmation, even if it has expired. In all other cases a signed-in
-// user must confirm the logout.
+// No confirmation is needed if the request has an ID token for the current session, even an expired token. In all other
+// cases, a signed-in user must confirm the logout.
 func TestLogout(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
@@ -157,8 +157,8 @@ func TestResumeLogout(t *testing.T) {
 	}
 }
 
-// startLogoutReceiver starts a back-channel logout endpoint that responds with status. The posts function closes the
-// server and returns the request bodies.
+// startLogoutReceiver starts a back-channel logout endpoint that responds with the given status. The returned function
+// closes the server and returns the request bodies.
 func startLogoutReceiver(t *testing.T, status int) (address string, posts func() []string) {
 	var bodies []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -224,8 +224,8 @@ func TestDeliverLogout(t *testing.T) {
 	}
 }
 
-// A failed delivery returns an error so that it is retried. A deleted application, or one without a back-channel logout
-// URI, needs no delivery.
+// A failed delivery returns an error, so that the caller retries. Nothing is delivered if the application was deleted
+// or has no back-channel logout URI.
 func TestDeliverLogout_reportsFailedDeliveries(t *testing.T) {
 	h := newHarness(t)
 	message := &directory.Message{

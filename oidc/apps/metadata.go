@@ -10,8 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// Endpoint paths. Browser-facing paths are relative to the origin of the sign-in page, and the others to the region's
-// URL.
+// Endpoint paths. Browser-facing paths are relative to the origin of the sign-in page. All other paths are relative to
+// the region's URL.
 const (
 	PathMetadata  = directory.PathIssuer + "/.well-known/openid-configuration"
 	PathKeys      = directory.PathIssuer + "/jwks"

@@ -15,9 +15,10 @@ import (
 // PathReferenceID is the endpoint at which an application registers its own ID for a user.
 const PathReferenceID = directory.PathIssuer + "/reference-id"
 
-// SetReferenceID sets the reference ID of an access token's user, unless the user already has a different one. It
-// requires the client secret, because users can see their own tokens and must not be able to claim another user's
-// record in the application. The error is either of KindUnavailable or an *authserver.Error without Redirect.
+// SetReferenceID sets the reference ID of the user that an access token belongs to. It does not replace an existing
+// reference ID. The client secret is required because users can see their own tokens. Without the secret, a user could
+// claim another user's record in the application. Any error either has KindUnavailable or is an *authserver.Error
+// without Redirect.
 func (s *Service) SetReferenceID(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("reference_id", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {

@@ -26,15 +26,16 @@ func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (se
 	return seal.NewSecret(text), err
 }
 
-// refresh handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A confidential client keeps its
-// refresh token, which is useless without the client secret, so no ledger write is needed. A public client's refresh
-// token is rotated.
+// refresh handles the refresh_token grant (RFC 6749 §6, OpenID Connect Core §12). A public client's refresh token is
+// rotated. A confidential client keeps the same token, because the token is useless without the client secret. No
+// ledger write is needed in that case.
 func (s *Service) refresh(
 	ctx context.Context, view *state.View, a *directory.Application, r *authserver.Request,
 ) (Tokens, error) {
 	var t refreshToken
 	if !a.RefreshTokens {
-		// Use invalid_grant rather than unauthorized_client, because it causes client libraries to start a new sign-in.
+		// Use invalid_grant rather than unauthorized_client, because invalid_grant makes client libraries start a new
+		// sign-in.
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"this application is not registered for refresh tokens")
 	}
@@ -74,7 +75,7 @@ func (s *Service) rotateRefreshToken(
 ) (directory.Time, error) {
 	errRevoked := authserver.NewError(authserver.CodeInvalidGrant, "the refresh token is no longer valid")
 	if _, ok := session.Chain(a.ID, t.Chain); !ok {
-		return 0, errRevoked // no ledger write, however often the token is presented
+		return 0, errRevoked // presenting the token again does not cause a ledger write
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{
 		Session: session.Hash, Application: a.ID, Chain: t.Chain, TokenIndex: t.Turn,

@@ -102,7 +102,7 @@ func TestRefresh_confidentialClientKeepsToken(t *testing.T) {
 }
 
 // A public client gets a new refresh token with each refresh. Reusing a token within a minute returns the same
-// response, even from another node. Reusing it later revokes its refresh chain, but no other chain.
+// response, even from another node. Reusing the token later revokes its refresh chain. Other chains are unaffected.
 func TestRefresh_rotatesPublicClientToken(t *testing.T) {
 	h := newRefreshHarness(t)
 	cookie := h.signIn(rosa, h.Now())
@@ -179,7 +179,7 @@ func TestRefresh_tokenSurvivesOutage(t *testing.T) {
 	h.mustRefresh(spa, h.mustRefresh(spa, token).Refresh)
 }
 
-// resetAcmePolicy resets the settings of the acme organization to their defaults, with change applied.
+// resetAcmePolicy resets the settings of the acme organization to their defaults and then applies the given change.
 func (h *harness) resetAcmePolicy(change func(*command.OrganizationFields)) {
 	h.t.Helper()
 	o, _ := h.FSM.View().Organization(acme)
@@ -280,8 +280,8 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 	wantOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
-// The application's settings determine whether a refresh token is issued, and the scopes in the response reflect that.
-// A refresh may request fewer scopes without affecting later refreshes.
+// The application's settings determine whether a refresh token is issued. The scopes in the response show whether one
+// was issued. A refresh may request fewer scopes without affecting later refreshes.
 func TestRefresh_scopes(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, h.Now())

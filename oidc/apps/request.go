@@ -20,8 +20,8 @@ const (
 	promptLogin   = "login"
 	promptSelect  = "select_account"
 
-	// Limits on the parameters that are echoed to the application or held during sign-in. Together they must fit in a
-	// cookie.
+	// Limits on the parameters that are echoed to the application or stored during sign-in. All of these parameters
+	// together must fit in one cookie.
 	maxState     = 2000
 	maxNonce     = 300
 	maxLoginHint = 254 // maximum length of an email address (RFC 5321 §4.5.3.1)
@@ -44,16 +44,16 @@ type request struct {
 	// subject of id_token_hint; only this user satisfies the request
 	Subject  directory.ResourceID `json:"sub,omitempty"`
 	Received directory.Time       `json:"iat"` // when the request was first received
-	Seq      uint64               `json:"seq"` // ledger seq at that time; later sessions count as new
-	// after this time, the application may have forgotten the request
+	Seq      uint64               `json:"seq"` // ledger seq when the request was received; later sessions count as new
+	// after this time, the application may have discarded the request
 	Expires    directory.Time `json:"exp"`
 	SwitchUser bool           `json:"switch,omitempty"` // the browser is signed in at the IdP as a different user
-	resumed    bool           // resumed after a sign-in or another page
+	resumed    bool           // whether the request was resumed after a sign-in or another page
 	expectedUser
 }
 
 // validateClientRedirect checks that the application exists and that the redirect URI is registered for it. Until both
-// are confirmed, errors must be shown to the user rather than redirected.
+// checks pass, errors must be shown to the user instead of being sent to the redirect URI.
 func validateClientRedirect(view *state.View, id directory.ApplicationID, redirect string) *authserver.Error {
 	application, ok := view.Application(id)
 	if !ok {
@@ -65,8 +65,8 @@ func validateClientRedirect(view *state.View, id directory.ApplicationID, redire
 	return nil
 }
 
-// parseRequest parses the remaining parameters of an authorization request. Its errors should be redirected to the
-// application.
+// parseRequest parses the remaining parameters of an authorization request. The caller should send any error to the
+// application's redirect URI.
 func (s *Service) parseRequest(view *state.View, values url.Values) (*request, *authserver.Error) {
 	r := &request{
 		Application: directory.ApplicationID(values.Get("client_id")), Redirect: values.Get("redirect_uri"),
@@ -109,8 +109,8 @@ func (r *request) validateParams(values url.Values) *authserver.Error {
 	case len(r.Nonce) > maxNonce:
 		return authserver.NewError(authserver.CodeInvalidRequest, "nonce must be at most %d characters", maxNonce)
 	}
-	// PKCE is required for every application (RFC 9700 §2.1.1). Without a method the challenge would be the verifier itself
-	// (RFC 7636 §4.3), which protects nothing.
+	// PKCE is required for every application (RFC 9700 §2.1.1). The method must be S256. With the default method, the
+	// challenge is the verifier itself (RFC 7636 §4.3), which offers no protection.
 	if r.Challenge == "" || values.Get("code_challenge_method") != methodS256 {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge with code_challenge_method S256 is required")
 	}
@@ -135,8 +135,8 @@ func (r *request) parseScopes(text string) *authserver.Error {
 	return nil
 }
 
-// parsePrompt parses the prompt parameter. It accepts but ignores consent, because all applications belong to the
-// operator.
+// parsePrompt parses the prompt parameter. The value "consent" is accepted but ignored, because all applications belong
+// to the operator.
 func (r *request) parsePrompt(text string) *authserver.Error {
 	prompts := strings.Fields(text)
 	for _, prompt := range prompts {
@@ -170,19 +170,19 @@ func (r *request) parseMaxAge(values url.Values) *authserver.Error {
 	return nil
 }
 
-// requirements returns the request's requirements for the sign-in.
+// requirements returns the sign-in requirements of the request.
 func (r *request) requirements() AuthRequirements {
 	return AuthRequirements{Login: r.ForceLogin || r.SwitchUser, Select: r.SelectAccount, MaxAge: r.MaxAge}
 }
 
-// clockSkew is the allowed difference between our clock and that of the identity provider, which sets auth_time.
+// clockSkew is the allowed difference between our clock and the identity provider's clock when auth_time is checked.
 const clockSkew = directory.Time(60_000_000)
 
 // isNewSession reports whether session was opened after the request was received.
 func (r *request) isNewSession(session *directory.Session) bool { return session.Seq > r.Seq }
 
-// isSatisfiedBy reports whether principal's session meets the request's requirements. A user who strips the
-// requirements from the sign-in in the browser ends up with a session that fails this check.
+// isSatisfiedBy reports whether the principal's session meets the request's requirements. A user could remove the
+// requirements from the sign-in URL, but the resulting session would fail this check.
 func (r *request) isSatisfiedBy(principal Principal) bool {
 	isNew, slack := r.isNewSession(principal.Session), directory.Time(0)
 	if isNew {
@@ -210,7 +210,7 @@ func (s *Service) responseURL(r *request, values url.Values) string {
 	return withQuery(r.Redirect, values)
 }
 
-// withQuery appends query parameters to a registered URI, which never has a fragment.
+// withQuery appends query parameters to a registered URI. Registered URIs never have a fragment.
 func withQuery(uri string, values url.Values) string {
 	switch {
 	case len(values) == 0:

@@ -52,8 +52,8 @@ type Deps struct {
 	Identity state.Identity   // region and cluster that all encrypted values are bound to
 	Region   directory.Region // URL determines the issuer; browser endpoints use the origin of LoginURL
 	HTTP     *http.Client     // client from package egress for calling applications; must not follow redirects
-	// Resolve returns the principal for a session cookie. The error is a *directory.Error of KindUnauthenticated if the
-	// cookie is invalid, or of KindUnavailable if this node cannot tell.
+	// Resolve returns the principal for a session cookie. Any error is a *directory.Error. It has KindUnauthenticated
+	// if the cookie is invalid, or KindUnavailable if this node cannot check the cookie.
 	Resolve  func(ctx context.Context, cookie string) (Principal, error)
 	Touch    func(*directory.Session) // records activity on a session
 	NewID    func() string            // normally seal.NewID
@@ -115,9 +115,9 @@ func (s *Service) countRequest(request string, err *error) {
 	s.outcomes.WithLabelValues(request, authserver.Outcome(*err)).Inc()
 }
 
-// findInView calls match with the local view and, if that returns false, with a confirmed view, since the record may
-// have just been created on another node. It returns the last view and the result of match. It may fail with
-// KindUnavailable.
+// findInView calls match with the local view. If match returns false, findInView tries again with a confirmed view,
+// because the record may have just been created on another node. It returns the last view it used and the result of
+// match. The call may fail with KindUnavailable.
 func (s *Service) findInView(ctx context.Context, match func(*state.View) bool) (*state.View, bool, error) {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil || match(view) {

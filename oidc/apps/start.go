@@ -18,8 +18,8 @@ type Link struct {
 	Name        string
 	Description string // shown to users; may be empty
 	URL         string // the application's start URL
-	Registered  bool   // URL is the initiate_login_uri, so browsers can be redirected there automatically
-	Default     bool   // destination for users who sign in without a return URL
+	Registered  bool   // whether URL is the initiate_login_uri, which allows automatic redirects
+	Default     bool   // whether users who sign in without a return URL are sent here
 }
 
 // Links returns the region's applications with their start URLs, sorted by name. It omits applications that a browser
@@ -48,9 +48,9 @@ func (s *Service) Links(ctx context.Context) ([]Link, error) {
 	return links, nil
 }
 
-// applicationURL returns the URL at which users open an application, or "" if there is none that their browser could
-// reach. A loopback redirect URI refers to the user's own machine, so it is used only if the region itself runs on
-// loopback, as it does in development.
+// applicationURL returns the URL at which users open an application, or "" if the application has no URL that a browser
+// can reach. A loopback redirect URI refers to the user's own machine. It is used only if the region itself runs on
+// loopback, as in development.
 func (s *Service) applicationURL(application *directory.Application) string {
 	if application.InitiateURI != "" {
 		return withQuery(application.InitiateURI, url.Values{"iss": {s.issuer}})
@@ -63,8 +63,9 @@ func (s *Service) applicationURL(application *directory.Application) string {
 	return ""
 }
 
-// InitiateLoginURL returns the application's initiate_login_uri with the issuer of the given region and no user
-// information. It returns "" if the application has no such URI or this node cannot serve reads.
+// InitiateLoginURL returns a URL that starts a sign-in at the application's initiate_login_uri. The URL names the given
+// region as the issuer, and contains no user information. The result is "" if the application has no such URI or if
+// this node cannot serve reads.
 func (s *Service) InitiateLoginURL(ctx context.Context, id directory.ApplicationID, region directory.Region) string {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {

@@ -44,7 +44,7 @@ func (s *Service) openAccessToken(token string) (t accessToken, ok bool) {
 	return t, ok
 }
 
-// Token handles a token request. The error is either of KindUnavailable or an *authserver.Error without Redirect.
+// Token handles a token request. Any error either has KindUnavailable or is an *authserver.Error without Redirect.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	defer s.countRequest("token", &err)
 	if authErr := authserver.RejectDuplicates(r.Form); authErr != nil {
@@ -87,7 +87,7 @@ func (s *Service) redeemCode(
 	if !a.RefreshTokens {
 		c.Scopes = slices.DeleteFunc(c.Scopes, func(scope string) bool { return scope == scopeOffline })
 	}
-	// Create the tokens before consuming the code, so that an internal failure does not invalidate it.
+	// Create the tokens first, so that an internal failure does not consume the code.
 	tokens, err := s.mintTokens(view, o, principal, a, tokenParams{
 		scopes: c.Scopes, nonce: c.Nonce, issued: s.now(), seal: s.tokens.Seal,
 	})

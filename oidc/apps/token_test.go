@@ -146,8 +146,8 @@ func TestToken_phonePolicy(t *testing.T) {
 	}
 }
 
-// If a user has more teams than fit in an ID token, the list is truncated and the token reports that. The UserInfo
-// endpoint has a higher limit.
+// If a user has too many teams for an ID token, the list is truncated and marked as truncated. The UserInfo endpoint
+// has a higher limit.
 func TestToken_truncatesTeams(t *testing.T) {
 	h := newHarness(t)
 	for i := range 60 {
@@ -181,7 +181,7 @@ func TestToken_rejectsReplayedCode(t *testing.T) {
 			if err == nil {
 				redeemed.Add(1)
 			} else if oauthErr, ok := err.(*authserver.Error); ok && oauthErr.Code == authserver.CodeInvalidGrant {
-				// the error is not wrapped
+				// A type assertion is enough, because the error is not wrapped.
 				rejected.Add(1)
 			}
 		})

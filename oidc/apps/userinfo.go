@@ -10,14 +10,14 @@ import (
 
 // Userinfo returns the user's current claims for the scopes of an access token (OpenID Connect Core §5.3). If the token
 // is invalid or its session has ended, the error is an *authserver.Error with authserver.CodeInvalidToken. If this node
-// cannot tell, the error is of KindUnavailable.
+// cannot check the session, the error has KindUnavailable.
 func (s *Service) Userinfo(ctx context.Context, token string) (claims Claims, err error) {
 	defer s.countRequest("userinfo", &err)
 	t, ok := s.openAccessToken(token)
 	if !ok {
 		return Claims{}, authserver.NewError(authserver.CodeInvalidToken, "the access token is invalid or has expired")
 	}
-	// The session existed when the token was issued, so a miss in the local view may only mean that this node is
+	// The session existed when the token was issued. If it is missing from the local view, this node may just be
 	// lagging.
 	var principal Principal
 	var o *state.Organization

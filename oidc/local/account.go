@@ -25,7 +25,7 @@ type account struct {
 	kind         directory.AccountKind
 	organization *directory.Organization
 	email        string               // normalized
-	user         directory.ResourceID // the user who signs in; empty if the ledger has yet to create the root user
+	user         directory.ResourceID // the user who signs in; empty if the root user has not been created yet
 	name         string               // empty if only the address is known
 
 	orgState   *state.Organization

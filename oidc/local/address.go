@@ -12,13 +12,13 @@ import (
 	"domicile/mail"
 )
 
-// Changing the root user's email address takes two steps. The root user, who must have signed in recently, enters the
-// new address, and then enters the code that was sent to it in the same browser. Neither a compromised mailbox nor a
-// mistyped address can therefore take over the account. The previous address receives an email with a link that undoes
-// the change.
+// Changing the root user's email address takes two steps, and requires a recent sign-in. First, the root user enters
+// the new address, and a code is sent there. Then the root user enters that code in the same browser. As a result,
+// neither a compromised mailbox nor a mistyped address lets someone else take over the account. The previous address
+// receives an email with a link that undoes the change.
 
-// RequestAddressChange sends a confirmation code to the root user's new email address. Any error is a *Refusal, with
-// ClassAddress if the address cannot be used at this time.
+// RequestAddressChange sends a confirmation code to the root user's new email address. Any error is a *Refusal. Its
+// class is ClassAddress if the address cannot be used at this time.
 func (s *Service) RequestAddressChange(ctx context.Context, p Caller, input string) (Cookie, error) {
 	cookie, refusal := s.requestAddressChange(ctx, p, input)
 	return cookie, s.logRefusal(ctx, "ask for an address", refusal)
@@ -67,7 +67,7 @@ func (s *Service) requestAddressChange(ctx context.Context, p Caller, input stri
 	return cookie, nil
 }
 
-// freshRootAccount returns the account of p if p is the root user and signed in recently enough to make changes.
+// freshRootAccount returns the caller's account. The caller must be the root user and must have signed in recently.
 func (s *Service) freshRootAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	owner, refusal := s.freshCallerAccount(ctx, p)
 	if refusal == nil && owner.account.kind != directory.AccountRoot {
@@ -147,17 +147,17 @@ const (
 	UndoAddressPath = "/account/address/"
 )
 
-// undoLink is the sealed content of a link that undoes a change of the root user's address. It only identifies the
-// change. The ledger tracks whether the change can still be undone.
+// undoLink is the sealed content of an undo link, which reverts a change of the root user's address. The link only
+// identifies the change. The ledger tracks whether the change can still be undone.
 type undoLink struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
 	Seq          uint64                   `json:"seq"`
 }
 
-// SendAddressChangeNotice emails the root user's previous address about the change with the given seq, with a link to
-// undo it. It returns a *directory.Error with KindNotFound if the change can no longer be undone, or with
-// KindUnavailable after a temporary failure.
+// SendAddressChangeNotice sends a notice to the root user's previous address. The notice describes the change with the
+// given seq and has a link to undo it. The error is a *directory.Error. It has KindNotFound if the change can no longer
+// be undone, or KindUnavailable after a temporary failure.
 func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.OrganizationID, seq uint64) error {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// purpose identifies the flow that a challenge belongs to. It is also the name of the cookie. The sealed value is bound
-// to that name, so a challenge cannot be used in another flow.
+// purpose identifies the flow that a challenge belongs to. The purpose is also the name of the challenge cookie. The
+// sealed value is bound to that name, so a challenge cannot be used in another flow.
 type purpose string
 
 const (
@@ -24,8 +24,8 @@ const (
 const (
 	challengeFormat   = 1
 	challengeLifetime = 10 * time.Minute
-	// clockSkewMargin is how long the ledger remembers a used challenge after it expires, so that clock skew between
-	// nodes does not allow a replay.
+	// clockSkewMargin is how long the ledger remembers a used challenge after the challenge expires. The margin
+	// prevents replays caused by clock skew between nodes.
 	clockSkewMargin = 5 * time.Minute
 
 	maxCookieBytes = 4 << 10 // the largest cookie that browsers store
@@ -34,14 +34,14 @@ const (
 	challengeBlockSize = 1 << 10
 )
 
-// challenge holds the state of a sign-in or passkey registration in progress. It is stored only in a sealed cookie in
-// the browser that started the flow, so any node can complete the flow but no other browser can.
+// challenge holds the state of a sign-in or passkey registration in progress. It is stored only in a sealed cookie. Any
+// node can therefore complete the flow, but only for the browser that started it.
 type challenge struct {
 	Format  int    `json:"v"`
 	ID      string `json:"id"` // the same for all steps of a sign-in; the ledger accepts it once
 	Expires int64  `json:"exp"`
-	// Decoy marks a challenge that accepts no code, for example because the address is unknown or the first step
-	// failed. It looks like a real challenge, but no code was sent.
+	// Decoy marks a fake challenge, which is issued if the address is unknown or the first step failed, for example. A
+	// decoy looks like a real challenge, but no code is sent and none is accepted.
 	Decoy             bool   `json:"void"`
 	WebAuthnChallenge string `json:"signed"` // the value that the authenticator must sign
 	UserHandle        string `json:"handle"` // WebAuthn user handle for a new passkey
@@ -69,8 +69,8 @@ type Cookie struct {
 	MaxAge time.Duration
 }
 
-// cookieName returns the full name of a challenge cookie. Browsers accept the __Host- prefix only with Secure, Path=/
-// and no Domain, which prevents a sibling host from setting the cookie.
+// cookieName returns the full name of a challenge cookie. The __Host- prefix prevents a sibling host from setting the
+// cookie. Browsers accept the prefix only with Secure, Path=/ and no Domain.
 func (s *Service) cookieName(p purpose) string {
 	if s.deps.Dev {
 		return string(p)

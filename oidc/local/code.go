@@ -41,14 +41,16 @@ func (s *Service) checkRecovery(ctx context.Context, req RecoveryRequest) (Cooki
 	if acct, ok := findAccountByRecoveryCode(view, hash, email); ok {
 		return s.issueCode(ctx, &c, &acct, &req.Browser, "")
 	}
-	// The code identifies no account, so find the organization for the sign-in log by the email domain.
+	// The recovery code matches no account. Use the email domain to decide which organization's sign-in log gets the
+	// entry.
 	if o, ok := findOrganization(view, "", email); ok {
 		s.recordFailure(ctx, o.Record().ID, email, &Refusal{Reason: ReasonRecoveryWrong}, &req.Browser)
 	}
 	return s.issueDecoy(ctx, &c, "", email)
 }
 
-// findAccountByRecoveryCode returns the account that has the given email address and unused recovery code.
+// findAccountByRecoveryCode returns the account with the given email address, if the hash matches one of the account's
+// unused recovery codes.
 func findAccountByRecoveryCode(view *state.View, hash directory.Hash, email string) (account, bool) {
 	credentials, ok := view.CredentialsByRecovery(hash)
 	if !ok || credentials.Email != email {
@@ -112,8 +114,8 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 //   - one without a pending invitation
 //   - the one that added the user most recently
 //
-// The email names the chosen organization. The search always visits every organization so that the response time
-// reveals nothing.
+// The email with the code tells the user which organization was chosen. The search always visits every organization, so
+// the response time does not reveal whether one matched.
 func findInvitingOrganization(view *state.View, email string, now directory.Time) (found *state.Organization, ok bool) {
 	domain := directory.EmailDomain(email)
 	bestRank, newest := 0, directory.Time(0)
@@ -133,7 +135,8 @@ func findInvitingOrganization(view *state.View, email string, now directory.Time
 		case o.SignedInSinceChange(user):
 			rank = 4
 		case acct.invitation == nil:
-			// An import, a conversion or an address change can create such a user without their consent.
+			// This ranks below an earlier sign-in, because an import, a conversion or an address change can create a
+			// user without that user's consent.
 			rank = 3
 		default:
 			rank = 2
@@ -162,7 +165,7 @@ func (s *Service) issueCode(
 	if !s.canSendEmail() {
 		return Cookie{}, s.refuseEmail(ctx)
 	}
-	stage := "" // requests that anyone can make are counted separately
+	stage := "" // emails sent before and after a successful first step have separate limits
 	if c.FirstFactor.isSet() {
 		stage = "first step"
 	}
@@ -248,8 +251,8 @@ func (s *Service) redeemCode(ctx context.Context, c *challenge, browser *Browser
 	return s.openSessionWithCode(ctx, view, c, browser)
 }
 
-// openSessionWithCode opens the session after the challenge's code has been verified. The kind of account may have
-// changed since the challenge was created, so the current kind determines which steps are required.
+// openSessionWithCode opens the session after the challenge's code has been verified. The required steps depend on the
+// account's current kind, which may have changed since the challenge was created.
 func (s *Service) openSessionWithCode(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser,
 ) (*SignedIn, *Refusal) {

@@ -87,7 +87,7 @@ func TestRecovery_concurrentUseSignsInOnce(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// A failed first step gets the same response as a successful one, regardless of the cause, and no email is sent.
+// Whatever the cause of a failed first step, the response is the same as on success. No email is sent.
 func TestFirstStep_failureLooksLikeSuccess(t *testing.T) {
 	h := newHarness(t)
 	codes := h.enroll(rootAddress, newAuthenticator()).Recovery
@@ -166,8 +166,8 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 			t.Errorf("session %+v", session)
 		}
 	}
-	// Once single sign-on is required, users in the organization's domains get no code, and codes that were sent
-	// earlier are rejected.
+	// Once single sign-on is required, users in the organization's domains no longer receive codes. Codes that were
+	// sent earlier are rejected.
 	before, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: staffAddress})
 	if err != nil {
 		t.Fatal(err)
@@ -185,8 +185,8 @@ func TestEmailCode_signsInInvitedUser(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// An address outside every organization's domains signs in to the organization that invited it most recently, unless
-// the request names one.
+// If no organization owns an address's domain, the user signs in to the organization with the most recent invitation.
+// The request can override this by naming an organization.
 func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
@@ -203,8 +203,8 @@ func TestEmailCode_prefersLatestInvitation(t *testing.T) {
 	}
 }
 
-// signInByEmail signs in with an emailed code without naming an organization, and returns the organization of the
-// session.
+// signInByEmail signs in with an emailed code and returns the session's organization. The request does not name an
+// organization.
 func (h *harness) signInByEmail(email string) directory.OrganizationID {
 	h.Helper()
 	cookie, err := h.RequestEmailCode(h.Context(), EmailCodeRequest{Email: email})
@@ -255,8 +255,8 @@ func TestEmailCode_newInvitationDoesNotDivertUser(t *testing.T) {
 	}
 }
 
-// An organization can create a user for any address without a pending invitation. That must not divert the address's
-// sign-ins either.
+// An organization can create a user with any address, without sending an invitation. Such a user must not divert that
+// address's sign-ins to the organization.
 func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
 	fields := command.UserFields{
 		Active: true, UserName: guestAddress, UserNameKey: guestAddress, Emails: []string{guestAddress}, Attributes: "{}",
@@ -285,7 +285,8 @@ func TestEmailCode_accountWithoutConsentDoesNotDivertUser(t *testing.T) {
 	}
 }
 
-// If an address becomes the root user's after a code was sent to it, the code alone is no longer enough to sign in.
+// A code is sent to an address, and then the address is assigned to the root user. The code alone is no longer enough
+// to sign in.
 func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 	h := newHarness(t)
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -298,8 +299,8 @@ func TestEmailCode_rejectedAfterPromotionToRoot(t *testing.T) {
 	h.wantRefusal(err, ReasonNotAllowed)
 }
 
-// A challenge allows five attempts. An attacker sees the same response before and after reaching the limit, and also
-// for a decoy challenge.
+// A challenge allows five attempts. An attacker sees the same response before and after reaching the limit. A decoy
+// challenge also gives that response.
 func TestCode_limitsAttempts(t *testing.T) {
 	h := newHarness(t)
 	for email, want := range map[string]Reason{staffAddress: ReasonTooManyAttempts, "outsider@acme.example": ReasonCodeWrong} {

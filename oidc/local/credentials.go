@@ -10,7 +10,7 @@ import (
 	"domicile/internal/ui"
 )
 
-// maxSignInAge is how long after signing in a user may change passkeys and recovery codes.
+// maxSignInAge is how recently a user must have signed in to change passkeys and recovery codes.
 const maxSignInAge = 15 * time.Minute
 
 // Caller is a signed-in user. The records are shared and must not be modified.
@@ -23,7 +23,7 @@ type Caller struct {
 
 // Credentials describes a user's passkeys and recovery codes.
 type Credentials struct {
-	Prompt         Prompt // for registering a passkey; empty if passkeys are unsupported or the sign-in is not recent
+	Prompt         Prompt // for registering a passkey; empty if passkeys are unsupported or Fresh is false
 	Email          string
 	Passkeys       []directory.Passkey
 	Root           bool // whether this is the root user, whose address can be changed
@@ -32,8 +32,8 @@ type Credentials struct {
 	Fresh          bool // whether the sign-in is recent enough to make changes
 }
 
-// ListCredentials returns a user's passkeys and recovery codes. Any error is a *Refusal, with ClassNotLocal for a
-// break-glass session or a session from an identity provider.
+// ListCredentials returns a user's passkeys and recovery codes. Any error is a *Refusal. Its class is ClassNotLocal for
+// a break-glass session or a session from an identity provider.
 func (s *Service) ListCredentials(ctx context.Context, p Caller) (Credentials, error) {
 	list, refusal := s.listCredentials(ctx, p)
 	return list, s.logRefusal(ctx, "keys", refusal)
@@ -130,7 +130,7 @@ type credentialOwner struct {
 	account      account
 }
 
-// callerAccount returns the account whose credentials p may manage.
+// callerAccount returns the account whose credentials the caller may manage.
 func (s *Service) callerAccount(ctx context.Context, p Caller) (credentialOwner, *Refusal) {
 	email := localSignInEmail(p)
 	if email == "" {
@@ -162,8 +162,9 @@ func (s *Service) isFresh(session *directory.Session) bool {
 	return s.now() < session.Created+directory.Time(maxSignInAge.Microseconds())
 }
 
-// localSignInEmail returns the email address that p used for a local sign-in, or "" for any other kind of session. A
-// break-glass session acts as the root user, but cannot manage the root user's credentials.
+// localSignInEmail returns the email address that the caller used for a local sign-in. It returns "" for any other kind
+// of session. That includes a break-glass session, which acts as the root user but cannot manage the root user's
+// credentials.
 func localSignInEmail(p Caller) string {
 	if p.Session.Kind != directory.SessionLocal {
 		return ""

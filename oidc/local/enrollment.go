@@ -24,9 +24,9 @@ const (
 	EmergencyPath = "/login/emergency"
 )
 
-// link is the sealed content of an enrollment link. It authorizes the enrollment of credentials for one email address
-// in one organization. The ledger stores the hashes of an address's most recent links until one is used or the
-// address's credentials change.
+// link is the sealed content of an enrollment link. It allows one email address to enroll credentials in one
+// organization. The ledger stores the hashes of the most recent links for each address. The hashes are deleted when one
+// of the links is used or when the address's credentials change.
 type link struct {
 	Format       int                      `json:"v"`
 	Organization directory.OrganizationID `json:"org"`
@@ -37,10 +37,10 @@ type link struct {
 // hash returns the value that the ledger stores for the link.
 func (l *link) hash() directory.Hash { return seal.HashToken("set-up link " + l.ID) }
 
-// OrganizationOf returns the organization that the token of an enrollment or undo link belongs to, even if the link has
-// expired. It returns "" if this region did not issue the token.
+// OrganizationOf returns the organization that a token belongs to. The token comes from an enrollment link or an undo
+// link, and may have expired. The result is "" if this region did not issue the token.
 func (s *Service) OrganizationOf(token string) directory.OrganizationID {
-	var l link // an undoLink has the same JSON field for the organization
+	var l link // also decodes an undoLink, which stores the organization in the same JSON field
 	if s.box.OpenJSON(token, maxLinkBytes, []byte(enrollmentLinkLabel), &l) != nil &&
 		s.box.OpenJSON(token, maxLinkBytes, []byte(undoLinkLabel), &l) != nil {
 		return ""
@@ -61,12 +61,14 @@ func (s *Service) Operations() []api.Handler {
 	return []api.Handler{api.Bind(api.Do.MailSetup, s.MailSetup)}
 }
 
-// MailSetup emails an enrollment link for passkeys and recovery codes to an address in an organization. An invited user
-// who must use the identity provider receives the organization's sign-in link instead.
+// MailSetup emails an enrollment link to an address in an organization. The link lets the user set up passkeys and
+// recovery codes. An invited user who must use the identity provider receives the organization's sign-in link instead.
 //
-// It returns ErrTooManyEmails if the address has reached its limit. Other errors are a *directory.Error with
-// KindNotFound if the organization does not exist, KindInvalid if the address cannot sign in locally, or
-// KindUnavailable if there is no leader, no mail server is configured, or the mail server did not accept the email.
+// MailSetup returns ErrTooManyEmails if the address has reached its limit. Any other error is a *directory.Error with
+// one of these kinds:
+//   - KindNotFound if the organization does not exist
+//   - KindInvalid if the address cannot sign in locally
+//   - KindUnavailable if there is no leader, no mail server is configured, or the mail server did not accept the email
 func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail) (none api.None, err error) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -107,7 +109,7 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	return none, s.sendRetryable(ctx, s.enrollmentEmail(&acct, s.origin+EnrollmentPath+token))
 }
 
-// userHandle returns the WebAuthn user handle of an address's credentials, or generates one if the address has no
+// userHandle returns the WebAuthn user handle for an address. It generates a new handle if the address has no
 // credentials. The handle contains no personal data (WebAuthn §14.6.1).
 func userHandle(o *state.Organization, email string) string {
 	if credentials, ok := o.Credentials(email); ok {
@@ -199,8 +201,8 @@ type EnrollResult struct {
 	ClearCookie string        // name of a cookie to delete
 }
 
-// EnrollPasskey registers a passkey using an enrollment link. Because a passkey can be lost, it also generates recovery
-// codes if the account can have them and has none. Any error is a *Refusal.
+// EnrollPasskey registers a passkey using an enrollment link. If the account supports recovery codes but has none, it
+// also generates them, in case the passkey is lost. Any error is a *Refusal.
 func (s *Service) EnrollPasskey(ctx context.Context, token string, browser Browser, reg Registration) (EnrollResult, error) {
 	result, refusal := s.enrollPasskey(ctx, token, &browser, reg)
 	return result, s.logRefusal(ctx, "set up", refusal)
@@ -278,7 +280,8 @@ func (s *Service) skipEnrollment(ctx context.Context, token, network string, bro
 	return s.issueCode(ctx, &c, &e.account, browser, network)
 }
 
-// addNextLink adds the link token for the next step to result, because the current link has been consumed.
+// addNextLink adds a new link token to the result. The next step needs a new token because the current link has been
+// consumed.
 func (s *Service) addNextLink(e *enrollment, result EnrollResult) (EnrollResult, *Refusal) {
 	token, err := s.box.SealJSON(&e.link, []byte(enrollmentLinkLabel))
 	if err != nil {
@@ -297,7 +300,8 @@ func linkReason(err error) Reason {
 	return ledgerReason(err)
 }
 
-// replaceRecoveryCodes generates new recovery codes, stores their hashes with put, and returns the codes.
+// replaceRecoveryCodes generates new recovery codes, stores their hashes using the given command, and returns the
+// codes.
 func (s *Service) replaceRecoveryCodes(
 	ctx context.Context, actor string, org directory.OrganizationID, put *command.PutRecovery,
 ) (EnrollResult, error) {

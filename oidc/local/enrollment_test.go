@@ -49,8 +49,8 @@ func TestEnrollment_linkWorksOnce(t *testing.T) {
 	h.wantRefusal(err, ReasonLink)
 }
 
-// An invalid link never becomes valid again, even after the credentials that it created are deleted or another user
-// gets the address.
+// An invalid link never becomes valid again. This holds even if the credentials created through the link are deleted,
+// or if another user gets the address.
 func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 	h := newHarness(t)
 	wantInvalid := func(token string) {
@@ -276,8 +276,8 @@ func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
 	h.wantRefusal(err, ReasonNotFresh)
 }
 
-// Users can manage only their own credentials. Access is refused for a break-glass session, for a session from an
-// identity provider, and for a session that predates a change of the root user's address.
+// Users can manage only their own credentials. Access is refused for break-glass sessions and for sessions from an
+// identity provider. It is also refused for sessions that were opened before the root user's address changed.
 func TestCredentials_managedOnlyByTheirOwner(t *testing.T) {
 	h := newHarness(t)
 	breakGlass := newAuthenticator()

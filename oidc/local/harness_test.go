@@ -32,7 +32,8 @@ const (
 
 func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
-// harness is a Service backed by a ledger with a stopped clock and two organizations. It captures all outgoing emails.
+// harness is a Service backed by a test ledger. The ledger has two organizations and a stopped clock. The harness
+// captures all outgoing emails.
 type harness struct {
 	*testing.T
 	*Service
@@ -62,7 +63,7 @@ func newHarness(t *testing.T) *harness {
 	return h
 }
 
-// newService returns a Service for the given region that shares the harness's ledger and keyring.
+// newService returns a Service for the given region. The Service shares the harness's ledger and keyring.
 func (h *harness) newService(region, loginURL string) *Service {
 	h.Helper()
 	s, err := New(Deps{
@@ -95,7 +96,7 @@ func (h *harness) takeEmails() []mail.Message {
 
 var emailCodePattern = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})$`)
 
-// takeCode checks that exactly one email was sent, to the given address, and returns the code in it.
+// takeCode returns the code that was emailed to the given address. It fails the test unless exactly one email was sent.
 func (h *harness) takeCode(to string) string {
 	h.Helper()
 	emails := h.takeEmails()

@@ -20,12 +20,13 @@ const (
 	emailWindow         = 15 * time.Minute
 )
 
-// allowEmail counts an email against the limits for key and reports whether it may be sent. An unauthenticated user who
-// reaches a limit is not told so, and gets the same response as for an unknown address.
+// allowEmail counts an email against the limits for the given key and reports whether the email may be sent. An
+// unauthenticated user who reaches a limit sees no error, and gets the same response as for an unknown address.
 //
-// An attacker must not be able to exhaust another user's limit. Each network may use only part of the limit, so
-// exhausting it takes several networks. Emails that follow a successful first step are counted separately from those
-// that anyone can request. Otherwise, an account that requires a first step could be locked out when it is needed most.
+// Two measures make it hard for an attacker to exhaust another user's limit. First, each network may use only part of
+// the limit. Second, emails that follow a successful first step have their own limit, separate from emails that anyone
+// can request. Without that separation, an attacker could lock out an account that requires a first step, just when the
+// account is needed most.
 func (s *Service) allowEmail(ctx context.Context, network string, key ...string) (bool, *Refusal) {
 	return s.countAttempt(ctx, false, s.deps.Now().Add(emailWindow),
 		attemptCounter{maxEmailsPerNetwork, append([]string{"mail", network}, key...)},
@@ -60,7 +61,7 @@ func (c *attemptCounter) key() directory.Hash {
 }
 
 // countAttempt increments the counters in the ledger and reports whether the attempt is within their limits. If decoy
-// is true, as for an unknown address, the ledger stores nothing.
+// is true, the ledger stores nothing. Callers set it for unknown addresses, for example.
 func (s *Service) countAttempt(ctx context.Context, decoy bool, until time.Time, counters ...attemptCounter) (bool, *Refusal) {
 	cmd := &command.CountAttempt{Expires: directory.Time(until.UnixMicro()), Void: decoy}
 	for _, c := range counters {

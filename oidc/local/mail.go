@@ -70,7 +70,7 @@ func (s *Service) addressChangedEmail(org *directory.Organization, move director
 }
 
 // enrollmentEmail returns the email that contains an enrollment link. If the user has a pending invitation, the email
-// also names the inviter and the roles and teams.
+// also lists the inviter, the roles and the teams.
 func (s *Service) enrollmentEmail(acct *account, link string) mail.Message {
 	l, name := s.deps.Language, acct.organization.Name
 	msg := mail.Message{

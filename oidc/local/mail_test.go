@@ -79,7 +79,7 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 	h.enrollmentToken(guestAddress)
 }
 
-// The email uses the language of the browser that requested the code, and has the code in its subject.
+// The email is in the language of the browser that requested the code. The subject contains the code.
 func TestCodeEmail_usesBrowserLanguage(t *testing.T) {
 	h := newHarness(t)
 	for accept, want := range map[string]string{

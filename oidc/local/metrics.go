@@ -59,8 +59,8 @@ func (s *Service) recordStep(ctx context.Context, step, outcome string, refusal 
 	return s.logRefusal(ctx, step, refusal)
 }
 
-// logRefusal logs a refusal and returns it as an error, or returns nil if refusal is nil. It logs only the step, the
-// reason code and the reference.
+// logRefusal logs a refusal and returns it as an error. It returns nil if there is no refusal. Only the step, the
+// reason code and the reference are logged.
 func (s *Service) logRefusal(ctx context.Context, step string, refusal *Refusal) error {
 	if refusal == nil {
 		return nil

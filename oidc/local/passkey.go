@@ -82,7 +82,8 @@ func (s *Service) newPrompt(p purpose, c *challenge, request any) (Prompt, *Refu
 	return Prompt{Options: options, Cookie: cookie}, nil
 }
 
-// Step is the result of the first step of a sign-in. The user is either signed in or must enter an emailed code.
+// Step is the result of the first step of a sign-in. Either the user is now signed in, or the user must enter an
+// emailed code.
 type Step struct {
 	SignedIn    *SignedIn // nil if a code is required
 	Code        Cookie    // challenge cookie for CheckCode
@@ -153,8 +154,8 @@ func (s *Service) completePasskeyStep(
 	return Step{SignedIn: result}, refusal
 }
 
-// verifyAssertion verifies that one of the region's passkeys signed the challenge (WebAuthn §7.2). If the passkey is
-// known, its owner's credentials are returned even when verification fails.
+// verifyAssertion verifies that the challenge was signed with one of the region's passkeys (WebAuthn §7.2). If the
+// passkey is known, verifyAssertion returns the owner's credentials even when verification fails.
 func (s *Service) verifyAssertion(
 	view *state.View, c *challenge, response []byte,
 ) (*directory.Credentials, *webauthn.Credential, *Refusal) {

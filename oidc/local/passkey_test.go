@@ -171,7 +171,7 @@ func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	h.wantRefusal(err, ReasonPasskeyCloned)
 }
 
-// The kind of account is checked at sign-in, not when the passkey was registered.
+// The required steps depend on the kind of account at sign-in, not on its kind when the passkey was registered.
 func TestPasskey_checksAccountKindAtSignIn(t *testing.T) {
 	h := newHarness(t)
 	guest := newAuthenticator()

@@ -15,7 +15,7 @@ import (
 // sign-ins that require a code are refused, because the code could not be sent.
 const maxQueuedEmails = 256
 
-// Minimum and maximum delay between attempts to send an email while the mail server is busy or defers it.
+// Minimum and maximum delay before retrying an email after a temporary failure of the mail server.
 const (
 	minRetryDelay = 2 * time.Second
 	maxRetryDelay = 30 * time.Second
@@ -60,7 +60,7 @@ func (s *Service) canSendEmail() bool {
 	return s.deps.Mail != nil && len(s.queue.slots) < cap(s.queue.slots)
 }
 
-// refuseEmail logs and counts an email that cannot be sent now, and returns the refusal for the user who requested it.
+// refuseEmail logs and counts an email that cannot be sent now. It returns the refusal to show to the user.
 func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	s.deps.Metrics.emails.WithLabelValues(emailDropped).Inc()
 	s.deps.Logger.WarnContext(ctx, "cannot send sign-in email: no mail server is configured, or the queue is full",
@@ -68,9 +68,9 @@ func (s *Service) refuseEmail(ctx context.Context) *Refusal {
 	return refuse(ReasonEmailUnavailable, nil)
 }
 
-// sendInBackground sends an email with a code asynchronously, so that the response time does not reveal whether an
-// email was sent. The caller must have acquired a queue slot. If the mail server defers the email, delivery is retried
-// for as long as the code is valid.
+// sendInBackground sends a code by email without blocking, so that the response time does not reveal whether an email
+// was sent. The caller must have acquired a queue slot. If the mail server defers the email, delivery is retried for as
+// long as the code is valid.
 func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifetime time.Duration) {
 	s.queue.wg.Go(func() {
 		defer s.queue.release()
@@ -110,8 +110,8 @@ func (s *Service) waitToRetry(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// send sends an email and waits for the mail server's response or until ctx is done. Delivery continues after ctx is
-// done, because a slow mail server may still accept the email minutes later.
+// send sends an email and waits until the mail server responds or ctx is done. Delivery continues after ctx is done,
+// because a slow mail server may still accept the email minutes later.
 func (s *Service) send(ctx context.Context, msg mail.Message) error {
 	if s.deps.Mail == nil {
 		s.deps.Metrics.emails.WithLabelValues(emailFailed).Inc()

@@ -112,7 +112,7 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 	}
 }
 
-// If no email can be sent, known and unknown addresses get the same refusal, and the request does not count toward the
+// If no email can be sent, known and unknown addresses get the same refusal. The request does not count toward the
 // address's email limit.
 func TestCode_queueFull(t *testing.T) {
 	h := newHarness(t)
@@ -152,8 +152,8 @@ func TestCode_queueFull(t *testing.T) {
 	wantAllRefused("without a mail server")
 }
 
-// If the mail server takes longer than the request's deadline to accept an enrollment email, the caller gets an
-// explanation and delivery continues.
+// If the request times out before the mail server accepts an enrollment email, delivery continues. The error tells the
+// caller that the email may still arrive.
 func TestMailSetup_slowMailServer(t *testing.T) {
 	h := newHarness(t)
 	unblock := make(chan struct{})

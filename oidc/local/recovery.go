@@ -10,7 +10,7 @@ import (
 )
 
 // A recovery code is 100 random bits, written as 20 base32 characters (RFC 4648 §6) in four groups. Such a code cannot
-// be guessed, so an unsalted hash is sufficient to store it, as for all other tokens.
+// be guessed, so it is stored as an unsalted hash, like all other tokens.
 const (
 	recoveryBytes = 13 // a little more than 100 bits
 	recoveryChars = 20

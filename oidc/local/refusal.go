@@ -19,7 +19,7 @@ const (
 	ReasonChallengeInvalid Reason = "challenge_invalid"
 	ReasonChallengeExpired Reason = "challenge_expired"
 	ReasonReplayed         Reason = "replayed"
-	// for one challenge; displayed as a wrong code, and the user can start over
+	// too many attempts for one challenge; the user sees the wrong-code message and can start over
 	ReasonTooManyAttempts  Reason = "too_many_tries"
 	ReasonCodeWrong        Reason = "code_wrong"
 	ReasonPasskey          Reason = "passkey_refused"
@@ -41,7 +41,7 @@ const (
 	ReasonInternal         Reason = "internal"
 )
 
-// Class groups the reasons for which the user sees the same message.
+// Class groups reasons by the message that the user sees.
 type Class uint8
 
 const (
@@ -65,9 +65,9 @@ const (
 	ClassNotLocal
 	// ClassEmail indicates that no code can be sent at this time. It applies to known and unknown addresses alike.
 	ClassEmail
-	// ClassAddress indicates that the root user cannot change to the requested address at this time.
+	// ClassAddress indicates that the requested address cannot be used for the root user at this time.
 	ClassAddress
-	// ClassUndoLink indicates that a link to undo a change of the root user's address is no longer valid.
+	// ClassUndoLink indicates that the undo link for a root address change is no longer valid.
 	ClassUndoLink
 	// ClassUnavailable indicates a temporary failure of this region.
 	ClassUnavailable

@@ -31,8 +31,8 @@ type Deps struct {
 	SessionPrefix string           // prefix of this region's session tokens
 
 	// Mail sends an email, which may take minutes. KindInvalid and KindForbidden errors are permanent. After any other
-	// error, a code is sent again while it is still valid. If Mail is nil, there is no mail server, and users who need
-	// an email cannot sign in.
+	// error, an email with a code is retried until the code expires. If Mail is nil, there is no mail server, and users
+	// who need an email cannot sign in.
 	Mail func(ctx context.Context, msg mail.Message) error
 
 	// Record adds a failed attempt to an organization's sign-in log without blocking. If Record is nil, failures appear
@@ -47,7 +47,7 @@ type Deps struct {
 	Dev     bool             // development over plain HTTP: cookies have no __Host- prefix
 }
 
-// Service signs users in without an identity provider. It is safe for concurrent use.
+// Service handles sign-ins that do not use an identity provider. It is safe for concurrent use.
 type Service struct {
 	deps         Deps
 	origin       string // origin of the sign-in page
@@ -97,8 +97,8 @@ func isIPAddress(host string) bool {
 
 func (s *Service) now() directory.Time { return directory.Time(s.deps.Now().UnixMicro()) }
 
-// confirmedView returns a view that includes every acknowledged write, because another node may have handled the first
-// step of the sign-in. It fails if this node is partitioned from the cluster.
+// confirmedView returns a view that includes every acknowledged write. Such a view is needed because another node may
+// have handled the first step of the sign-in. confirmedView fails if this node is partitioned from the cluster.
 func (s *Service) confirmedView(ctx context.Context) (*state.View, *Refusal) {
 	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
 	if err != nil {

@@ -19,7 +19,7 @@ type SignedIn struct {
 	BreakGlass   bool   // whether this is a break-glass session, which is limited to connection settings
 }
 
-// authProof describes the credentials that a user presented in a sign-in, other than the challenge.
+// authProof describes the credentials that a user presented during a sign-in. It does not include the challenge.
 type authProof struct {
 	recovery  directory.Hash
 	passkey   string
@@ -27,8 +27,8 @@ type authProof struct {
 	methods   []string // amr (RFC 8176)
 }
 
-// The amr values for each kind of sign-in. It is unknown whether a passkey is hardware-backed, so a passkey is reported
-// as proof of possession ("pop").
+// The amr values for each kind of sign-in. A passkey is reported as proof of possession ("pop"), because we cannot tell
+// whether it is hardware-backed.
 var (
 	methodsPasskey        = []string{"pop", "user", "mfa"}
 	methodsPasskeyAndCode = []string{"pop", "user", "otp", "mfa"}

@@ -14,7 +14,7 @@ const (
 )
 
 // recordFailure adds a failed step to an organization's sign-in log if the address has an account there. Unknown
-// addresses leave no entry. The only timing difference between the two cases is adding a row in memory.
+// addresses leave no entry. The entry is only buffered in memory, so timing does not reveal whether the account exists.
 func (s *Service) recordFailure(
 	ctx context.Context, organization directory.OrganizationID, email string, refusal *Refusal, browser *Browser,
 ) {

@@ -12,7 +12,8 @@ import (
 
 const codeLifetime = 60 * time.Second
 
-// grant is the state behind an authorization code, and later behind the access token issued for it.
+// grant holds the data associated with an authorization code. After the code is redeemed, the same data is associated
+// with the access token.
 type grant struct {
 	client      string
 	redirectURI string

@@ -23,7 +23,7 @@ const maxSteps = 30
 // browsers, it treats loopback as a secure origin, so Secure and __Host- cookies work there over plain HTTP.
 type Browser struct {
 	// StopAt, if set, is called before each request. If it returns true, SignIn stops and returns the previous
-	// response, so that a test can tamper with a callback.
+	// response. Tests use it to tamper with a callback.
 	StopAt func(*url.URL) bool
 
 	client *http.Client

@@ -59,7 +59,7 @@ func (c claims) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// claimFault pairs a fault with the function that injects it into a valid payload.
+// claimFault pairs a fault with a function that injects the fault into a valid payload.
 type claimFault struct {
 	fault Fault
 	apply func(c *claims, now time.Time, client, foreign string)
@@ -142,7 +142,7 @@ func (p *Provider) applyClaimFaults(c *claims, client string) {
 	}
 }
 
-// userClaims returns the claims about u that the scopes permit, together with u.Claims.
+// userClaims returns the user's standard claims for the given scopes, plus the additional claims in u.Claims.
 func userClaims(u User, scopes []string) claims {
 	var c claims
 	if slices.Contains(scopes, "email") && u.Email != "" {

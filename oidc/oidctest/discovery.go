@@ -10,7 +10,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// hugeBytes is the size of oversized responses, which a client must not read in full.
+// hugeBytes is the size of an oversized response. A client must not read such a response in full.
 const hugeBytes = 64 << 20
 
 // AdvertiseAlgorithms sets the ID token signing algorithms that the discovery document lists. With no arguments, the

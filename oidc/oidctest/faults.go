@@ -130,8 +130,8 @@ const (
 	LogoutWrongTyp   Fault = "logout_wrong_typ"
 )
 
-// Faults is a script of faults to inject. A fault in Once is injected only at the first opportunity. A fault in Lasting
-// is injected every time until the next call to Script.
+// Faults is a script of faults to inject. Each fault in the Once list is injected only at the first opportunity. Each
+// fault in the Lasting list is injected every time, until the next call to Script.
 type Faults struct {
 	Once    []Fault
 	Lasting []Fault
@@ -161,8 +161,8 @@ func (p *Provider) shouldInject(f Fault) bool {
 	return true
 }
 
-// isScripted reports whether f is in the script, without removing it. It is used for faults that describe the provider
-// as a whole rather than a single response.
+// isScripted reports whether f is in the script. Unlike shouldInject, it never removes f. It is used for faults that
+// affect the whole provider rather than a single response.
 func (p *Provider) isScripted(f Fault) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

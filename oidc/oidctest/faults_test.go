@@ -155,7 +155,7 @@ func TestSignatureFaults(t *testing.T) {
 	}
 	tests := []struct {
 		fault    oidctest.Fault
-		rejected bool // by go-oidc; if false, the relying party needs its own check
+		rejected bool // whether go-oidc rejects the token; if not, the relying party needs its own check
 		header   string
 		value    any
 	}{

@@ -20,8 +20,8 @@ const tokenLifetime = 5 * time.Minute
 // errNoUser means that the user was removed after signing in.
 var errNoUser = errors.New("user no longer exists")
 
-// IDToken returns an ID token for subject as the token endpoint would issue it, including any scripted faults. It is
-// intended for tests that do not need a browser. The scopes are openid, email and profile.
+// IDToken returns the ID token that the token endpoint would issue for the given subject, including any scripted
+// faults. It is intended for tests that do not need a browser. The scopes are openid, email and profile.
 func (p *Provider) IDToken(clientID, subject, nonce string) (string, error) {
 	return p.idToken(grant{
 		client:   clientID,

@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// keyName identifies a signing key by its algorithm, or by the fault that uses it.
+// keyName identifies a signing key. It is the name of the key's algorithm, or of the fault that uses the key.
 type keyName string
 
 const (

@@ -14,7 +14,8 @@ import (
 
 const logoutEvent = "http://schemas.openid.net/event/backchannel-logout"
 
-// Additional faults in logout tokens. ID token payload faults also apply to logout tokens and revocation tokens.
+// Additional faults in logout tokens. The faults for ID token payloads also apply to logout tokens and revocation
+// tokens.
 const (
 	LogoutWrongAlg  Fault = "logout_wrong_alg"  // signed with a published key whose algorithm is not used for ID tokens
 	LogoutEventText Fault = "logout_event_text" // the event is a string instead of an object
@@ -77,7 +78,7 @@ func (p *Provider) dropSession(r *http.Request) *session {
 }
 
 // audienceOf returns the client ID in an id_token_hint, or "" if the hint cannot be parsed. The hint is not verified,
-// because it only selects the client whose redirect URIs are allowed.
+// because it is used only to look up the client's allowed redirect URIs.
 func audienceOf(hint string) string {
 	signed, err := jose.ParseSignedCompact(hint, []jose.SignatureAlgorithm{jose.ES256, jose.RS256, jose.PS256, jose.EdDSA})
 	if err != nil {
@@ -92,8 +93,8 @@ func audienceOf(hint string) string {
 	return c.Audience
 }
 
-// LogoutToken returns a signed logout token, including any scripted faults. It omits sub or sid if empty (Back-Channel
-// Logout 1.0, section 2.4).
+// LogoutToken returns a signed logout token, including any scripted faults. The sub and sid claims are omitted if they
+// are empty (Back-Channel Logout 1.0, section 2.4).
 func (p *Provider) LogoutToken(clientID, sub, sid string) (string, error) {
 	now := p.now()
 	c := claims{
@@ -190,7 +191,7 @@ func (p *Provider) BackchannelLogout(ctx context.Context, clientID, sub, sid str
 	return nil
 }
 
-// otherKey returns the name of a valid key with a different algorithm than key.
+// otherKey returns the name of a valid key whose algorithm differs from that of the given key.
 func otherKey(key keyName) keyName {
 	if key == keyName(jose.RS256) {
 		return keyName(jose.ES256)
@@ -198,8 +199,8 @@ func otherKey(key keyName) keyName {
 	return keyName(jose.RS256)
 }
 
-// RevocationToken returns the token that the provider uses to authenticate to a client's revocation endpoint, as
-// documented for Okta Universal Logout. ID token faults and logout token faults also apply to it.
+// RevocationToken returns the token that authenticates the provider to a client's revocation endpoint. The format
+// follows the Okta Universal Logout documentation. ID token faults and logout token faults also apply to this token.
 func (p *Provider) RevocationToken(clientID, endpoint string) (string, error) {
 	now := p.now()
 	c := claims{
@@ -216,8 +217,8 @@ func (p *Provider) RevocationToken(clientID, endpoint string) (string, error) {
 	return p.sign("global-token-revocation+jwt", c)
 }
 
-// Revoke requests that a client revoke all of a subject's sessions and tokens, and returns the response status. The
-// subject is a JSON object such as {"format":"email","email":"…"}.
+// Revoke asks a client to revoke all sessions and tokens of a subject, and returns the response status. The subject is
+// a JSON object such as {"format":"email","email":"…"}.
 func (p *Provider) Revoke(ctx context.Context, clientID, endpoint, subject string) (int, error) {
 	token, err := p.RevocationToken(clientID, endpoint)
 	if err != nil {

@@ -25,7 +25,7 @@ func TestEndSession(t *testing.T) {
 	if status, _ := rp.signInWith(b, ada.Password); status != 200 {
 		t.Fatalf("sign-in %d", status)
 	}
-	// Sign in to the other client with the same browser, so that the client is notified of the logout.
+	// Sign in to the other client with the same browser, so that the other client is notified of the logout.
 	q := url.Values{
 		"client_id": {"other"}, "redirect_uri": {rp.server.URL + "/bye"}, "response_type": {"code"}, "scope": {"openid"},
 	}

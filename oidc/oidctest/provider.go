@@ -34,7 +34,7 @@ type User struct {
 // Client is a relying party.
 type Client struct {
 	ID     string // required
-	Secret string // if empty, the client uses private_key_jwt, or is public if it has no keys
+	Secret string // if empty, the client uses private_key_jwt; a client with no secret and no keys is public
 
 	Keys    *jose.JSONWebKeySet // public keys for private_key_jwt
 	KeysURL string              // alternative to Keys; fetched on every use
@@ -285,8 +285,8 @@ func (p *Provider) SetClient(c Client) {
 	p.clients[c.ID] = c
 }
 
-// Requests returns the requests received since the provider started or ResetRequests was last called, oldest first. At
-// most 10,000 requests are recorded.
+// Requests returns the requests that the provider has received, oldest first. ResetRequests clears the list. At most
+// 10,000 requests are recorded.
 func (p *Provider) Requests() []Request {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -377,8 +377,8 @@ func isLoopbackHost(host string) bool {
 	return ip != nil && ip.IsLoopback()
 }
 
-// isAllowedURI reports whether uri is in list. If list is empty, any HTTP or HTTPS loopback URI without a fragment is
-// allowed.
+// isAllowedURI reports whether the list contains the given URI. An empty list allows any HTTP or HTTPS loopback URI
+// without a fragment.
 func isAllowedURI(list []string, uri string) bool {
 	if len(list) > 0 {
 		return slices.Contains(list, uri)

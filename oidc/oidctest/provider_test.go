@@ -50,7 +50,8 @@ func startProvider(t *testing.T, cfg oidctest.Config) *oidctest.Provider {
 	return p
 }
 
-// newRelyingParty starts a provider with the user ada and one client, and returns a relying party for that client.
+// newRelyingParty starts a provider that has one user ("ada") and one client. It returns a relying party for that
+// client.
 func newRelyingParty(t *testing.T, cfg oidctest.Config) *relyingParty {
 	t.Helper()
 	cfg.Users = append(cfg.Users, ada)
@@ -94,8 +95,7 @@ func (rp *relyingParty) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	rp.token = token
 	rp.raw, _ = token.Extra("id_token").(string)
-	// Use a new key set, because go-oidc's shared key set may resolve a new key ID against the result of an earlier
-	// fetch.
+	// Use a new key set. The shared key set in go-oidc might look up a new key ID in stale keys from an earlier fetch.
 	id, err := rp.provider.VerifierContext(r.Context(), &oidc.Config{ClientID: "app"}).Verify(r.Context(), rp.raw)
 	if err != nil {
 		http.Error(w, "verify: "+err.Error(), http.StatusBadGateway)

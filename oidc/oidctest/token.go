@@ -67,8 +67,8 @@ func (p *Provider) token(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, resp)
 }
 
-// injectTokenFault handles the request with a scripted token endpoint fault, if there is one, and reports whether it
-// did so.
+// injectTokenFault responds to a token request with a scripted fault, if there is one. It reports whether it handled
+// the request.
 func (p *Provider) injectTokenFault(w http.ResponseWriter, r *http.Request) bool {
 	switch {
 	case p.shouldInject(TokenError):
@@ -120,8 +120,8 @@ func (p *Provider) redeem(code, client string, form url.Values) (grant, bool) {
 const assertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
 
 // authenticateClient authenticates the client of a token request (RFC 6749 section 2.3, RFC 7523). The request must use
-// exactly one method: client_secret_basic, client_secret_post, private_key_jwt, or none if the client has no secret and
-// no keys.
+// exactly one of client_secret_basic, client_secret_post and private_key_jwt. A client with no secret and no keys does
+// not authenticate.
 func (p *Provider) authenticateClient(r *http.Request) (Client, bool) {
 	form := r.PostForm
 	id, secret, basic := r.BasicAuth()
@@ -197,8 +197,8 @@ func (p *Provider) clientByAssertion(kind, assertion string) (Client, bool) {
 	return client, true
 }
 
-// isValidAudience reports whether audience is the issuer or the token endpoint, given as a string or as an array with
-// one element.
+// isValidAudience reports whether the aud claim names the issuer or the token endpoint. The claim may be a string or an
+// array with one element.
 func (p *Provider) isValidAudience(audience json.RawMessage) bool {
 	var one string
 	var many []string

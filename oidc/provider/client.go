@@ -27,8 +27,8 @@ type Deps struct {
 }
 
 // Client sends requests to identity providers and caches the documents of up to maxProviders issuers. Documents are
-// always fetched from the issuer itself, so connections of different organizations can safely share them. A Client is
-// safe for concurrent use.
+// always fetched from the issuer itself, so it is safe to share them between organizations. A Client is safe for
+// concurrent use.
 type Client struct {
 	fetch  *fetcher
 	store  *ledgerStore
@@ -39,7 +39,8 @@ type Client struct {
 	byIssuer map[string]*Provider // guarded by mu
 }
 
-// New returns a Client. Call Run to store the documents that it fetches in the ledger.
+// New returns a Client. Fetched documents are written to the ledger in the background, so the caller must also call
+// Run.
 func New(deps Deps) *Client {
 	return &Client{
 		fetch: &fetcher{http: deps.HTTP, metrics: deps.Metrics, allowHTTP: deps.Dev},
@@ -129,7 +130,7 @@ func (c *Client) fetchDocument(ctx context.Context, p *Provider, e endpoint, add
 var ErrBusy = errors.New("too many requests are waiting for the identity provider")
 
 // Metadata returns the discovery document of an issuer. It returns ErrBusy if too many sign-ins are waiting for that
-// issuer, or the fetch error if there is no usable copy.
+// issuer. If the fetch fails and no cached copy is usable, it returns the fetch error.
 func (c *Client) Metadata(ctx context.Context, issuer string) (*Metadata, error) {
 	p := c.Provider(issuer)
 	release, ok := p.TryAcquire()

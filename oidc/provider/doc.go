@@ -1,7 +1,7 @@
 // Package provider is the HTTP client for OpenID Connect identity providers. It fetches discovery documents and key
 // sets, exchanges authorization codes, and calls the UserInfo endpoint. Discovery documents and key sets are cached in
-// memory and in the ledger, so that users can sign in while these cannot be fetched.
+// memory and in the ledger, so that users can still sign in when a fetch fails.
 //
-// It never validates token claims, never decides who may sign in, and never returns a response that exceeds its size
+// The package does not validate token claims or decide who may sign in. It rejects any response that exceeds the size
 // limit.
 package provider

@@ -9,31 +9,31 @@ import (
 )
 
 const (
-	retryInterval = 30 * time.Second // minimum time between failed or forced fetches while a cached copy is usable
+	retryInterval = 30 * time.Second // minimum wait after a failed or forced fetch, if a cached copy is usable
 	failureTTL    = 5 * time.Second  // how long a failure is cached if there is no usable copy
-	renewTimeout  = 3 * time.Second  // timeout while a cached copy is usable; long enough to send a packet twice
+	renewTimeout  = 3 * time.Second  // fetch timeout if a cached copy is usable; allows for one retransmission
 )
 
-// source holds the functions that fetch and parse a document, and that share it with other nodes through the ledger.
+// source holds the functions that fetch and parse a document, and the functions that share it with other nodes through
+// the ledger.
 type source[T any] struct {
 	fetch func(context.Context) (text []byte, ttl time.Duration, err error) // requests the document from the identity provider
 	parse func([]byte) (T, error)                                           // rejects invalid documents
 	load  func(context.Context) rawDocument                                 // returns the ledger's copy
-	// called with the previous and the new copy; must not block
+	// save is called with the previous copy and the new copy. It must not block.
 	save func(context.Context, rawDocument, rawDocument)
 }
 
-// rawDocument is an unparsed document. If fetched is the zero time, there is no document.
+// rawDocument is an unparsed document. A zero fetch time means that there is no document.
 type rawDocument struct {
 	text    string
 	fetched time.Time
 	ttl     time.Duration // cache lifetime set by the identity provider; 0 if unspecified
 }
 
-// document caches one of an identity provider's documents. It is fetched on demand, by one caller at a time, and only
-// after checking the ledger for a newer copy. While the identity provider is down, a stale copy is served, either from
-// this node or from the ledger. A failure is cached only briefly, so that the callers that were waiting for the fetch
-// share its error.
+// document caches a discovery document or key set. The document is fetched on demand, by one caller at a time, unless
+// the ledger has a newer copy. While the identity provider is down, a stale copy is served from this node or from the
+// ledger. A failure is cached briefly, so that all callers waiting for the same fetch get its error.
 type document[T any] struct {
 	source[T]
 	now        func() time.Time
@@ -70,15 +70,16 @@ func (d *document[T]) get(ctx context.Context) (T, error) {
 	return d.renew(ctx, cached.fetched, d.isFresh)
 }
 
-// getNewer tries to fetch a newer copy after the caller found the current one insufficient. It contacts the identity
-// provider at most once every 30 seconds, regardless of the number of callers. In between, it returns the current copy.
+// getNewer tries to fetch a newer copy. Callers use it when the current copy lacks something they need. It contacts the
+// identity provider at most once every 30 seconds, regardless of the number of callers. In between, it returns the
+// current copy.
 func (d *document[T]) getNewer(ctx context.Context) (T, error) {
 	cached, _ := d.peek()
 	return d.renew(ctx, cached.fetched, nil)
 }
 
-// syncFromLedger replaces this node's copy with the ledger's copy if that is newer, and returns it. It returns false if
-// the ledger has no newer copy. It never contacts the identity provider.
+// syncFromLedger checks whether the ledger has a newer copy than this node. If so, it adopts and returns the newer
+// copy. Otherwise it returns false. It never contacts the identity provider.
 func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	cached, _ := d.peek()
 	stored, ok := d.loadNewer(ctx, cached.fetched)
@@ -94,9 +95,10 @@ func (d *document[T]) syncFromLedger(ctx context.Context) (T, bool) {
 	return stored.value, true
 }
 
-// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime is recent
-// if it stays fresh for longer than interval. Any other copy is recent if it is younger than age. Unlike the other
-// methods, refresh returns an error if the fetch fails, even if an older copy is usable.
+// refresh fetches the document unless this node or the ledger has a recent copy. A copy with a cache lifetime counts as
+// recent if it will still be fresh after the given interval. A copy without one counts as recent if it is younger than
+// the given age. Unlike the other methods, refresh returns an error if the fetch fails, even if an older copy is
+// usable.
 func (d *document[T]) refresh(ctx context.Context, age, interval time.Duration) error {
 	recent := func(k rawDocument) bool {
 		limit := age
@@ -138,7 +140,7 @@ func (d *document[T]) withinRetryInterval(t *time.Time) bool {
 	return d.now().Sub(*t) < retryInterval
 }
 
-// cachedFailure returns the error from the last attempt if it failed less than failureTTL ago.
+// cachedFailure returns the error from the last attempt, if that attempt failed within the last failureTTL.
 func (d *document[T]) cachedFailure() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -148,9 +150,12 @@ func (d *document[T]) cachedFailure() error {
 	return nil
 }
 
-// renew acquires fetchLock and fetches the document. It skips the fetch if another caller has obtained a copy newer
-// than known, or if accept returns true for the ledger's copy. A nil accept forces a fetch, at most once per
-// retryInterval, because the caller has already rejected the available copies.
+// renew acquires fetchLock and fetches the document. It skips the fetch if another caller has fetched a copy since
+// knownAt, which is the fetch time of the caller's copy. It also skips the fetch if the accept function returns true
+// for the ledger's copy.
+//
+// If accept is nil, the caller has already rejected the available copies, so renew forces a fetch. Forced fetches
+// happen at most once per retryInterval.
 func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(rawDocument) bool) (T, error) {
 	var zero T
 	select {
@@ -193,7 +198,8 @@ func (d *document[T]) renew(ctx context.Context, knownAt time.Time, accept func(
 	return zero, err
 }
 
-// recordAttempt records the result of an attempt. On failure, doc replaces the current copy only if it is newer.
+// recordAttempt records the result of a fetch attempt. After a failure, the given document replaces the current copy
+// only if the given document is newer.
 func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -206,7 +212,7 @@ func (d *document[T]) recordAttempt(doc parsedDocument[T], failure error) {
 	}
 }
 
-// loadNewer returns the ledger's copy if it was fetched after since and may still be served.
+// loadNewer returns the ledger's copy if it was fetched after the given time and may still be served.
 func (d *document[T]) loadNewer(ctx context.Context, since time.Time) (parsedDocument[T], bool) {
 	stored := d.load(ctx)
 	if !d.isUsable(stored) || !stored.fetched.After(since) {

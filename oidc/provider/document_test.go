@@ -40,7 +40,7 @@ func (s *fakeSource) newCache() *document[int] {
 	})
 }
 
-// checkGet calls get and checks its result and the number of fetches that it caused. A want of 0 means that an error is
+// checkGet calls the given function, and checks both its result and the number of fetches. If want is 0, an error is
 // expected.
 func (s *fakeSource) checkGet(t *testing.T, name string, get func(context.Context) (int, error), want int, fetches int32) {
 	t.Helper()
@@ -129,8 +129,8 @@ func TestDocument_honorsCacheLifetime(t *testing.T) {
 	s.checkGet(t, "provider no longer specifies a lifetime", refresh, 2, 1)
 }
 
-// Another node's copy in the ledger is used instead of fetching while it is fresh. After a failed fetch, it is used
-// unless it is too old.
+// A fresh copy that another node stored in the ledger is used without a fetch. A stale copy is used only after a failed
+// fetch, and only if it is not too old.
 func TestDocument_usesLedgerCopy(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	copyAged := func(text string, age, ttl time.Duration) rawDocument { return rawDocument{text, now.Add(-age), ttl} }

@@ -61,8 +61,8 @@ func (c *Client) Exchange(ctx context.Context, meta *Metadata, e *Exchange) (Tok
 	return parseTokenResponse(resp)
 }
 
-// parseTokenResponse parses a token response, regardless of its content type. The body can be JSON, or form-encoded as
-// sent by some identity providers that predate the standard.
+// parseTokenResponse parses a token response, regardless of its content type. It accepts both JSON and form encoding,
+// because some identity providers predate the standard and send a form.
 func parseTokenResponse(resp *response) (Tokens, error) {
 	member, ok := parseMembers(resp.body)
 	if code := member("error"); resp.status/100 != 2 || code != "" {
@@ -77,9 +77,9 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 	return tokens, nil
 }
 
-// parseMembers parses body as a JSON object or as a form with a token, and reports whether it succeeded. The returned
-// function looks up string values by name. Values of other types are ignored, because we do not need expires_in and
-// some identity providers encode it incorrectly.
+// parseMembers parses the body as a JSON object, or as a form that contains a token. It reports whether parsing
+// succeeded. The returned function looks up string values by name. Values of other types are ignored, because we do not
+// need expires_in and some identity providers encode it incorrectly.
 func parseMembers(body []byte) (lookup func(name string) string, ok bool) {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(body, &members) == nil && members != nil {

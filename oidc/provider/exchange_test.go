@@ -80,8 +80,8 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 	}
 }
 
-// TestError_logsOnlyResponseMetadata checks that a response is described by its status, size and media type, and never
-// by text that the identity provider sent.
+// An error describes a response only by its status, size and media type. It never includes text that the identity
+// provider sent.
 func TestError_logsOnlyResponseMetadata(t *testing.T) {
 	header := func(media string) http.Header { return http.Header{"Content-Type": {media}} }
 	for media, want := range map[string]string{
@@ -134,8 +134,8 @@ func FuzzTokensOf(f *testing.F) {
 	})
 }
 
-// TestTimeouts_allowForRetries checks that a background refresh waits long enough for a lost connection packet to be
-// resent, which happens after one second, and that storing a document waits long enough for a new leader.
+// A background refresh must wait long enough for a lost connection packet to be resent, which happens after one second.
+// A write to the ledger must wait long enough for a new leader to be elected.
 func TestTimeouts_allowForRetries(t *testing.T) {
 	if renewTimeout < 3*time.Second || storeTimeout < 10*time.Second {
 		t.Error("a timeout expires before the first retry of its operation")

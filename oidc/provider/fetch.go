@@ -47,8 +47,8 @@ type fetcher struct {
 	allowHTTP bool // set in development mode
 }
 
-// validateEndpoint returns an error unless address is an absolute HTTPS URL without user information or a fragment. In
-// development mode, HTTP is allowed too.
+// validateEndpoint checks that the address is an absolute HTTPS URL. The URL must not contain user information or a
+// fragment. In development mode, HTTP is allowed too.
 func (f *fetcher) validateEndpoint(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.Opaque != "" {
@@ -61,8 +61,8 @@ func (f *fetcher) validateEndpoint(address string) error {
 }
 
 // cacheLifetime returns a document's cache lifetime (RFC 9111 §4.2), or 0 if the response specifies none. The lifetime
-// is clamped so that an identity provider cannot force a request for every sign-in, and so that a withdrawn key is
-// dropped within a day.
+// is clamped. The minimum prevents an identity provider from forcing a request for every sign-in. The maximum ensures
+// that a withdrawn key is dropped within a day.
 func cacheLifetime(header http.Header) time.Duration {
 	for directive := range strings.SplitSeq(strings.Join(header.Values("Cache-Control"), ","), ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(directive), "=")
@@ -101,8 +101,8 @@ func (f *fetcher) get(ctx context.Context, e endpoint, address, bearer string) (
 	return resp, err
 }
 
-// send sends a request and reads the response, regardless of its status. It fails if the body is larger than limit
-// bytes. Any error is an *Error.
+// send sends a request and reads the response, regardless of its status. It fails if the body exceeds the given limit
+// in bytes. Any error is an *Error.
 func (f *fetcher) send(req *http.Request, e endpoint, limit int64) (*response, error) {
 	req.Header.Set("Accept", "application/json")
 	client := *f.http

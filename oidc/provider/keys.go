@@ -31,8 +31,8 @@ type Algorithm struct {
 	curve   string // for EC keys only
 }
 
-// LookupAlgorithm returns the named algorithm and reports whether it is allowed. It excludes "none", and also HMAC,
-// which would require a shared secret.
+// LookupAlgorithm returns the named algorithm and reports whether it is allowed. The "none" algorithm is not allowed.
+// Neither are the HMAC algorithms, which would require a shared secret.
 func LookupAlgorithm(name string) (Algorithm, bool) {
 	switch name {
 	case "RS256", "PS256":
@@ -113,9 +113,9 @@ func parseKey(raw json.RawMessage) (verificationKey, bool) {
 	return verificationKey{id: jwk.KeyID, alg: jwk.Algorithm, key: jwk.Key}, true
 }
 
-// stripCertificate returns a JWK without its certificate members (RFC 7517 §4.6 to 4.9). They are not needed here, and
-// some identity providers send certificates that cannot be parsed, for example with a negative serial number or in the
-// wrong base64 alphabet.
+// stripCertificate removes the certificate fields from a JWK (RFC 7517 §4.6 to 4.9). The fields are not needed here,
+// and some identity providers send certificates that cannot be parsed. For example, a certificate may have a negative
+// serial number or use the wrong base64 alphabet.
 func stripCertificate(raw json.RawMessage) json.RawMessage {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(raw, &members) != nil {
@@ -167,8 +167,8 @@ type KeySet struct {
 	LoadErr error  // set if the keys could not be loaded
 }
 
-// VerifySignature implements gooidc.KeySet. If no cached key verifies the token, it looks for newer keys in the ledger,
-// where another node may have stored them. It then fetches the key set again, at most once every 30 seconds.
+// VerifySignature implements gooidc.KeySet. If no cached key verifies the token, it checks whether another node has
+// stored newer keys in the ledger. If that does not help, it fetches the key set again, at most once every 30 seconds.
 func (s *KeySet) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.SignatureAlgorithm(s.alg)})
 	if err != nil {

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	metadataTTL    = 24 * time.Hour // this and keysTTL apply unless the identity provider specifies a lifetime
+	metadataTTL    = 24 * time.Hour // metadataTTL and keysTTL apply unless the identity provider specifies a lifetime
 	metadataMaxAge = 7 * 24 * time.Hour
-	// longer than the interval of the leader's refresh job, so that other nodes need not fetch
+	// keysTTL exceeds the interval of the leader's refresh job, so other nodes do not need to fetch keys.
 	keysTTL    = 20 * time.Minute
 	keysMaxAge = 72 * time.Hour
 
@@ -37,7 +37,8 @@ type Metadata struct {
 	SendsIssuer           bool // whether authorization responses include iss (RFC 9207)
 }
 
-// decodeMetadata decodes a discovery document without validating it. A member of the wrong type is treated as absent.
+// decodeMetadata decodes a discovery document without validating it. A field with the wrong JSON type is treated as
+// absent.
 func decodeMetadata(text []byte) (*Metadata, error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || members == nil {
@@ -61,7 +62,7 @@ type Provider struct {
 	meta     *document[*Metadata]
 	keys     *document[[]verificationKey]
 	slots    chan struct{}
-	skew     atomic.Int64 // seconds that the issuer's clock is ahead of ours, based on its last response
+	skew     atomic.Int64 // how many seconds the issuer's clock is ahead of ours, based on its last response
 	lastUsed time.Time    // guarded by Client.mu
 }
 
@@ -76,7 +77,7 @@ func (p *Provider) TryAcquire() (release func(), ok bool) {
 	}
 }
 
-// maxSkew is the largest clock skew that is compensated for.
+// maxSkew is the largest clock skew that the client corrects for.
 const maxSkew = 5 * time.Minute
 
 // updateSkew estimates the identity provider's clock skew from the Date header. It ignores responses that came from a
@@ -88,13 +89,15 @@ func (p *Provider) updateSkew(resp *response, now time.Time) {
 	}
 }
 
-// Clock returns the estimated time at the identity provider, which validates client assertions against its own clock.
+// Clock returns the estimated time on the identity provider's clock. Client assertions use this time, because the
+// identity provider validates them against its own clock.
 func (p *Provider) Clock(now time.Time) time.Time {
 	return now.Add(time.Duration(p.skew.Load()) * time.Second)
 }
 
-// NewerMetadata tries to fetch a newer discovery document after the caller found the current one insufficient. It
-// contacts the identity provider at most once every 30 seconds, and otherwise returns the current document.
+// NewerMetadata tries to fetch a newer discovery document. Callers use it when the current document lacks something
+// they need. It contacts the identity provider at most once every 30 seconds. In between, it returns the current
+// document.
 func (p *Provider) NewerMetadata(ctx context.Context) (*Metadata, error) { return p.meta.getNewer(ctx) }
 
 // KeySet returns a KeySet for verifying one token with the given alg and kid headers.

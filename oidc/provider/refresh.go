@@ -17,12 +17,13 @@ const (
 	maxRefreshInterval = 17 * time.Minute // longest expected time until the next call to Refresh
 )
 
-// Refresh fetches the documents of every identity provider that has an enabled connection, a few at a time. This keeps
-// the ledger's copies recent in case of an outage, and saves other nodes from fetching them. One node in the region
-// calls Refresh every 15 minutes.
+// Refresh fetches the documents of every identity provider that has an enabled connection. It contacts a few providers
+// at a time. This keeps the ledger's copies recent in case of an outage, and means that other nodes do not have to
+// fetch the documents. One node in the region calls Refresh every 15 minutes.
 //
-// It skips documents that stay fresh until the next call. It does not write to the ledger itself, but queues the
-// documents for Run. It returns an error if ctx is done, or one that reports how many identity providers failed.
+// Refresh skips documents that will still be fresh at the next call. It queues the fetched documents, and Run writes
+// them to the ledger. It returns an error if ctx is done or if any identity provider fails. The error reports how many
+// failed.
 func (c *Client) Refresh(ctx context.Context) error {
 	view, err := c.viewer.View(ctx, state.Local())
 	if err != nil {

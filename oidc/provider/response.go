@@ -26,8 +26,8 @@ const (
 	Rejected
 )
 
-// Error describes a failed request to an identity provider. Its message and log attributes never include Code,
-// Description or the response body.
+// Error describes a failed request to an identity provider. The error message and log attributes never include the Code
+// field, the Description field or the response body.
 type Error struct {
 	Kind        ErrorKind
 	Status      int    // HTTP status; 0 if there was no response
@@ -52,8 +52,8 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// LogAttrs returns the status, size and media type of the response, for logs and for the organization's owner. It
-// returns nil if there was no response.
+// LogAttrs returns the status, size and media type of the response. These values are logged and shown to the
+// organization's owner. The result is nil if there was no response.
 func (e *Error) LogAttrs() []slog.Attr {
 	if e.Status == 0 {
 		return nil
@@ -77,7 +77,8 @@ func (r *response) toError(kind ErrorKind, cause error) *Error {
 	return &Error{Kind: kind, Status: r.status, MediaType: parseMediaType(r.header), Bytes: len(r.body), Cause: cause}
 }
 
-// errorKind returns Unavailable if the status indicates that a retry may succeed, and fallback otherwise.
+// errorKind returns Unavailable if the status indicates that a retry may succeed. Otherwise it returns the fallback
+// kind.
 func (r *response) errorKind(fallback ErrorKind) ErrorKind {
 	switch {
 	case r.status >= http.StatusInternalServerError, r.status == http.StatusTooManyRequests,

@@ -14,15 +14,15 @@ import (
 
 const (
 	storeQueueSize       = 64               // if the queue is full, a document is dropped until its next fetch
-	storeTimeout         = 10 * time.Second // per document; as long as a command may wait for a new leader
-	storeAttempts        = 3                // a write is retried if it conflicts with another node's
+	storeTimeout         = 10 * time.Second // per document; matches the time that a command may wait for a new leader
+	storeAttempts        = 3                // a write is retried if another node wrote the document concurrently
 	maxLoggedConnections = 10               // per log line
 
 	actor = "oidc" // actor of this package's ledger commands
 )
 
-// ledgerStore stores identity providers' documents in the ledger. This lets a newly started node sign users in while
-// the discovery document and keys are unreachable, and saves other nodes from fetching them.
+// ledgerStore stores discovery documents and key sets in the ledger. A newly started node can then sign in users even
+// if it cannot fetch these documents. The stored copies also reduce the number of fetches by other nodes.
 type ledgerStore struct {
 	proposer command.Proposer
 	viewer   state.Viewer
@@ -131,8 +131,8 @@ func newPutCommand(view *state.View, doc pendingDocument) *command.PutProvider {
 	return put
 }
 
-// run writes queued documents one at a time until ctx is done. A document that cannot be written is queued again at its
-// next fetch.
+// run writes queued documents one at a time until ctx is done. If a write fails, the document is queued again the next
+// time it is fetched.
 func (s *ledgerStore) run(ctx context.Context) {
 	for {
 		select {

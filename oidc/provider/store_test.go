@@ -65,8 +65,8 @@ func TestLedgerStore_limitsQueue(t *testing.T) {
 	}
 }
 
-// TestLedgerStore_keepsNewerDocument checks that if two nodes write a document concurrently, the newer one is stored,
-// along with the endpoints that moved between the two.
+// If two nodes write a document concurrently, the newer version is stored. The endpoints that moved between the two
+// versions are recorded too.
 func TestLedgerStore_keepsNewerDocument(t *testing.T) {
 	ledger := newLedger(t)
 	one, two := newClient(ledger).store, newClient(ledger).store

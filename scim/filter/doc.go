@@ -1,7 +1,7 @@
 // Package filter parses the filter and path syntax of RFC 7644 §3.4.2.2 and §3.5.2, resolves attribute names against a
-// resource type, and matches resources against filters. It never guesses: a filter that cannot be evaluated exactly is
-// an error, instead of matching everything or nothing.
+// resource type, and matches resources against filters. A filter that cannot be evaluated exactly causes an error,
+// instead of silently matching everything or nothing.
 //
-// The package settles two points that the RFC leaves open. First, ne is the negation of eq, so it matches resources
+// The package settles two points that the RFC leaves open. First, "ne" is the negation of "eq", so it matches resources
 // that lack the attribute. Second, a multi-valued attribute satisfies an operator if any of its values does.
 package filter

@@ -6,7 +6,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// withCustomSchemas returns rt extended with custom schemas whose URNs are prefixes of each other.
+// withCustomSchemas extends the resource type with custom schemas. Some of their URNs are prefixes of others.
 func withCustomSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension

@@ -27,8 +27,8 @@ func sampleUsers(t testing.TB) []schema.Object {
 	return list
 }
 
-// FuzzFilter checks that every input either parses or causes a SCIM error, and that the canonical form of a filter
-// parses back to an equivalent filter with the same canonical form.
+// FuzzFilter checks that every input either parses or causes a SCIM error. It also checks that parsing a filter's
+// canonical form yields an equivalent filter with the same canonical form.
 func FuzzFilter(f *testing.F) {
 	for _, text := range append(scimtest.Corpus(f).Filters, scimtest.FuzzSeeds(scimtest.HostileFilters())...) {
 		f.Add(text)
@@ -68,8 +68,8 @@ func isFilterError(err error) bool {
 	return err == nil || scimType(err) == schema.InvalidFilter || scimType(err) == schema.Sensitive
 }
 
-// checkRoundTrip formats a filter, parses it again, and compares the results. It bypasses the length and depth limits,
-// which the canonical form may exceed because it uses full names and explicit parentheses.
+// checkRoundTrip formats a filter, parses it again, and compares the results. It bypasses the length and depth limits.
+// The canonical form may exceed those limits, because it uses full names and explicit parentheses.
 func checkRoundTrip(t *testing.T, rt *schema.ResourceType, n Node, objects []schema.Object) {
 	t.Helper()
 	text := n.String()

@@ -6,9 +6,10 @@ import (
 	"domicile/scim/schema"
 )
 
-// FindEquality finds a comparison of the form attribute eq "text" that every match must satisfy. It can be the filter
-// itself or a term of a top-level "and", including one inside brackets. If paths are given, only those are considered,
-// and earlier ones are preferred, so that the caller can list its indexes in order of selectivity.
+// FindEquality finds a comparison of the form `attribute eq "text"` that every matching resource must satisfy. The
+// comparison can be the filter itself or a term of a top-level "and", and may be inside brackets. If paths are given,
+// only those paths are considered. Earlier paths are preferred, so the caller can list its indexes in order of
+// selectivity.
 //
 // The returned path is canonical, such as userName, emails.value or urn:…:User:manager.value. The value is returned as
 // the client wrote it, so the caller must apply the attribute's caseExact rule.
@@ -45,16 +46,16 @@ func appendEqualities(n Node, prefix string, out []equality) []equality {
 	return out
 }
 
-// Equal returns the filter attribute eq "text".
+// Equal returns a filter of the form `attribute eq "text"`.
 func Equal(a *schema.Attribute, text string) Compare {
 	c := Compare{Ref: schema.Ref{Attr: a}, Op: Eq}
 	c.setString(text)
 	return c
 }
 
-// Values returns the values that a filter selects, if it consists only of comparisons of the form name eq "a", as in
-// members[value eq "a" or value eq "b"]. Comparisons joined by "or" yield the union of their values, and those joined
-// by "and" yield the intersection.
+// Values returns the values that a filter selects for the named attribute. The filter must consist only of "eq"
+// comparisons on that attribute, as in members[value eq "a" or value eq "b"]. Comparisons joined by "or" yield the
+// union of their values, and those joined by "and" yield the intersection.
 func Values(n Node, name string) (values []string, ok bool) {
 	switch n := n.(type) {
 	case Or:
@@ -109,8 +110,8 @@ func CountTerms(n Node) int {
 	return 1
 }
 
-// Attributes returns the top-level keys of a resource that a filter uses, without duplicates. These are names of common
-// and core attributes, and URNs of extensions.
+// Attributes returns the top-level resource keys that a filter uses, without duplicates. Each key is the name of a
+// common or core attribute, or the URN of an extension.
 func Attributes(n Node) []string {
 	var names []string
 	var walk func(n Node)
@@ -143,7 +144,7 @@ func Attributes(n Node) []string {
 	return names
 }
 
-// topLevelKey returns the top-level key of a resource under which the attribute is stored.
+// topLevelKey returns the top-level resource key that holds the attribute.
 func topLevelKey(ref schema.Ref) string {
 	if ref.URN != "" {
 		return ref.URN

@@ -32,8 +32,8 @@ func (l *lexer) errorfAt(pos int, format string, args ...any) error {
 	return schema.NewError(l.scimType, "", "%s, at character %d: %s", l.label, at, fmt.Sprintf(format, args...))
 }
 
-// validate rejects text that is too long, is not valid UTF-8, or contains control characters, which must be escaped in
-// a JSON string.
+// validate rejects text that is too long, is not valid UTF-8, or contains control characters. JSON strings must escape
+// control characters.
 func (l *lexer) validate() error {
 	if len(l.text) > MaxLength {
 		return schema.NewError(l.scimType, "", "%s has %d bytes; at most %d are allowed", l.label, len(l.text), MaxLength)
@@ -64,7 +64,8 @@ func (l *lexer) accept(c byte) bool {
 	return false
 }
 
-// acceptKeyword consumes word if it is the next whole word, ignoring case, and reports whether it did.
+// acceptKeyword consumes the next word if it equals the given keyword, ignoring case. It reports whether the word was
+// consumed.
 func (l *lexer) acceptKeyword(word string) bool {
 	rest := l.text[l.pos:]
 	if len(rest) < len(word) || !strings.EqualFold(rest[:len(word)], word) {
@@ -82,7 +83,7 @@ func isNameByte(c byte) bool {
 		c == '_' || c == '-' || c == '$' || c == '.' || c == ':'
 }
 
-// scanName consumes an attribute name, including a schema URN prefix that rt knows.
+// scanName consumes an attribute name. The name may be prefixed with the URN of one of the resource type's schemas.
 func (l *lexer) scanName(rt *schema.ResourceType) string {
 	start := l.pos
 	if rt != nil {

@@ -67,9 +67,9 @@ func (c Compare) match(o schema.Object) bool {
 	return anyValue(c.Ref, o, func(v any) bool { return c.matchValue(c.Op, v) })
 }
 
-// StringAttribute returns the attribute's name if the comparison only depends on one stored, single-valued string
-// attribute. The caller can then evaluate it with MatchString; a resource without the attribute does not match. For all
-// other comparisons, ok is false.
+// StringAttribute returns the attribute's name if the comparison depends only on one stored, single-valued string
+// attribute. Otherwise it returns false. The caller can evaluate such a comparison with MatchString. A resource that
+// lacks the attribute does not match.
 func (c Compare) StringAttribute() (attribute string, ok bool) {
 	a := c.Ref.Attr
 	_, isText := c.Value.(string)
@@ -111,7 +111,7 @@ func testValue(sub *schema.Attribute, v any, test func(any) bool) bool {
 	return ok && test(inner)
 }
 
-// matchValue reports whether a stored value satisfies op with the comparison's operand.
+// matchValue compares a stored value with the operand using the given operator, and reports whether it matches.
 func (c Compare) matchValue(op Op, v any) bool {
 	switch stored := v.(type) {
 	case bool:
@@ -171,8 +171,8 @@ func compareNumbers(a, b json.Number) int {
 	if errX == nil && errY == nil {
 		return cmp.Compare(x, y)
 	}
-	// Both numbers are syntactically valid, so the only possible error is a value out of range, for which ParseFloat
-	// returns an infinity with the correct sign.
+	// Both numbers are syntactically valid, so the only possible error is a value out of range. In that case,
+	// ParseFloat returns an infinity with the correct sign.
 	fx, _ := strconv.ParseFloat(a.String(), 64)
 	fy, _ := strconv.ParseFloat(b.String(), 64)
 	return cmp.Compare(fx, fy)

@@ -30,7 +30,7 @@ var opNames = [...]string{"eq", "ne", "co", "sw", "ew", "gt", "ge", "lt", "le"}
 // String returns the operator as written in a filter.
 func (op Op) String() string { return opNames[op] }
 
-// IsSubstring reports whether op is co, sw or ew, which match values that contain the operand.
+// IsSubstring reports whether op is "co", "sw" or "ew". These operators match only values that contain the operand.
 func (op Op) IsSubstring() bool { return op == Co || op == Sw || op == Ew }
 
 func (op Op) isOrdering() bool { return op >= Gt }
@@ -61,7 +61,7 @@ type Compare struct {
 	Op    Op
 	Value any
 
-	// folded and when hold the operand as a normalized string and as a parsed time.
+	// The following fields hold the operand as a normalized string and as a parsed time.
 	folded string
 	when   time.Time
 }

@@ -9,10 +9,10 @@ import (
 	"domicile/scim/schema"
 )
 
-// Parse parses a filter for one resource type, and also returns the quirks that it tolerated. Every name must be an
+// Parse parses a filter for one resource type. It also returns the quirks that it tolerated. Every name must be an
 // attribute of the resource type, and every comparison must be valid for the attribute's data type. Otherwise, Parse
-// returns an invalidFilter error with the position. Filtering on an attribute that is never returned causes an error
-// with the scimType sensitive.
+// returns an invalidFilter error with the position. If the filter uses an attribute that is never returned, the error
+// has the scimType "sensitive".
 func Parse(rt *schema.ResourceType, text string, d schema.Dialect) (Node, []schema.QuirkUse, error) {
 	return parse([]*schema.ResourceType{rt}, text, d)
 }
@@ -122,7 +122,7 @@ func (p *parser) parseUnary() (Node, error) {
 	return p.parseTerm()
 }
 
-// parseGroup parses an expression in parentheses or brackets. The opening one has already been consumed.
+// parseGroup parses an expression in parentheses or brackets. The opening delimiter has already been consumed.
 func (p *parser) parseGroup(closing byte, inner func() (Node, error)) (Node, error) {
 	opened := p.pos - 1
 	p.depth++
@@ -200,8 +200,8 @@ func isSecret(ref schema.Ref) bool {
 	return ref.Attr.Returned == schema.ReturnedNever || ref.Target().Returned == schema.ReturnedNever
 }
 
-// elementAttribute returns the sub-attribute of a with the given name, which may be qualified with the name of a. The
-// elements of a simple multi-valued attribute have one implicit sub-attribute, "value".
+// elementAttribute looks up a sub-attribute by name. The name may be qualified with the name of the parent attribute.
+// The elements of a simple multi-valued attribute have one implicit sub-attribute, "value".
 func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attribute {
 	if sub := a.Sub(name); sub != nil {
 		return sub
@@ -217,8 +217,8 @@ func (p *parser) elementAttribute(a *schema.Attribute, name string) *schema.Attr
 	return &value
 }
 
-// parseValuePath parses a value filter after its opening bracket. It also parses a sub-attribute comparison after the
-// closing bracket, if there is one, which applies to the same element.
+// parseValuePath parses a value filter after its opening bracket. If a sub-attribute comparison follows the closing
+// bracket, it is parsed too. That comparison applies to the same element as the value filter.
 func (p *parser) parseValuePath(start int, ref schema.Ref) (Node, error) {
 	if p.element != nil || ref.Sub != nil {
 		return nil, p.errorfAt(p.pos-1, "brackets must follow a top-level attribute and cannot be nested")
@@ -255,7 +255,7 @@ func (p *parser) atOperator() bool {
 	return slices.ContainsFunc(append(opNames[:], "pr"), p.acceptKeyword)
 }
 
-// parseValueFilter parses the filter in brackets that selects elements of a.
+// parseValueFilter parses the filter in brackets, which selects elements of the given attribute.
 func (p *parser) parseValueFilter(a *schema.Attribute) (Node, error) {
 	p.element = a
 	defer func() { p.element = nil }()
@@ -295,8 +295,8 @@ func (p *parser) fullName(ref schema.Ref) string {
 	return p.element.Name + "." + ref.String()
 }
 
-// parseOperand parses the literal that ref is compared with. It returns the JSON value, which is a string for an
-// unquoted word, and the literal's text without quotes.
+// parseOperand parses the literal in a comparison. It returns the JSON value and the literal's text without quotes. An
+// unquoted word is returned as a string value.
 func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	start := p.pos
 	if p.atEnd() {
@@ -337,8 +337,8 @@ func (p *parser) parseOperand(ref schema.Ref) (v any, text string, err error) {
 	return text, text, nil
 }
 
-// invalidUnquotedChars are characters that suggest that an unquoted value was quoted with another syntax, or contains
-// an unexpanded placeholder. Such a filter is rejected, because an empty result would be misleading.
+// invalidUnquotedChars are not allowed in an unquoted value. They suggest that the client used the wrong quoting syntax
+// or sent an unexpanded placeholder. Such a filter is rejected, because an empty result would be misleading.
 const invalidUnquotedChars = "%&;{}<>`´" + doubleQuotes + singleQuotes
 
 // newComparison checks that the operator and operand are valid for the attribute's type, and returns the comparison.
@@ -386,7 +386,7 @@ func (p *parser) newComparison(ref schema.Ref, op Op, v any, text string) (Node,
 		}
 		normalized, isExact := schema.FormatTime(text, at)
 		if !isExact {
-			// only records the quirk; a query changes nothing, so every profile accepts it
+			// Record the quirk, but ignore the result. Every profile accepts it here, because a query changes nothing.
 			p.Tolerate(schema.LooseTime, p.fullName(ref))
 		}
 		c.setString(normalized)

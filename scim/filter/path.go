@@ -27,8 +27,8 @@ func (p Path) String() string {
 	return text
 }
 
-// ParsePath parses the path of a PATCH operation, and also returns the quirks that it tolerated. Errors have the
-// scimType invalidPath, or invalidFilter if they are inside the brackets.
+// ParsePath parses the path of a PATCH operation. It also returns the quirks that it tolerated. An error inside the
+// brackets has the scimType invalidFilter. Any other error has the scimType invalidPath.
 func ParsePath(rt *schema.ResourceType, text string, d schema.Dialect) (Path, []schema.QuirkUse, error) {
 	text = strings.Trim(text, " \t")
 	p := parser{

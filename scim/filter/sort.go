@@ -15,8 +15,8 @@ type Sort struct {
 	descending bool
 }
 
-// ParseSort parses the sortBy and sortOrder parameters. It returns the zero Sort if sortBy is empty, and sortOrder
-// defaults to ascending. The error is invalidPath for an unknown attribute, and invalidValue for an unknown order.
+// ParseSort parses the sortBy and sortOrder parameters. If sortBy is empty, it returns the zero Sort. The default order
+// is ascending. The error has the scimType invalidPath for an unknown attribute, or invalidValue for an unknown order.
 func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) {
 	if sortBy == "" {
 		return Sort{}, nil
@@ -41,7 +41,8 @@ func ParseSort(rt *schema.ResourceType, sortBy, sortOrder string) (Sort, error) 
 // IsZero reports whether no sorting was requested.
 func (s Sort) IsZero() bool { return s.ref.Attr == nil }
 
-// Attribute returns the top-level key of a resource that the sort order uses (see Attributes), or "" for the zero Sort.
+// Attribute returns the top-level resource key that the sort order uses (see Attributes). It returns "" for the zero
+// Sort.
 func (s Sort) Attribute() string {
 	if s.IsZero() {
 		return ""

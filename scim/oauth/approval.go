@@ -10,18 +10,18 @@ import (
 	"domicile/internal/seal"
 )
 
-// approval is a single-use consent to one client, given by an owner or the operator. It does not contain the client ID,
-// but is bound to the client by its seal.
+// approval is a single-use authorization for one client, issued by an owner or the operator. It does not contain the
+// client ID. Instead, the seal binds the approval to the client.
 type approval struct {
-	ID      string         `json:"id"` // also the ID of the refresh token issued for it, so that the token can be found
+	ID      string         `json:"id"` // also used as the ID of the resulting refresh token, so that the token can be found
 	Expires directory.Time `json:"exp"`
 }
 
-// authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). It is bound to its client by its seal.
+// authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). The seal binds the code to its client.
 type authorizationCode struct {
 	Approval approval `json:"a"`
 	Redirect []byte   `json:"r"` // SHA-256 of the redirect URI that the code was sent to
-	// the client sent redirect_uri, and must repeat it in the token request
+	// true if the client sent redirect_uri, in which case the token request must repeat it
 	ExplicitRedirect bool           `json:"n,omitempty"`
 	Challenge        string         `json:"c,omitempty"` // S256 code challenge (RFC 7636 §4.2); empty without PKCE
 	Expires          directory.Time `json:"exp"`
@@ -33,9 +33,10 @@ func (s *Service) Operations() []api.Handler {
 }
 
 // Approve issues an approval code for one of the organization's clients. The code must be entered on the authorization
-// page within ApprovalTTL, and can be used to obtain tokens only once. The error is of KindNotFound if the client does
-// not exist, of KindConflict if the approval could not be used, and of KindUnavailable if this node cannot serve
-// requests.
+// page within ApprovalTTL, and can be used only once to obtain tokens. The error has one of these kinds:
+//   - KindNotFound if the client does not exist
+//   - KindConflict if the client has no redirect URI or the organization cannot use SCIM
+//   - KindUnavailable if this node cannot serve requests
 func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.ScimClientApproval, error) {
 	view, err := s.confirmedView(ctx)
 	if err != nil {
@@ -57,7 +58,7 @@ func (s *Service) Approve(ctx context.Context, call api.Call, _ api.None) (api.S
 	return api.ScimClientApproval{Code: api.Secret(text), Expires: expires.UTC()}, err
 }
 
-// replayHash returns the hash under which the ledger remembers that the approval has been used.
+// replayHash returns the hash that the ledger stores to mark the approval as used.
 func (a approval) replayHash() directory.Hash { return sha256.Sum256([]byte("oauth approval " + a.ID)) }
 
 // replayExpiry returns the time by which all authorization codes for the approval have expired.
@@ -74,7 +75,8 @@ func clientAAD(scimclient *directory.SCIMClient) []byte {
 // maxSealedLength is the maximum length of an approval or authorization code, in bytes.
 const maxSealedLength = 2000
 
-// openForClient opens a value that was sealed for c. It ignores surrounding spaces, which users may copy by accident.
+// openForClient decrypts a value that was sealed for the given client. It ignores surrounding spaces, which users may
+// copy by accident.
 func openForClient(box *seal.Box, scimclient *directory.SCIMClient, text string, v any) error {
 	return box.OpenJSON(strings.TrimSpace(text), maxSealedLength, clientAAD(scimclient), v)
 }

@@ -17,8 +17,7 @@ const (
 	maxState      = 4000
 )
 
-// forwardedParams are the parameters of an authorization request that the page sends back along with the user's
-// decision.
+// forwardedParams are the authorization request parameters that the page submits together with the user's decision.
 var forwardedParams = []string{
 	"response_type", "client_id", "redirect_uri", "scope", "state", "code_challenge", "code_challenge_method",
 }
@@ -27,7 +26,8 @@ var forwardedParams = []string{
 const (
 	// FieldApproval holds the approval code that Approve issued.
 	FieldApproval = "approval"
-	// FieldDeny denies the request if it is present, regardless of its value.
+	// FieldDeny is the field for denying a request. If the field is present, the request is denied, regardless of the
+	// field's value.
 	FieldDeny = "deny"
 )
 
@@ -43,9 +43,9 @@ type ConsentRequest struct {
 	challenge        string
 }
 
-// Authorize validates an authorization request (RFC 6749 §4.1.1). An invalid request causes an *authserver.Error, whose
-// Redirect is set if the error can be sent to the client. The error is of KindUnavailable if this node cannot serve
-// requests.
+// Authorize validates an authorization request (RFC 6749 §4.1.1). For an invalid request, it returns an
+// *authserver.Error. The error's Redirect field is set if the error can be sent to the client. If this node cannot
+// serve requests, the error has KindUnavailable.
 func (s *Service) Authorize(ctx context.Context, values url.Values) (q *ConsentRequest, err error) {
 	defer s.countRequest("authorize", &err)
 	view, err := s.confirmedView(ctx)
@@ -60,9 +60,9 @@ var ErrApproval = directory.Errorf(directory.KindForbidden, FieldApproval,
 	"this approval code is not valid: it belongs to another client, has already been used, or is older than %d minutes",
 	int(ApprovalTTL.Minutes()))
 
-// Decide completes an authorization request with the user's decision, and returns the URL that delivers the
-// authorization code to the client. If the user denied the request, it returns an access_denied error with Redirect
-// set. It also returns ErrApproval and the errors of Authorize.
+// Decide completes an authorization request with the user's decision. It returns the URL that delivers the
+// authorization code to the client. If the user denied the request, Decide returns an access_denied error with Redirect
+// set. It can also return ErrApproval or any error that Authorize returns.
 func (s *Service) Decide(ctx context.Context, values url.Values) (location string, err error) {
 	defer s.countRequest("decide", &err)
 	view, err := s.confirmedView(ctx)
@@ -128,8 +128,8 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 	return q, nil
 }
 
-// resolveRedirectURI returns the redirect URI, which must exactly match one that is registered for the client (RFC 9700
-// §2.1). A client with only one registered URI may omit it (RFC 6749 §3.1.2.3).
+// resolveRedirectURI returns the redirect URI for a request. The URI must exactly match one of the client's registered
+// URIs (RFC 9700 §2.1). A client with only one registered URI may omit the parameter (RFC 6749 §3.1.2.3).
 func resolveRedirectURI(scimclient *directory.SCIMClient, uri string) (*url.URL, error) {
 	if uri == "" && len(scimclient.RedirectURIs) == 1 {
 		uri = scimclient.RedirectURIs[0]
@@ -154,7 +154,8 @@ func validateResponseTypeAndPKCE(values url.Values) *authserver.Error {
 	if challenge == "" && method == "" {
 		return nil
 	}
-	// The method defaults to plain (RFC 7636 §4.3), where the challenge equals the verifier and offers no protection.
+	// The default method is "plain" (RFC 7636 §4.3). It offers no protection, because the challenge equals the
+	// verifier.
 	if method != methodS256 {
 		return authserver.NewError(authserver.CodeInvalidRequest, "code_challenge_method must be S256")
 	}

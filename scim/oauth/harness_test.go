@@ -57,7 +57,7 @@ func (h *harness) newNode(ring *seal.Keyring) *oauth.Service {
 // Now returns the ledger's time. It resolves the ambiguity between Service.Now and Ledger.Now.
 func (h *harness) Now() time.Time { return h.Ledger.Now() }
 
-// putOrganization creates or updates an organization. SCIM is active unless change overrides it.
+// putOrganization creates or updates an organization. SCIM is active unless the change function sets another state.
 func (h *harness) putOrganization(id directory.OrganizationID, change func(*command.OrganizationFields), create bool) {
 	h.t.Helper()
 	fields := command.OrganizationFields{

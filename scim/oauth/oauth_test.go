@@ -23,8 +23,8 @@ const (
 	pkce     = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636 appendix B
 )
 
-// authorizeParams returns the parameters of a valid authorization request from the okta client. The name-value pairs
-// override the defaults, and an empty value removes a parameter.
+// authorizeParams returns the parameters of a valid authorization request from the okta client. The given name-value
+// pairs override the defaults. An empty value removes a parameter.
 func authorizeParams(pairs ...string) url.Values {
 	values := formValues("response_type", "code", "client_id", string(okta), "redirect_uri", callback, "state", "a b&c")
 	for i := 0; i < len(pairs); i += 2 {
@@ -37,7 +37,7 @@ func authorizeParams(pairs ...string) url.Values {
 	return values
 }
 
-// clientCall returns the API call that addresses an organization's OAuth client.
+// clientCall returns an api.Call for one of an organization's OAuth clients.
 func clientCall(org directory.OrganizationID, id directory.SCIMClientID) api.Call {
 	return api.Call{Organization: string(org), ID: string(id)}
 }
@@ -191,8 +191,8 @@ func TestClientAuthentication(t *testing.T) {
 	}
 }
 
-// Tokens are issued only if the organization has SCIM turned on and included in its plan. Pausing SCIM does not prevent
-// it.
+// Tokens are issued only if SCIM is enabled for the organization and included in its plan. They are still issued while
+// SCIM is paused.
 func TestService_requiresSCIMEnabled(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*command.OrganizationFields)
@@ -287,8 +287,8 @@ func TestAuthorizationCode(t *testing.T) {
 	wantCode(t, err, authserver.CodeInvalidGrant)
 }
 
-// An authorization code is valid only with the client, redirect URI and PKCE challenge that it was issued for, and only
-// until it expires.
+// An authorization code is bound to the client, redirect URI and PKCE challenge of its request. It is rejected after it
+// expires.
 func TestAuthorizationCode_isBoundToRequest(t *testing.T) {
 	h := newHarness(t)
 	grant := func(client directory.SCIMClientID, code string, pairs ...string) authserver.Request {
@@ -537,7 +537,7 @@ func TestErrorDescription_allowedCharacters(t *testing.T) {
 	}
 }
 
-// FuzzRequest checks that no request without the client secret can obtain or revoke a token.
+// FuzzRequest checks that a request cannot obtain or revoke a token without the client secret.
 func FuzzRequest(f *testing.F) {
 	h := newHarness(f)
 	for _, seed := range [][2]string{

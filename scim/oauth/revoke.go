@@ -10,10 +10,12 @@ import (
 	"domicile/internal/seal"
 )
 
-// Revoke revokes one of the calling client's tokens (RFC 7009 §2). Revoking a refresh token also revokes all of the
-// client's access tokens, because the ledger does not record which refresh token they came from, and the client can
-// request new ones. Revoking an unknown token succeeds. The error is an *authserver.Error without Redirect, or of
-// KindUnavailable.
+// Revoke revokes one of the calling client's tokens (RFC 7009 §2). Revoking an unknown token succeeds.
+//
+// Revoking a refresh token also revokes all of the client's access tokens, because the ledger does not record which
+// refresh token produced each of them. The client can request new access tokens.
+//
+// An error is either an *authserver.Error without a Redirect, or an error of kind KindUnavailable.
 func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) {
 	defer s.countRequest("revoke", &err)
 	if err := authserver.RejectDuplicates(r.Form); err != nil {
@@ -51,7 +53,7 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	view, err := s.confirmedView(ctx) // read after revoking the refresh token, so that no more access tokens are issued for it
+	view, err := s.confirmedView(ctx) // read after the refresh token is revoked, so that the view includes all its access tokens
 	if err != nil {
 		return err
 	}

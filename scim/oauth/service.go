@@ -38,8 +38,8 @@ type Deps struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
 	Keyring  *seal.Keyring
-	Identity state.Identity   // region and cluster, to which all sealed values are bound
-	Region   directory.Region // its URL is the issuer
+	Identity state.Identity   // binds all sealed values to the region and cluster
+	Region   directory.Region // the region's URL is the issuer
 	NewID    func() string    // typically seal.NewID
 	Now      func() time.Time
 	Registry prometheus.Registerer // nil disables metrics
@@ -107,8 +107,8 @@ func (s *Service) Metadata() Metadata {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// confirmedView returns a confirmed view, so that a client that another node has just created or deleted is taken into
-// account.
+// confirmedView returns an up-to-date view of the ledger. This matters if another node has just created or deleted a
+// client.
 func (s *Service) confirmedView(ctx context.Context) (*state.View, error) {
 	return s.Viewer.View(ctx, state.Confirmed())
 }

@@ -21,8 +21,8 @@ const (
 	grantRefresh = "refresh_token"
 )
 
-// Tokens holds the tokens issued for a grant (RFC 6749 §5.1). They cannot be retrieved again, because the ledger only
-// stores their hashes.
+// Tokens holds the tokens issued for a grant (RFC 6749 §5.1). The tokens cannot be retrieved later, because the ledger
+// stores only their hashes.
 type Tokens struct {
 	Access  seal.Secret
 	Refresh seal.Secret // zero if no refresh token was issued
@@ -43,8 +43,8 @@ var grantHandlers = map[string]func(r tokenRequest, ctx context.Context) (Tokens
 	grantRefresh: tokenRequest.exchangeRefreshToken,
 }
 
-// Token handles a token request (RFC 6749 §3.2). The error is an *authserver.Error without Redirect, or of
-// KindUnavailable.
+// Token handles a token request (RFC 6749 §3.2). An error is either an *authserver.Error without a Redirect, or an
+// error of kind KindUnavailable.
 func (s *Service) Token(ctx context.Context, r authserver.Request) (tokens Tokens, err error) {
 	grantType := r.Form.Get("grant_type")
 	grant, known := grantHandlers[grantType]
@@ -91,7 +91,8 @@ func (r tokenRequest) exchangeRefreshToken(ctx context.Context) (Tokens, error) 
 	if err := r.propose(ctx, r.client, &command.CreateToken{Tokens: []command.NewToken{row}}); err != nil {
 		return Tokens{}, err
 	}
-	// Check again, because a concurrent revocation may have missed the new access token.
+	// Check the refresh token again. If it was revoked concurrently, the revocation may have missed the new access
+	// token.
 	view, err := r.Service.confirmedView(ctx)
 	if err != nil {
 		return Tokens{}, err
@@ -142,9 +143,9 @@ func (r tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	return Tokens{}, err
 }
 
-// verifyCodeBinding checks that the code is redeemed by the client that received it. The request must have the same
-// redirect URI (RFC 6749 §4.1.3), and a verifier that matches the challenge (RFC 7636 §4.6). A verifier for a code
-// without a challenge is rejected as an attempt to bypass PKCE (RFC 9700 §2.1.1).
+// verifyCodeBinding checks that the code is redeemed by the client it was issued to. The request must use the same
+// redirect URI (RFC 6749 §4.1.3), and its code verifier must match the code challenge (RFC 7636 §4.6). If the code has
+// no challenge, a verifier is rejected as an attempt to bypass PKCE (RFC 9700 §2.1.1).
 func (r tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error {
 	if uri := r.form("redirect_uri"); uri != "" || c.ExplicitRedirect {
 		if sum := sha256.Sum256([]byte(uri)); subtle.ConstantTimeCompare(sum[:], c.Redirect) != 1 {
@@ -164,7 +165,7 @@ func (r tokenRequest) verifyCodeBinding(c *authorizationCode) *authserver.Error 
 	return nil
 }
 
-// rejectReplay revokes the tokens issued for an approval and returns an error, because a code that is used twice may
+// rejectReplay revokes the tokens that were issued for an approval and returns an error. A code that is used twice may
 // have been stolen (RFC 6749 §4.1.2).
 func (r tokenRequest) rejectReplay(ctx context.Context, a approval) error {
 	if err := r.revokeGrant(ctx, r.client, directory.TokenID(a.ID)); err != nil {
@@ -181,10 +182,10 @@ func (r tokenRequest) mintAccessToken() (seal.Secret, command.NewToken) {
 	return secret, row
 }
 
-// hintLength is the number of trailing characters of a token that lists show.
+// hintLength is the number of trailing characters of a token that are shown in token lists.
 const hintLength = 4
 
-// mintToken generates a token for the client, without an expiry.
+// mintToken generates a non-expiring token for the client.
 func (r tokenRequest) mintToken(kind directory.TokenKind) (seal.Secret, command.NewToken) {
 	secret, hash := seal.MintToken("dom_" + r.Region.ID + "_")
 	text := secret.Reveal()

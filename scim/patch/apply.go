@@ -16,7 +16,7 @@ type Change struct {
 	Quirks []schema.QuirkUse
 }
 
-// Compile parses a PATCH body and applies it to current. It combines ParseDocument and Document.Apply.
+// Compile parses a PATCH body and applies it to the current resource. It combines ParseDocument and Document.Apply.
 func Compile(rt *schema.ResourceType, body []byte, current schema.Object, d schema.Dialect) (*Change, error) {
 	doc, err := ParseDocument(rt, body, d)
 	if err != nil {
@@ -28,8 +28,8 @@ func Compile(rt *schema.ResourceType, body []byte, current schema.Object, d sche
 // Quirks returns the deviations from the RFCs that were tolerated while the document was parsed.
 func (doc *Document) Quirks() []schema.QuirkUse { return doc.quirks }
 
-// Apply performs the operations in order on a copy of current, which must be in the form that schema.Decode returns. It
-// never modifies current, even if an operation fails.
+// Apply performs the operations, in order, on a copy of the current resource. The resource must be in the form that
+// schema.Decode returns. The original is never modified, even if an operation fails.
 func (doc *Document) Apply(current schema.Object) (*Change, error) {
 	e := editor{
 		Lenience: schema.Lenience{Dialect: doc.dialect, Quirks: slices.Clone(doc.quirks)},
@@ -88,8 +88,8 @@ func (e *editor) apply(s step) error {
 	return err
 }
 
-// pruneEmpty removes the list elements and extensions that the steps left empty. It runs after the last step, because
-// one step may clear an email address and the next one set it again.
+// pruneEmpty removes list elements and extensions that are empty after the steps. It runs only after the last step,
+// because one step may clear an email address and the next step may set it again.
 func (e *editor) pruneEmpty(steps []step) {
 	for _, s := range steps {
 		a := s.path.Attr
@@ -110,8 +110,8 @@ func (e *editor) pruneEmpty(steps []step) {
 	}
 }
 
-// parentObject returns the object that contains the attributes of a schema: the resource itself if urn is empty, or
-// else the extension's object, which is created if it is missing.
+// parentObject returns the object that contains the attributes of a schema. If urn is empty, that is the resource
+// itself. Otherwise it is the extension's object, which is created if necessary.
 func (e *editor) parentObject(urn string) schema.Object {
 	if urn == "" {
 		return e.o
@@ -168,7 +168,7 @@ func applySubAttribute(parent schema.Object, s step) {
 	}
 }
 
-// applyToComplex applies a step that targets a sub-attribute to the complex value old, and returns the result.
+// applyToComplex applies the step to a sub-attribute of a complex value, and returns the updated value.
 func (s *step) applyToComplex(old schema.Object) schema.Object {
 	name, value := s.path.Sub.Name, s.value
 	existing, isList := old[name].([]any)
@@ -198,9 +198,11 @@ func (s *step) applyToList(list []any) any {
 	return list
 }
 
-// merge returns a copy of the complex value old with the sub-attributes of update applied. A nil entry in update clears
-// the sub-attribute. To keep "value" and "$ref" consistent, a new "value" drops the old "$ref", and a "$ref" to a
-// different resource drops the old "value".
+// merge returns a copy of a complex value with the updated sub-attributes applied. A nil entry in the update clears the
+// sub-attribute.
+//
+// merge keeps "value" and "$ref" consistent. Setting a new "value" drops the old "$ref". Pointing "$ref" to a different
+// resource drops the old "value".
 func merge(old, update schema.Object) schema.Object {
 	merged := make(schema.Object, len(old)+len(update))
 	for k, v := range old {

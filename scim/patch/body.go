@@ -7,9 +7,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// Read reads the body of a POST or PUT request, as decoded by schema.DecodeJSON. Keys that are attribute names are
-// handled by schema.Read. Keys that are paths into an attribute, such as name.givenName, are then applied like an add
-// operation without a path.
+// Read reads a POST or PUT body that schema.DecodeJSON has decoded. It first passes the plain attribute names to
+// schema.Read. It then applies the keys that are paths, such as name.givenName, as if they were in an add operation
+// without a path.
 func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []schema.QuirkUse, error) {
 	paths := schema.Object{}
 	if body, ok := v.(schema.Object); ok {
@@ -38,9 +38,9 @@ func Read(rt *schema.ResourceType, v any, d schema.Dialect) (schema.Object, []sc
 	return change.Attributes, change.Quirks, nil
 }
 
-// extractPaths moves the keys that are paths into an attribute from body to paths, and returns the remaining keys. If
-// body is the object under a schema's URN, within is that schema. body itself is not modified, because it may be read
-// again.
+// extractPaths separates the keys that are paths, such as name.givenName, from the other keys. It adds the former to
+// the paths object and returns the latter. The body is not modified, because it may be read again. If the body is
+// nested under a schema URN, the within parameter is that schema.
 func extractPaths(rt *schema.ResourceType, within *schema.Schema, body, paths schema.Object) schema.Object {
 	rest, cloned := body, false
 	cloneOnce := func() {

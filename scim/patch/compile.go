@@ -34,7 +34,7 @@ func (c *compiler) parsePath(text string) (filter.Path, error) {
 	return path, err
 }
 
-// checkWritable returns an error if the path targets a readOnly attribute or the operation removes a required one (RFC
+// checkWritable returns an error if the operation targets a readOnly attribute or removes a required attribute (RFC
 // 7644 §3.5.2).
 func checkWritable(v verb, path filter.Path) error {
 	for _, a := range []*schema.Attribute{path.Attr, path.Sub} {
@@ -51,9 +51,9 @@ func checkWritable(v verb, path filter.Path) error {
 	return nil
 }
 
-// compileWithoutPath compiles an operation whose value is an object of attributes (RFC 7644 §3.5.2.1). If o is the
-// object under a schema's URN, within is that schema. The keys of o may be paths. Unknown and readOnly attributes are
-// ignored, because clients send whole resources here.
+// compileWithoutPath compiles an operation whose value is an object of attributes (RFC 7644 §3.5.2.1). The object's
+// keys may be paths. Unknown and readOnly attributes are ignored, because clients send whole resources here. If the
+// object is nested under a schema URN, the within parameter is that schema.
 func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Object) error {
 	for _, key := range slices.Sorted(maps.Keys(o)) {
 		text, ref, known := c.reader.ResolveKey(c.rt, within, key)
@@ -86,8 +86,8 @@ func isReadOnly(path filter.Path) bool {
 }
 
 // compileSchemaOperation compiles an operation whose target is a schema URN. If the value is an object of attributes,
-// the operation applies to each of them. Otherwise it clears the extension, except that adding null or an empty object
-// has no effect.
+// the operation applies to each attribute. Otherwise the operation clears the extension. As an exception, adding null
+// or an empty object has no effect.
 func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	o, err := c.reader.ReadSchemaObject(urn, value)
 	switch {
@@ -105,14 +105,14 @@ func (c *compiler) compileSchemaOperation(v verb, urn string, value any) error {
 	return nil
 }
 
-// unassignErrorTypes has, for each verb, the scimType to return if the operation would unassign an attribute that must
-// always have a value.
+// unassignErrorTypes maps each verb to the scimType that is returned when an operation tries to clear an attribute that
+// must always have a value.
 var unassignErrorTypes = [...]string{add: schema.InvalidValue, replace: schema.InvalidValue, remove: schema.Mutability}
 
 // compileAttribute compiles an operation on one attribute and validates its value.
 func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	if v == add && value == "" && !path.Attr.Linked {
-		v = remove // templates send "" to clear an attribute, but an add must never remove group members
+		v = remove // IdP templates clear an attribute by adding ""; group members are never removed this way
 	}
 	s := step{verb: v, path: path, hasValue: isValueGiven(v, path, value), bare: isList(path) && isBareValue(value)}
 	if v == remove && s.hasValue {
@@ -132,7 +132,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 		return err
 	}
 	if c.reader.SawUnknown && path.Attr.MultiValued && path.Attr.IsEmpty(s.value) {
-		return nil // the value had only unknown sub-attributes, which must not clear the list
+		return nil // the value has only unknown sub-attributes, so leave the list unchanged
 	}
 	if path.Attr.AlwaysSet && (v == remove || s.value == nil) {
 		return schema.NewError(unassignErrorTypes[v], path.String(),
@@ -140,7 +140,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	}
 	if v == remove && s.hasValue && s.value == nil {
 		if path.Target().MultiValued {
-			return nil // removing no elements from a list has no effect
+			return nil // there is nothing to remove
 		}
 		s.hasValue = false
 	}
@@ -153,8 +153,8 @@ func isList(path filter.Path) bool {
 	return path.Target().MultiValued && (path.Sub != nil || path.Filter == nil)
 }
 
-// isValueGiven reports whether the operation has a meaningful value. For a remove operation on a list, an empty list
-// counts as a value that matches no elements, while null and "" count as no value.
+// isValueGiven reports whether the operation has a meaningful value. When removing from a list, an empty list is a
+// value that matches no elements. By contrast, null and "" mean that no value was given.
 func isValueGiven(v verb, path filter.Path, value any) bool {
 	return !schema.IsUnassigned(value) || v == remove && isList(path) && value != nil && value != ""
 }
@@ -185,8 +185,8 @@ func (c *compiler) readValue(s step, value any) (any, error) {
 	return c.reader.ReadValue(a, name, value)
 }
 
-// compileSchemas compiles an operation on the "schemas" attribute. Its only possible effect is to drop extensions,
-// because an extension is listed automatically once it has a value.
+// compileSchemas compiles an operation on the "schemas" attribute. Such an operation can only remove extensions,
+// because an extension is added to the list automatically when it gets a value.
 func (c *compiler) compileSchemas(s step, value any) error {
 	if s.verb == remove || s.path.Filter != nil {
 		return schema.NewError(schema.Mutability, "schemas",

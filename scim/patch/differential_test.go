@@ -11,7 +11,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestApply_differential compares the results of random PATCH documents with those of a reference implementation. It
+// TestApply_differential applies random PATCH documents and compares the results against a reference implementation. It
 // uses the strict dialect, which follows the RFC.
 func TestApply_differential(t *testing.T) {
 	for seed := range uint64(400) {

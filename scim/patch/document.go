@@ -55,14 +55,14 @@ type step struct {
 	path filter.Path
 	// hasValue is true if the operation specifies a value to add, set or remove.
 	hasValue bool
-	// bare is true if a list was given as a single string or number, without labels such as "type".
+	// bare is true if the client sent a single string or number for a list, without labels such as "type".
 	bare bool
 	// value is in canonical form, or nil if there is no value. In a complex value, a nil entry clears that
 	// sub-attribute.
 	value any
 	// members lists the group members that the step adds or removes.
 	members []schema.Member
-	// urns lists the extension URNs of a step on the "schemas" attribute.
+	// urns lists the extension URNs if the step targets the "schemas" attribute.
 	urns []string
 }
 
@@ -95,8 +95,8 @@ func ReadDocument(rt *schema.ResourceType, v any, d schema.Dialect) (*Document, 
 	return c.document(), nil
 }
 
-// addOperationNumber prefixes the error's detail with the number of the failed operation, if the document has more than
-// one.
+// addOperationNumber prefixes the error's detail with the number of the failed operation. It does so only if the
+// document has more than one operation.
 func addOperationNumber(err error, i, n int) error {
 	e, ok := err.(*schema.Error)
 	if !ok || n == 1 {
@@ -126,7 +126,7 @@ func (c *compiler) tolerate(quirk schema.Quirk, path string) bool {
 	return c.reader.Tolerate(quirk, path)
 }
 
-// splitFields separates the fields of o that have one of the given names from the extra keys. Names are matched
+// splitFields splits an object into the fields with the given names and a list of all other keys. Names are matched
 // case-insensitively if the dialect allows it.
 func (c *compiler) splitFields(o schema.Object, names ...string) (known schema.Object, extra []string, err error) {
 	known = schema.Object{}

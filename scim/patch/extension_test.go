@@ -7,7 +7,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// withTestExtensions returns rt with three custom schemas whose URNs are prefixes of one another.
+// withTestExtensions returns rt extended with three custom schemas whose URNs are prefixes of one another.
 func withTestExtensions(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension

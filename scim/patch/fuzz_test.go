@@ -11,8 +11,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzDocument checks that a PATCH document is either rejected with a SCIM error and changes nothing, or produces a
-// valid resource whose stored form is stable.
+// FuzzDocument checks that every PATCH document has one of two outcomes. Either it is rejected with a SCIM error and
+// changes nothing, or it produces a valid resource whose stored form is stable.
 func FuzzDocument(f *testing.F) {
 	for _, body := range append(scimtest.Corpus(f).Patches, scimtest.FuzzSeeds(scimtest.HostileJSON())...) {
 		f.Add([]byte(body))
@@ -41,8 +41,8 @@ func FuzzDocument(f *testing.F) {
 	})
 }
 
-// FuzzRead checks that a body whose keys include paths is either rejected with a SCIM error, or produces a resource
-// that could also have been sent without paths.
+// FuzzRead fuzzes bodies that use paths as keys. Each body must either be rejected with a SCIM error, or produce a
+// resource that could also have been sent without paths.
 func FuzzRead(f *testing.F) {
 	for _, body := range scimtest.Corpus(f).Users {
 		f.Add([]byte(body))

@@ -14,24 +14,24 @@ const (
 	None Mode = iota
 	// Delta adds and removes some members and leaves the others unchanged.
 	Delta
-	// Replace replaces all members with those in Add.
+	// Replace replaces all members with the ones listed in MembersChange.Add.
 	Replace
 )
 
 // MembersChange describes how a PATCH changes the members of a group. It does not depend on the group's current
-// members. In a Delta, no ID is in both Add and Remove, so the order in which they are applied does not matter.
+// members. In Delta mode, Add and Remove have no ID in common, so the two lists can be applied in either order.
 type MembersChange struct {
 	Mode   Mode
 	Add    []schema.Member
 	Remove []string
-	// RemoveMatching, if not nil, is a filter on a member's value, type, display and $ref sub-attributes. In a Delta,
-	// every existing member that matches the filter and is not in Add is also removed. The caller must resolve the
-	// filter to IDs, because only the caller knows the members.
+	// RemoveMatching is an optional filter on a member's value, type, display and $ref sub-attributes. In Delta mode,
+	// existing members that match the filter are also removed, unless they are listed in Add. The caller must resolve
+	// the filter to IDs, because only the caller knows the members.
 	RemoveMatching filter.Node
 }
 
-// maxMemberTerms limits the number of comparisons in a document's filters that select members other than by ID. Each
-// such comparison is evaluated for every member of the group.
+// maxMemberTerms limits the total number of comparisons in a document's member filters, because each comparison is
+// evaluated for every member of the group. Filters that select members only by ID do not count.
 const maxMemberTerms = 32
 
 // compileMembers compiles an operation on the members of a group. Members can be added and removed, but not modified in
@@ -74,8 +74,8 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 	return schema.Members(schema.Object{"members": v}), nil
 }
 
-// compileMemberFilter compiles an operation on members[filter]. A filter that only compares IDs for equality is
-// converted to the list of those IDs.
+// compileMemberFilter compiles an operation on members[filter]. If the filter only tests IDs for equality, it is
+// converted to a list of IDs.
 func (c *compiler) compileMemberFilter(s step) error {
 	if s.verb == remove && s.hasValue { // a member must match both the filter and the value
 		s.path.Filter = filter.And{s.path.Filter, filterByIDs(s.path.Attr, s.members)}
@@ -101,7 +101,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 	s.path.Filter = nil
 	switch s.verb {
 	case remove:
-		if len(ids) > 0 { // a step without IDs would mean all members
+		if len(ids) > 0 { // a step without IDs would apply to all members
 			c.steps = append(c.steps, s)
 		}
 	case add:
@@ -114,7 +114,8 @@ func (c *compiler) compileMemberFilter(s step) error {
 	return nil
 }
 
-// memberChanges combines a document's steps on members, in order, into one MembersChange. The last step on an ID wins.
+// memberChanges combines the steps that affect members into one MembersChange. If several steps affect the same member,
+// the last one wins.
 type memberChanges struct {
 	replaced bool
 	touched  bool
@@ -127,7 +128,7 @@ type memberChanges struct {
 type pendingMember struct {
 	member  schema.Member
 	present bool
-	object  schema.Object // the member in the form that filters match; computed on first use
+	object  schema.Object // the member as an object, for matching filters; computed on first use
 }
 
 func (c *memberChanges) apply(s step) {
@@ -161,8 +162,9 @@ func (c *memberChanges) set(m schema.Member, present bool) {
 	c.order = append(c.order, m.ID)
 }
 
-// removeMatching removes the matching members that the document itself added, based on the sub-attributes that the
-// document gave them. It also records the filter, so that the caller can apply it to the group's existing members.
+// removeMatching applies a filter to the members that earlier steps added, and removes those that match. Only the
+// sub-attributes given in the document are compared. It also records the filter, so that the caller can apply it to the
+// group's existing members.
 func (c *memberChanges) removeMatching(n filter.Node) {
 	for _, p := range c.state {
 		if p.object == nil {

@@ -133,8 +133,8 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestMembers_model compares the combined MembersChange with a set to which each operation is applied immediately, for
-// random documents and groups.
+// TestMembers_model checks the combined MembersChange against a simple model, using random documents and groups. The
+// model is a set of members that is updated after each operation.
 func TestMembers_model(t *testing.T) {
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)

@@ -21,8 +21,8 @@ type email struct {
 	primary      string // "", "true" or "false"
 }
 
-// normalize makes the email at index winner the only primary one and removes duplicates, as the RFCs require after
-// every operation. A negative winner leaves the primary flags unchanged.
+// normalize removes duplicates and makes the winner the only primary email, as the RFCs require after every operation.
+// winner is an index into the list. If it is negative, the primary flags are left unchanged.
 func (m *model) normalize(winner int) {
 	for i := range m.emails {
 		if winner >= 0 && i != winner && m.emails[i].primary == "true" {

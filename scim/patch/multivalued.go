@@ -8,8 +8,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// valueList holds the elements of a multi-valued attribute while a step is applied. changed has the indexes of the
-// elements that the step created or modified. If one of those is primary, it becomes the only primary element.
+// valueList holds the elements of a multi-valued attribute while a step is applied. The changed field lists the indexes
+// of the elements that the step created or modified. If a changed element is primary, it becomes the only primary
+// element.
 type valueList struct {
 	list    []any
 	changed []int
@@ -77,8 +78,8 @@ func cloneElements(value any) []any {
 	return copies
 }
 
-// addValues appends the elements of value to the list. If the list already contains an element, its other
-// sub-attributes, such as primary, are merged into the existing element instead.
+// addValues appends the given elements to the list. An element that is already in the list is not appended again.
+// Instead, its other sub-attributes, such as primary, are merged into the existing element.
 func addValues(v *valueList, a *schema.Attribute, value any) {
 	indexByKey := make(map[string]int, len(v.list))
 	for i, element := range v.list {
@@ -99,8 +100,8 @@ func addValues(v *valueList, a *schema.Attribute, value any) {
 	}
 }
 
-// mergeDuplicate merges the duplicate element o into existing. The existing element keeps its spelling of "value" and
-// "type".
+// mergeDuplicate merges a duplicate element into the existing one. The existing element keeps its spelling of "value"
+// and "type".
 func mergeDuplicate(existing, o schema.Object) schema.Object {
 	update := maps.Clone(o)
 	update["value"], update["type"] = existing["value"], existing["type"]
@@ -149,9 +150,9 @@ func omitIndexes(list []any, indexes []int) []any {
 	return kept
 }
 
-// replaceElement applies the step's value to the matching element at index i. An add merges the value into the element,
-// and a replace overwrites the element. The sub-attributes that the filter tests for equality are kept unless the value
-// changes them, so that the same path matches the element again.
+// replaceElement applies the step's value to the matching element at index i. An add operation merges the value into
+// the element, and a replace operation overwrites the element. Sub-attributes that the filter compares with "eq" are
+// kept unless the value changes them. That way, the same path still matches the element afterward.
 func replaceElement(v *valueList, i int, s step) {
 	o, ok := s.value.(schema.Object)
 	if !ok {
@@ -167,7 +168,7 @@ func replaceElement(v *valueList, i int, s step) {
 	v.set(i, merge(base, o))
 }
 
-// upsertQuirks has, for each verb, the quirk that allows the operation to create an element if none matches.
+// upsertQuirks maps each verb to the quirk that lets the operation create an element when no element matches.
 var upsertQuirks = [...]schema.Quirk{add: schema.UpsertOnAdd, replace: schema.UpsertOnReplace}
 
 // upsert creates an element that matches the step's filter. If that is not possible or not allowed, it returns a
@@ -196,8 +197,8 @@ func (e *editor) upsert(v *valueList, s step) error {
 	return nil
 }
 
-// elementFromFilter builds the element that the equality comparisons of a filter describe. ok is false if the filter
-// contains anything other than "eq" comparisons joined by "and".
+// elementFromFilter builds an element from the equality comparisons in a filter. ok is false if the filter contains
+// anything other than "eq" comparisons joined by "and".
 func elementFromFilter(n filter.Node) (o schema.Object, ok bool) {
 	switch n := n.(type) {
 	case filter.And:
@@ -218,8 +219,9 @@ func elementFromFilter(n filter.Node) (o schema.Object, ok bool) {
 	return nil, false
 }
 
-// enforceSinglePrimary makes a primary element that the step created or modified the only primary one (RFC 7644
-// §3.5.2). The previous primary element gets an explicit "primary": false, so that the client can see the change.
+// enforceSinglePrimary ensures that at most one element is primary (RFC 7644 §3.5.2). If the step created or modified a
+// primary element, that element wins. The previous primary element gets an explicit "primary": false, so that the
+// client can see the change.
 func enforceSinglePrimary(v *valueList, path filter.Path) error {
 	winner := -1
 	for _, i := range v.changed {

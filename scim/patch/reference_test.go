@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// referenceUser is a reference implementation of PATCH for a user stored in a plain map. It applies one operation at a
-// time as described in RFC 7644 §3.5.2, is not optimized, and shares no code with the implementation under test. The
-// text of each error is a scimType.
+// referenceUser is a reference implementation of PATCH for a user that is stored in a plain map. It applies one
+// operation at a time, as described in RFC 7644 §3.5.2. It is not optimized and shares no code with the implementation
+// under test. Its error messages are scimType values.
 type referenceUser map[string]any
 
 // target is the parsed path of an operation: [urn:]attr[where].sub.
@@ -52,7 +52,7 @@ var (
 // multiValuedAttributes lists the multi-valued attributes that the reference implementation supports.
 var multiValuedAttributes = []string{"emails", "addresses"}
 
-// apply performs one operation. given reports whether the operation has a value.
+// apply performs one operation. The given parameter is true if the operation has a value.
 func (u referenceUser) apply(verb string, t target, value any, given bool) error {
 	if verb == "remove" && t.attr == "userName" {
 		return errMutability
@@ -100,7 +100,7 @@ func (u referenceUser) dropEmpty(name string) {
 	}
 }
 
-// prune removes the elements that have only labels left after all operations of a document.
+// prune removes elements that contain only labels. It runs after the last operation of a document.
 func (u referenceUser) prune() {
 	for _, name := range multiValuedAttributes {
 		list := slices.DeleteFunc(asList(u[name]), func(e any) bool { return hasOnlyLabels(e.(map[string]any)) })
@@ -119,7 +119,7 @@ func hasOnlyLabels(element map[string]any) bool {
 	return true
 }
 
-// overlay returns a copy of old with the fields of update applied. A null or empty string removes the field.
+// overlay returns a copy of the old map with the updated fields applied. A null or an empty string removes the field.
 func overlay(old, update map[string]any) map[string]any {
 	out := maps.Clone(old)
 	if out == nil {
@@ -135,8 +135,8 @@ func overlay(old, update map[string]any) map[string]any {
 	return out
 }
 
-// sameElement reports whether two elements are duplicates. It compares "value" and "type", or the whole elements if
-// either has no "value".
+// sameElement reports whether two elements are duplicates. It compares their "value" and "type". If either element has
+// no "value", it compares the whole elements.
 func sameElement(a, b map[string]any) bool {
 	if a["value"] == nil || b["value"] == nil {
 		return maps.Equal(a, b)
@@ -194,8 +194,8 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 	return storeList(parent, t.attr, list, touched)
 }
 
-// identifies reports whether element matches all identifying sub-attributes of description. The labels primary and
-// display are compared only if description has no other sub-attributes.
+// identifies reports whether an element matches all identifying sub-attributes in the description. The labels "primary"
+// and "display" are compared only if the description has no other sub-attributes.
 func identifies(description, element map[string]any) bool {
 	criteria := overlay(nil, description)
 	identifying := maps.Clone(criteria)
@@ -212,8 +212,8 @@ func identifies(description, element map[string]any) bool {
 	return len(criteria) > 0
 }
 
-// referenceApplyToMatches applies an operation to the elements that match its condition, or to all elements if it has
-// none.
+// referenceApplyToMatches applies an operation to the elements that match its condition. Without a condition, it
+// applies the operation to all elements.
 func referenceApplyToMatches(
 	list []map[string]any, verb string, t target, value any, touched map[int]bool,
 ) ([]map[string]any, error) {
@@ -304,8 +304,8 @@ func parseElements(value any) ([]map[string]any, error) {
 	return dedupeElements(list), nil
 }
 
-// dedupeElements removes duplicate elements. The first occurrence is kept, and becomes primary if any of its duplicates
-// was.
+// dedupeElements removes duplicate elements and keeps the first occurrence. If a removed duplicate was primary, the
+// first occurrence becomes primary.
 func dedupeElements(list []map[string]any) []map[string]any {
 	var kept []map[string]any
 	for _, e := range list {
@@ -320,7 +320,8 @@ func dedupeElements(list []map[string]any) []map[string]any {
 	return kept
 }
 
-// storeList makes a primary element that the operation changed the only primary one, and stores the list in parent.
+// storeList stores the list in its parent object. If the operation changed an element that is primary, that element
+// becomes the only primary one.
 func storeList(parent map[string]any, attr string, list []map[string]any, touched map[int]bool) error {
 	winner := -1
 	for i := range list {

@@ -6,9 +6,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// newElementMatcher returns a function that reports whether an element matches any element of value in all of the
-// latter's identifying sub-attributes. The elements of value are indexed in a map, so that matching two long lists
-// takes linear time.
+// newElementMatcher returns a function that reports whether an element matches one of the given elements. Only the
+// identifying sub-attributes of each given element are compared. The given elements are indexed in a map, so matching
+// two long lists takes linear time.
 func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	given, _ := value.([]any)
 	nameSets := map[string][]string{} // distinct sets of identifying names, keyed by the joined names
@@ -28,9 +28,9 @@ func newElementMatcher(a *schema.Attribute, value any) func(element any) bool {
 	}
 }
 
-// identifyingNames returns the names of the sub-attributes of given that identify an element, in schema order. The
-// descriptive sub-attributes primary, display and $ref may have changed since the client read them, so they are used
-// only if given has no others.
+// identifyingNames returns the names of the sub-attributes that identify the given element, in schema order. The
+// descriptive sub-attributes (primary, display and $ref) may have changed since the client read them. They are
+// therefore used only if the element has no other sub-attributes.
 func identifyingNames(a *schema.Attribute, given any) []string {
 	o, _ := given.(schema.Object)
 	var names, descriptive []string
@@ -55,8 +55,8 @@ func matchesValue(a *schema.Attribute, given, current any) bool {
 	return current != nil && identityKey(a, names, given) == identityKey(a, names, current)
 }
 
-// identityKey returns a key that is equal for elements whose named sub-attributes are equal. Each sub-attribute is
-// compared according to its caseExact setting.
+// identityKey builds a comparison key from the named sub-attributes of an element. Two elements get the same key if
+// those sub-attributes are equal. Each sub-attribute is compared according to its caseExact setting.
 func identityKey(a *schema.Attribute, names []string, element any) string {
 	o, isObject := element.(schema.Object)
 	if !isObject {

@@ -8,11 +8,11 @@ import (
 	"domicile/scim/schema"
 )
 
-// MaxText is the maximum length in bytes of the result of Document.Text.
+// MaxText is the maximum number of bytes that Document.Text returns.
 const MaxText = 2 << 10
 
 const (
-	maxTextValue   = 200          // maximum bytes per value, if the full text would be too long
+	maxTextValue   = 200          // maximum bytes per value; applies only if the full text is too long
 	maxTextMembers = MaxText / 10 // maximum member IDs per step; more would not fit in MaxText
 )
 
@@ -90,8 +90,8 @@ func (s *step) appendJSON(out []byte, rt *schema.ResourceType, limit int) []byte
 	return append(out, '}')
 }
 
-// membersOperation returns the path and value that represent a step on members. A remove operation lists the IDs in a
-// filter in its path, as in RFC 7644 §3.5.2.2.
+// membersOperation returns the path and value for a step that changes members. For a remove operation, the path
+// contains a filter that lists the member IDs, as in RFC 7644 §3.5.2.2.
 func (s *step) membersOperation() (filter.Path, any) {
 	path, members := s.path, s.members[:min(len(s.members), maxTextMembers)]
 	if s.verb != remove {

@@ -89,15 +89,15 @@ type Attribute struct {
 
 	// Aliases are alternative names that are accepted in requests but never used in responses.
 	Aliases []string
-	// Linked marks a list of references to other resources ("members" and "groups"). Such lists are stored as
-	// relations, not in the resource's document.
+	// Linked marks a list of references to other resources ("members" and "groups"). Such a list is stored as
+	// relations, outside the resource's document.
 	Linked bool
 
 	// AlwaysSet marks an attribute that has a value even if no client has set one. It can be changed but not removed.
 	AlwaysSet bool
 
-	// compareAll is true if the attribute has sub-attributes other than the default ones of RFC 7643 §2.4. Two elements
-	// are then duplicates only if all their sub-attributes are equal.
+	// compareAll is true if the attribute has sub-attributes beyond the defaults in RFC 7643 §2.4. In that case, two
+	// elements are duplicates only if all their sub-attributes are equal.
 	compareAll bool
 }
 
@@ -119,8 +119,8 @@ func (a *Attribute) Sub(name string) *Attribute {
 	return findAttribute(a.SubAttributes, name)
 }
 
-// Stored reports whether the attribute is part of the stored document. Attributes that the server generates (readOnly),
-// secrets (writeOnly) and links to other resources are not.
+// Stored reports whether the attribute is part of the stored document. It returns false for server-generated attributes
+// (readOnly), secrets (writeOnly) and links to other resources.
 func (a *Attribute) Stored() bool {
 	return !a.Linked && a.Mutability != ReadOnly && a.Mutability != WriteOnly
 }

@@ -2,8 +2,8 @@ package schema
 
 import "cmp"
 
-// This file implements a fast path. Most values that clients send are already in canonical form, so a Reader can use
-// them without copying them and without building the paths that are needed only for errors.
+// This file implements a fast path. Most values that clients send are already in canonical form. A Reader can use such
+// values without copying them, and without building the attribute paths for error messages.
 
 // canUseAsIs reports whether v can be used without conversion. The values of a PATCH are always copied, because they
 // are modified later.
@@ -32,8 +32,8 @@ func (a *Attribute) isCanonical(v any) bool {
 	return false
 }
 
-// putCanonical sets a single-valued attribute and returns true if its name and value are already canonical and it has
-// not been set under another spelling.
+// putCanonical is the fast path for setting a single-valued attribute, and reports whether it succeeded. It succeeds
+// only if the name and value are already canonical and the attribute was not already set under another spelling.
 func (p *parser) putCanonical(o Object, in *Schema, key string, v any) bool {
 	in = cmp.Or(in, p.rt.Core)
 	a := findExact(in.Attributes, key)

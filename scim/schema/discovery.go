@@ -74,8 +74,8 @@ func SchemaDocument(s *Schema, base string) SchemaDoc {
 	}
 }
 
-// nameFromURN derives a name for an unnamed schema from its URN, such as "Badge" from
-// urn:example:scim:schemas:Badge:1.0:User. Clients use the name for the type that represents the schema.
+// nameFromURN derives a name for an unnamed schema from its URN. For example, urn:example:scim:schemas:Badge:1.0:User
+// yields "Badge". Clients use this name when they generate a type for the schema.
 func nameFromURN(urn string) string {
 	parts := strings.Split(urn, ":")
 	for _, part := range slices.Backward(parts) {

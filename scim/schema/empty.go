@@ -21,9 +21,9 @@ func IsUnassigned(v any) bool {
 // (RFC 7643 §2.4).
 var labels = []string{"type", "primary", "display"}
 
-// IsEmpty reports whether v, a value or list element of the attribute, is unassigned or is an object whose
-// sub-attributes are all unassigned. An element that has only labels is also empty, because there is no value for the
-// labels to describe.
+// IsEmpty reports whether a value or list element of the attribute is empty. A value is empty if it is unassigned, or
+// if it is an object whose sub-attributes are all unassigned. An element that has only labels is also empty, because
+// there is no value for the labels to describe.
 func (a *Attribute) IsEmpty(v any) bool {
 	o, isObject := v.(Object)
 	if !isObject {
@@ -38,8 +38,8 @@ func (a *Attribute) IsEmpty(v any) bool {
 	return true
 }
 
-// canHaveLabels reports whether the attribute is multi-valued and has a sub-attribute that is not a label, which the
-// labels can then describe.
+// canHaveLabels reports whether the attribute's elements can have labels. That requires a multi-valued attribute with
+// at least one sub-attribute that is not itself a label.
 func (a *Attribute) canHaveLabels() bool {
 	return a.MultiValued &&
 		slices.ContainsFunc(a.SubAttributes, func(sub Attribute) bool { return !slices.Contains(labels, sub.Name) })

@@ -5,13 +5,13 @@ import (
 	"strconv"
 )
 
-// Encode returns the stored form of a resource: canonical JSON with the attributes in schema order, and with "schemas"
-// computed from the attributes that are present. It omits id, meta, groups and members, which are stored elsewhere, and
-// password, which is never stored. Equal resources have equal encodings.
+// Encode returns the stored form of a resource, which is canonical JSON with the attributes in schema order. The
+// "schemas" attribute is computed from the attributes that are present. Equal resources have equal encodings.
 //
 //	{"schemas":["urn:…:User"],"externalId":"e","userName":"u","emails":[{"value":"x"}]}
 //
-// A response can be built from this form without decoding it, by inserting "id" and "meta" after the opening brace.
+// The stored form omits id, meta, groups and members, because they are stored elsewhere. The password is never stored.
+// To build a response without decoding the stored form, insert "id" and "meta" after the opening brace.
 func Encode(rt *ResourceType, o Object) []byte {
 	w := writer{storedOnly: true}
 	return w.writeResource(rt, o)
@@ -85,8 +85,8 @@ func (w *writer) writeExtension(s *Schema, o Object) {
 	w.writeObject(s.Attributes, ext)
 }
 
-// writeAttribute writes the attribute a, if o has it. The opening brace of the enclosing object must already have been
-// written.
+// writeAttribute writes an attribute of the object, if the attribute is present. The caller must already have written
+// the object's opening brace.
 func (w *writer) writeAttribute(a *Attribute, o Object) {
 	v, ok := o[a.Name]
 	if !ok || v == nil || a.Returned == ReturnedNever || w.storedOnly && !a.Stored() {

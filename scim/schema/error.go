@@ -28,8 +28,8 @@ const (
 type Error struct {
 	// ScimType is one of the constants above.
 	ScimType string
-	// Detail names the attribute, the value (never a secret) and the violated rule. It must make sense on its own,
-	// because it is all that the identity provider's administrator sees.
+	// Detail names the attribute, the value (unless it is a secret) and the rule that was violated. It must make sense
+	// on its own, because the identity provider's administrator sees nothing else.
 	Detail string
 	// Path is the affected attribute in the notation of RFC 7644 §3.10. It may be empty.
 	Path string
@@ -43,7 +43,7 @@ func NewError(scimType, path, format string, args ...any) *Error {
 	return &Error{ScimType: scimType, Path: path, Detail: fmt.Sprintf(format, args...)}
 }
 
-// quoteLimit is the maximum number of bytes of client input that an error message quotes.
+// quoteLimit is the maximum length, in bytes, of client input that is quoted in an error message.
 const quoteLimit = 80
 
 // Quote quotes client input for use in an error message, truncating it if it is long.

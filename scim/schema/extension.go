@@ -17,14 +17,15 @@ const (
 	maxName = 100 // length of an attribute name, in bytes
 )
 
-// ParseExtension parses an organization's custom schema in the format of RFC 7643 §7. Errors are of type *Error, and
-// their Path is the location in the document, such as attributes[2].type. Unknown fields are rejected, because a typo
-// could otherwise silently change the meaning of the schema. The fields "schemas" and "meta" are ignored, as is
-// "resource", which the administration API adds. The caller must limit the size of the document.
+// ParseExtension parses an organization's custom schema in the format of RFC 7643 §7. The caller must limit the size of
+// the document. Errors are of type *Error, and their Path is the location in the document, such as attributes[2].type.
 //
-// No attribute can be required or unique, because an IdP that does not know the schema must keep working. An attribute
-// has returned=never if and only if it is writeOnly, and the values of such an attribute are accepted and discarded.
-// Binary values and references are always case-sensitive (RFC 7643 §2.3.6, §2.3.7).
+// Unknown fields are rejected, because a typo could otherwise silently change the meaning of the schema. The fields
+// "schemas" and "meta" are ignored. So is the field "resource", which the administration API adds.
+//
+// Attributes cannot be required or unique, because an IdP that does not know the schema must keep working. An attribute
+// has returned=never if and only if it is writeOnly. Values of writeOnly attributes are accepted and discarded. Binary
+// values and references are always case-sensitive (RFC 7643 §2.3.6, §2.3.7).
 func ParseExtension(document []byte) (*Schema, error) {
 	v, err := DecodeJSON(document)
 	if err != nil {
@@ -53,8 +54,8 @@ func ParseExtension(document []byte) (*Schema, error) {
 	return s, err
 }
 
-// isExtensionURN reports whether urn has the syntax that the ledger requires (RFC 8141 §2) and contains only characters
-// that have no special meaning in a filter, an attribute list or a URL.
+// isExtensionURN reports whether urn is valid for a custom schema. It must have the syntax that the ledger requires
+// (RFC 8141 §2). It must not contain characters that have a special meaning in a filter, an attribute list or a URL.
 func isExtensionURN(urn string) bool {
 	if len(urn) > maxURN {
 		return false
@@ -69,7 +70,7 @@ func isExtensionURN(urn string) bool {
 		!strings.HasSuffix(urn, ":")
 }
 
-// isStandardURN reports whether urn is one of the URNs that the SCIM RFCs define, or lies below one of them.
+// isStandardURN reports whether urn is defined by the SCIM RFCs, or is nested under such a URN.
 func isStandardURN(urn string) bool {
 	urn = strings.ToLower(urn) + ":"
 	return slices.ContainsFunc([]string{
@@ -81,8 +82,8 @@ func isAlphanumeric(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
 
-// isAttributeName reports whether name matches the ATTRNAME rule of RFC 7643 §2.1 or is "$ref", which the RFC itself
-// uses. The name must not be longer than maxName.
+// isAttributeName reports whether name matches the ATTRNAME rule of RFC 7643 §2.1 and is no longer than maxName. "$ref"
+// is also accepted, because the RFC itself uses that name.
 func isAttributeName(name string) bool {
 	if name == "$ref" {
 		return true
@@ -165,8 +166,8 @@ func isDefaultSub(name string) bool {
 // requires the field, and clients generate types from it.
 var defaultReferenceTypes = []string{"external"}
 
-// checkExtensionAttribute validates an attribute of a custom schema. subs is its number of sub-attributes, and sub
-// reports whether it is itself a sub-attribute.
+// checkExtensionAttribute validates an attribute of a custom schema. The subs parameter is the number of its
+// sub-attributes. The sub parameter is true if the attribute is itself a sub-attribute.
 func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) error {
 	isComplex := a.Type == TypeComplex
 	rules := []struct {
@@ -269,9 +270,9 @@ func compactAttributes(list []Attribute) []compactAttribute {
 	return out
 }
 
-// CheckCompatible returns an error unless every value stored under the schema old keeps its meaning under next.
-// Attributes may be added, and descriptions, canonical values, reference types and "returned" may change. Nothing else
-// may be changed or removed. The error is an *Error that names the attribute.
+// CheckCompatible returns an error if replacing the old schema with the next one would change the meaning of stored
+// values. Attributes may be added. Descriptions, canonical values, reference types and "returned" may change. Nothing
+// else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
 		return NewError(Mutability, "id", "cannot change id from %s to %s, not even in capitalization", old.ID, next.ID)
@@ -309,8 +310,9 @@ func checkCompatibleAttributes(prefix string, old, next []Attribute) error {
 	return nil
 }
 
-// CheckConflict returns an *Error if two schemas cannot extend the same resource type. That is the case if they have
-// the same URN, or if the fully qualified name of an attribute of one is the URN of the other.
+// CheckConflict returns an *Error if two schemas cannot extend the same resource type. Two schemas conflict if they
+// have the same URN. They also conflict if one schema's URN equals a fully qualified attribute name in the other
+// schema.
 func CheckConflict(s, other *Schema) error {
 	if strings.EqualFold(s.ID, other.ID) {
 		return NewError(Uniqueness, "id", "schema %s already exists", other.ID)

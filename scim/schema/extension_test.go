@@ -236,8 +236,8 @@ func TestCheckConflict(t *testing.T) {
 	}
 }
 
-// withOverlappingSchemas returns rt with three extensions whose URNs are prefixes of one another and whose attributes
-// have the same names.
+// withOverlappingSchemas adds three extensions to rt. Their URNs are prefixes of one another, and they use the same
+// attribute names.
 func withOverlappingSchemas(t testing.TB, rt *schema.ResourceType) *schema.ResourceType {
 	t.Helper()
 	var extensions []schema.Extension
@@ -291,7 +291,7 @@ func TestExtension_resource(t *testing.T) {
 	}
 }
 
-// Adding a custom schema does not change the meaning of the unqualified names that an IdP could already use.
+// Unqualified attribute names keep their meaning when a custom schema is added.
 func TestExtension_unqualifiedNames(t *testing.T) {
 	custom := mustParseExtension(t,
 		`{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
@@ -396,8 +396,8 @@ func TestImmutable_resource(t *testing.T) {
 	}
 }
 
-// Fold must agree with the ledger. Otherwise an IdP could be told that a name is taken, but not find the conflicting
-// resource with a filter.
+// Fold must fold names exactly as the ledger does. Otherwise an IdP could be told that a name is taken, and then fail
+// to find the conflicting resource with a filter.
 func TestFold_matchesLedger(t *testing.T) {
 	texts := []string{
 		"", "abc", "Rosa@Example.COM", "Straße", "STRASSE", "é", "e\u0301", "ΑΣΣ", "ﬁx", "Ａｎｎ", "x²", "Ꭰꭰ", "İ", "ǆ",
@@ -417,8 +417,10 @@ func TestFold_matchesLedger(t *testing.T) {
 	}
 }
 
-// FuzzParseExtension checks that every accepted schema has a stable canonical form that is compatible with the
-// original, that the ledger accepts its URN, and that its attributes can be found.
+// FuzzParseExtension checks these properties of every accepted schema:
+//   - Its canonical form is stable and compatible with the original.
+//   - The ledger accepts its URN.
+//   - Its attributes can be found by name.
 func FuzzParseExtension(f *testing.F) {
 	f.Add([]byte(badge))
 	f.Add([]byte(`{"id":"urn:example:x","attributes":[{"name":"$ref","type":"Complex","subAttributes":[{"name":"a","caseExact":null}]}],"resource":1}`))

@@ -7,9 +7,9 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Fold returns the form of s that is used to compare attributes that are not caseExact: NFKC normalization followed by
-// full case folding. The ledger indexes names and email addresses in the same way (directory.Fold), so a filter gives
-// the same result whether or not it uses an index. Fold does not allocate for ASCII strings without uppercase letters.
+// Fold normalizes s for comparing attributes that are not caseExact. It applies NFKC normalization followed by full
+// case folding. The ledger indexes names and email addresses in the same way (directory.Fold), so a filter gives the
+// same result whether or not it uses an index. Fold does not allocate for ASCII strings without uppercase letters.
 func Fold(s string) string {
 	if plain, lower := classifyASCII(s); plain {
 		if lower {
@@ -21,8 +21,8 @@ func Fold(s string) string {
 	return strings.ToLower(cases.Fold().String(norm.NFKC.String(s)))
 }
 
-// Contains reports whether Fold(text) contains folded, which must already be folded. It does not allocate if text is
-// ASCII.
+// Contains reports whether Fold(text) contains a substring, which must already be folded. It does not allocate if the
+// text is ASCII.
 func Contains(text, folded string) bool {
 	if plain, lower := classifyASCII(text); !plain || lower || folded == "" {
 		return strings.Contains(Fold(text), folded)
@@ -46,8 +46,8 @@ func lowerByte(c byte) byte {
 	return c
 }
 
-// foldForDuplicates is like Fold, but is used to detect duplicates in a list. It distinguishes characters that only
-// look alike, such as x² and x2. An extra match is harmless in a search, but treating two different values as
+// foldForDuplicates is a stricter variant of Fold for detecting duplicates in a list. It distinguishes characters that
+// merely look alike, such as x² and x2. An extra match is harmless in a search, but treating two different values as
 // duplicates would lose one of them.
 func foldForDuplicates(s string) string {
 	if plain, _ := classifyASCII(s); plain {

@@ -10,8 +10,8 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// FuzzDecodeJSON checks that accepted input decodes to the same value as with encoding/json, and that all other input
-// is rejected with invalidSyntax.
+// FuzzDecodeJSON checks that DecodeJSON agrees with encoding/json on all input that it accepts, and that it rejects all
+// other input with invalidSyntax.
 func FuzzDecodeJSON(f *testing.F) {
 	for _, text := range append(scimtest.FuzzSeeds(scimtest.HostileJSON()),
 		`{"a":[1,-0.5e+3,true,null,"x\u00e9\ud83d\ude00"]}`, `"\`, `[[[]]]`, `{"a":1,"a":2}`, ` 01`, "\ufeff1", `"\u0000"`) {
@@ -38,8 +38,8 @@ func FuzzDecodeJSON(f *testing.F) {
 	})
 }
 
-// FuzzUser and FuzzGroup check that a body is either rejected with a SCIM error, or produces a valid resource whose
-// stored form is stable and is accepted by the strict dialect.
+// FuzzUser and FuzzGroup check that a body is either rejected with a SCIM error or produces a valid resource. The
+// resource's stored form must be stable, and the strict dialect must accept it.
 func FuzzUser(f *testing.F) {
 	for _, body := range scimtest.Corpus(f).Users {
 		f.Add([]byte(body))
@@ -119,7 +119,8 @@ func TestHostile(t *testing.T) {
 	}
 }
 
-// A body is accepted at each limit and rejected just above it, even if the excess is in an unknown attribute.
+// A body that is exactly at a limit is accepted. A body just over the limit is rejected, even if the excess is in an
+// unknown attribute.
 func TestParse_enforcesLimits(t *testing.T) {
 	digits := strings.Repeat("9", MaxText+1)
 	for name, c := range map[string]struct {

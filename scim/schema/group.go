@@ -11,9 +11,9 @@ func Group() *ResourceType {
 	}
 }
 
-// groupSchema returns the core Group schema. It marks displayName as required, following the text of RFC 7643 §4.2
-// rather than the listing in §8.7.1. It also includes members.display, which is missing from that listing but which
-// every client sends and reads.
+// groupSchema returns the core Group schema. It differs from the listing in RFC 7643 §8.7.1 in two ways. It marks
+// displayName as required, as the text of §4.2 does. It also includes members.display, because every client sends and
+// reads it.
 func groupSchema() *Schema {
 	return &Schema{ID: GroupURN, Name: "Group", Description: "Group", Attributes: []Attribute{
 		{Name: "displayName", Required: true, Uniqueness: UniqueServer,

@@ -2,9 +2,8 @@ package schema
 
 import "reflect"
 
-// immutableRefs returns the immutable attributes of a schema, and the immutable sub-attributes of its single-valued
-// attributes. Sub-attributes of multi-valued attributes are excluded, because list elements are replaced rather than
-// modified.
+// immutableRefs returns references to the immutable attributes and sub-attributes of a schema. Sub-attributes of
+// multi-valued attributes are excluded, because list elements are replaced rather than modified.
 func immutableRefs(s *Schema) []Ref {
 	var refs []Ref
 	for i := range s.Attributes {
@@ -22,8 +21,8 @@ func immutableRefs(s *Schema) []Ref {
 	return refs
 }
 
-// CheckImmutable returns a mutability error if an immutable attribute that has a value in before has a different value
-// in after (RFC 7643 §2.2). Setting the attribute for the first time is allowed.
+// CheckImmutable compares a resource before and after an update. It returns a mutability error if the value of an
+// immutable attribute has changed (RFC 7643 §2.2). Setting the attribute for the first time is allowed.
 func CheckImmutable(rt *ResourceType, before, after Object) error {
 	for _, ref := range rt.immutable {
 		old := ref.value(before)
@@ -34,9 +33,9 @@ func CheckImmutable(rt *ResourceType, before, after Object) error {
 	return nil
 }
 
-// PreserveImmutable copies the immutable values that are missing in after from before, so that a PUT from a client that
-// does not know these attributes leaves them unchanged (RFC 7644 §3.5.1). It modifies after, including its "schemas"
-// attribute.
+// PreserveImmutable copies immutable values from the old resource to the new one, if the new one lacks them. As a
+// result, a PUT from a client that does not know these attributes leaves them unchanged (RFC 7644 §3.5.1). The new
+// resource is modified in place, including its "schemas" attribute.
 func PreserveImmutable(rt *ResourceType, before, after Object) {
 	for _, ref := range rt.immutable {
 		if old := ref.value(before); old != nil && ref.value(after) == nil {

@@ -10,7 +10,7 @@ import (
 // Limits for a JSON body, in addition to the limit on its size.
 const (
 	MaxDepth = 32        // levels of nesting
-	MaxNodes = 1_500_000 // number of values (small values are the most memory-intensive); enough for 250,000 members
+	MaxNodes = 1_500_000 // number of values, enough for 250,000 members; bounds the memory used by many small values
 )
 
 // DecodeJSON decodes exactly one JSON value. Objects become map[string]any, arrays become []any, and numbers become
@@ -39,8 +39,8 @@ func DecodeJSON(body []byte) (any, error) {
 	return v, nil
 }
 
-// jsonReader is a recursive-descent JSON parser for valid UTF-8 input. Decoded strings without escapes share memory
-// with s.
+// jsonReader is a recursive-descent JSON parser for valid UTF-8 input. Decoded strings share memory with the input,
+// unless they contain escape sequences.
 type jsonReader struct {
 	s     string
 	pos   int

@@ -5,18 +5,18 @@ import "strings"
 // QuirkUse records one use of a Quirk, so that administrators can see what their identity provider actually sent.
 type QuirkUse struct {
 	Quirk
-	// Path is the affected attribute, in the notation of RFC 7644 §3.10 or as the client spelled it. It is truncated if
-	// it is longer than pathLimit.
+	// Path is the affected attribute, either in the notation of RFC 7644 §3.10 or as the client spelled it. It is
+	// truncated to pathLimit.
 	Path string
 }
 
-// IsOmission reports whether the quirk caused the part of the request at Path to be ignored.
+// IsOmission reports whether the quirk caused part of the request to be ignored. Path identifies that part.
 func (u QuirkUse) IsOmission() bool {
 	return u.Quirk == UnknownAttribute || u.Quirk == UnknownMember
 }
 
-// maxQuirkUses is the maximum number of uses of each quirk that are recorded for one request. The records are examples
-// that explain the request, not a complete log.
+// maxQuirkUses limits how many uses of each quirk are recorded per request. The records are only examples that help
+// explain the request, not a complete log.
 const maxQuirkUses = 32
 
 // pathLimit is long enough for the fully qualified name of any attribute. Such names must not be truncated, because the
@@ -63,8 +63,8 @@ func (l *Lenience) Tolerate(quirk Quirk, path string) bool {
 	return true
 }
 
-// Find is like ResourceType.Find, but accepts a name that deviates from RFC 7644 §3.10 only if the dialect allows it,
-// and records the quirks used.
+// Find is like ResourceType.Find, but enforces the dialect. A name that deviates from RFC 7644 §3.10 is accepted only
+// if the dialect allows the deviation. Any quirks used are recorded.
 func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 	ref, needs, ok := rt.find(name)
 	for _, quirk := range needs {
@@ -73,9 +73,11 @@ func (l *Lenience) Find(rt *ResourceType, name string) (Ref, bool) {
 	return ref, ok
 }
 
-// ResolveKey resolves an object key to an attribute. The object is a request body, the value of a PATCH operation
-// without a path, or an object nested in either under a schema URN, in which case within is that schema. The returned
-// path is the key as a path from the root of the resource. A filter in brackets is not parsed.
+// ResolveKey resolves an object key to an attribute. The object is either a request body or the value of a PATCH
+// operation without a path. It may also be nested in one of those under a schema URN, and then the within parameter is
+// that schema.
+//
+// The returned path is the key's full path from the root of the resource. Filters in brackets are not parsed.
 func (l *Lenience) ResolveKey(rt *ResourceType, within *Schema, key string) (path string, ref Ref, ok bool) {
 	path = strings.TrimSpace(key)
 	name, _, _ := strings.Cut(path, "[")
@@ -99,8 +101,8 @@ func (l *Lenience) IgnoreUnknown(rt *ResourceType, path string) error {
 	return NewError(InvalidValue, path, "%s", rt.ExplainUnresolved(path))
 }
 
-// CheckMessageSchemas checks that a protocol message, such as a PATCH request, lists its schema urn (RFC 7644 §3.1). v
-// is the value of the message's "schemas" attribute.
+// CheckMessageSchemas checks that a protocol message, such as a PATCH request, lists the given schema URN (RFC 7644
+// §3.1). v is the value of the message's "schemas" attribute.
 func (l *Lenience) CheckMessageSchemas(v any, urn string) error {
 	list, ok := v.([]any)
 	if text, isText := v.(string); isText && l.Tolerate(SingleForList, "schemas") {

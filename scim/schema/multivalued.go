@@ -37,9 +37,9 @@ const (
 	MaxLinks  = 250_000
 )
 
-// ValueKey returns a key that is equal for duplicate elements of a multi-valued attribute. Elements are duplicates if
-// their "value" and "type" are equal, each according to its caseExact setting. Elements that have no "value", or whose
-// attribute defines custom sub-attributes, must be equal in all sub-attributes.
+// ValueKey returns a key for detecting duplicate elements in a multi-valued attribute. Two elements are duplicates if
+// they have the same "value" and "type", compared according to caseExact. If the elements have no "value", or the
+// attribute defines custom sub-attributes, then all sub-attributes must be equal.
 func ValueKey(a *Attribute, element any) string {
 	o, ok := element.(Object)
 	if !ok {
@@ -131,9 +131,9 @@ func Preferred(list []any) any {
 	return list[0]
 }
 
-// KeepLabels handles the replacement of the list old by bare, a list of one value that was sent without labels. It
-// returns bare with the labels of old's preferred element added. A "display" that merely repeats the old value is not
-// copied.
+// KeepLabels preserves labels when a client replaces a list with a single value that has no labels. It returns the new
+// list, with the labels copied from the preferred element of the old list. A "display" label that merely repeats the
+// old value is not copied.
 func KeepLabels(a *Attribute, old, bare []any) []any {
 	before, _ := Preferred(old).(Object)
 	if len(bare) != 1 || !a.canHaveLabels() {
@@ -153,8 +153,8 @@ func KeepLabels(a *Attribute, old, bare []any) []any {
 	return []any{after}
 }
 
-// KeepLabels applies the package-level KeepLabels function to the referenced attribute when the resource after replaces
-// before. It modifies after.
+// KeepLabels applies the package-level KeepLabels function to the referenced attribute. It takes the resource before
+// and after an update, and modifies the updated resource in place.
 func (r Ref) KeepLabels(before, after Object) {
 	if r.Attr == nil || r.Sub != nil {
 		return

@@ -8,8 +8,8 @@ import (
 // Ref is an attribute reference that has been resolved against a resource type (RFC 7644 §3.10). Attr is nil if the
 // reference is to an entire schema.
 type Ref struct {
-	// URN is the URN of the extension, or of the core schema if the reference is to that entire schema. It is empty for
-	// common and core attributes.
+	// URN identifies the extension that the reference belongs to. It is empty for common and core attributes. For a
+	// reference to the entire core schema, it is the core schema's URN.
 	URN  string
 	Attr *Attribute
 	Sub  *Attribute
@@ -55,8 +55,8 @@ func (rt *ResourceType) Find(name string) (ref Ref, ok bool) {
 	return ref, ok
 }
 
-// find is like Find, but also returns the quirks that the spelling of name requires. The forms of RFC 7644 §3.10
-// require none.
+// find is like Find, but also returns the quirks needed to accept this spelling of the name. The standard forms in RFC
+// 7644 §3.10 need no quirks.
 func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	s, rest, exact := rt.splitURN(strings.TrimSpace(name))
 	attr, sub := cutSub(rest)
@@ -80,7 +80,8 @@ func (rt *ResourceType) find(name string) (ref Ref, needs []Quirk, ok bool) {
 	return ref, needs, ref.Sub != nil
 }
 
-// cutSub splits a name without a URN into attribute and sub-attribute. sub includes the leading separator.
+// cutSub splits an unqualified name into an attribute and a sub-attribute. The sub-attribute includes the leading
+// separator.
 func cutSub(name string) (attr, sub string) {
 	if i := strings.IndexAny(name, ".:"); i >= 0 {
 		return name[:i], name[i:]
@@ -88,10 +89,10 @@ func cutSub(name string) (attr, sub string) {
 	return name, ""
 }
 
-// resolveName returns the attribute that name refers to in the schema s, which is nil if the name had no URN. Unless s
-// is an extension, the name may also refer to an attribute of any extension; if it is ambiguous, other is a second
-// candidate. The enterprise extension takes precedence over custom schemas, so that adding a custom schema does not
-// break names that worked before.
+// resolveName looks up an attribute name in the schema s, which is nil if the name had no URN. If s is nil or the core
+// schema, all extensions are searched too. If the name is ambiguous, the second result is another candidate. The
+// enterprise extension takes precedence over custom schemas, so that adding a custom schema does not break names that
+// worked before.
 func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	if s != nil && s != rt.Core {
 		return Ref{URN: s.ID, Attr: s.Attribute(name)}, Ref{}
@@ -114,7 +115,7 @@ func (rt *ResourceType) resolveName(s *Schema, name string) (ref, other Ref) {
 	return ref, other
 }
 
-// findAmbiguity returns two of the attributes that name could refer to. ok is false if it refers to at most one.
+// findAmbiguity returns two attributes that an ambiguous name could refer to. ok is false if the name is not ambiguous.
 func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	name, _, _ = strings.Cut(name, "[")
 	s, rest, _ := rt.splitURN(strings.TrimSpace(name))
@@ -123,8 +124,8 @@ func (rt *ResourceType) findAmbiguity(name string) (ref, other Ref, ok bool) {
 	return ref, other, other.Attr != nil
 }
 
-// ExplainUnresolved returns a message that explains why Find cannot resolve name: either no schema defines it, or
-// several extensions do.
+// ExplainUnresolved returns a message that explains why Find cannot resolve a name. Either no schema defines the name,
+// or several extensions do.
 func (rt *ResourceType) ExplainUnresolved(name string) string {
 	if ref, other, ok := rt.findAmbiguity(name); ok {
 		return Quote(name) + " could be " + ref.String() + " or " + other.String() + "; qualify it with its schema URN"
@@ -132,17 +133,18 @@ func (rt *ResourceType) ExplainUnresolved(name string) string {
 	return rt.Name + " has no attribute " + Quote(name)
 }
 
-// SplitURN removes the URN of a known schema from the start of name, in any of the spellings that Find accepts. It
-// returns the schema and the text after the URN and its separator. The schema is nil if name does not start with a
-// known URN.
+// SplitURN splits a name that starts with the URN of a known schema. The URN may use any spelling that Find accepts.
+// SplitURN returns the schema and the rest of the name, without the separator. The schema is nil if the name does not
+// start with a known URN.
 func (rt *ResourceType) SplitURN(name string) (s *Schema, rest string) {
 	s, rest, _ = rt.splitURN(name)
 	return s, rest
 }
 
-// splitURN implements SplitURN. A schema matches only if it defines the attribute that follows its URN, because URNs
-// contain dots and colons, may be prefixes of one another, and may be sent without the colon after them. An exactly
-// spelled URN takes precedence over a misspelled one, and a longer URN over a shorter one.
+// splitURN implements SplitURN. The end of a URN is hard to find: URNs contain dots and colons, may be prefixes of one
+// another, and may be sent without the colon that follows them. A schema therefore matches only if it defines the
+// attribute that follows its URN. An exactly spelled URN takes precedence over a misspelled one, and a longer URN over
+// a shorter one.
 func (rt *ResourceType) splitURN(name string) (s *Schema, rest string, exact bool) {
 	rest = name
 	if !strings.Contains(name, ":") && !isURN(name) {
@@ -179,8 +181,8 @@ func leadingName(text string) string {
 	return text
 }
 
-// cutURN removes urn and the separator after it from the start of name. exact is false if a separator is wrong, missing
-// or repeated.
+// cutURN removes a leading URN and its separator from a name. The exact result is false if a separator is wrong,
+// missing or repeated.
 func cutURN(name, urn string) (rest string, exact, ok bool) {
 	if n := len(urn); len(name) >= n && strings.EqualFold(name[:n], urn) {
 		rest = strings.TrimLeft(name[n:], ":.")

@@ -63,7 +63,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// A name that several extensions define is rejected rather than ignored.
+// If several extensions define the same name, that name is rejected rather than ignored.
 func TestParse_ambiguousName(t *testing.T) {
 	for _, name := range []string{"number", UserURN + ":number", UserURN + "Number", "number[type eq 7]"} {
 		_, _, err := Read(userWithTwoBadges(), Object{"userName": "u", name: "7"}, Interop())

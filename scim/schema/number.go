@@ -19,8 +19,8 @@ func ParseNumber(text string) (n json.Number, ok bool) {
 	return n, ok && err == nil
 }
 
-// splitDecimal returns digits and exponent such that n is exactly digits·10^exponent and digits has no trailing zeros.
-// Equal numbers give equal results, regardless of their notation.
+// splitDecimal splits n into digits without trailing zeros and an exponent, so that n equals digits·10^exponent. Equal
+// numbers give equal results, regardless of their notation.
 func splitDecimal(n json.Number) (digits string, exponent int) {
 	const maxExponent = 1 << 30 // larger than the exponent of any accepted number
 	mantissa, power, _ := strings.Cut(strings.ToLower(n.String()), "e")
@@ -36,8 +36,8 @@ func splitDecimal(n json.Number) (digits string, exponent int) {
 	return whole[:len(whole)-len(unsigned)] + digits, exponent
 }
 
-// Integer returns n as an int64. ok is false if n is not a whole number in that range. Clients that have only
-// floating-point numbers send 12 as 12.0 or 1.2E1.
+// Integer returns n as an int64. ok is false if n is not a whole number or is out of range. Forms such as 12.0 and
+// 1.2E1 are accepted, because some clients have only floating-point numbers.
 func Integer(n json.Number) (i int64, ok bool) {
 	digits, exponent := splitDecimal(n)
 	if exponent < 0 || exponent > 18 { // int64 has 19 digits

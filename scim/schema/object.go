@@ -77,8 +77,8 @@ func String(o Object, path string) string {
 	return s
 }
 
-// Active returns the value of the "active" attribute. present is false if the client omitted it, which means active for
-// a create and unchanged for a replace.
+// Active returns the value of the "active" attribute. The second result is false if the client omitted the attribute.
+// In that case, a newly created user is active, and a replaced user keeps the previous status.
 func Active(o Object) (active, present bool) {
 	active, present = o["active"].(bool)
 	return active, present
@@ -134,8 +134,8 @@ func Members(o Object) []Member {
 	return members
 }
 
-// SchemasInUse returns the URNs of the schemas that o uses: the core schema and each extension that has a value, in the
-// order of the resource type (RFC 7643 §3).
+// SchemasInUse returns the URNs of the schemas that a resource uses (RFC 7643 §3). These are the core schema and each
+// extension that has a value, in the order defined by the resource type.
 func SchemasInUse(rt *ResourceType, o Object) []any {
 	urns := []any{rt.Core.ID}
 	for _, e := range rt.Extensions {

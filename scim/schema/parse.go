@@ -6,9 +6,11 @@ import (
 	"strings"
 )
 
-// Parse parses the body of a POST or PUT request. It returns the resource in canonical form, without readOnly
-// attributes, unknown attributes and the password, and the quirks that were tolerated. Errors are of type *Error:
-// invalidSyntax if the body is not a JSON object, and invalidValue if a value violates the schema.
+// Parse parses the body of a POST or PUT request. It returns the resource in canonical form and the quirks that were
+// tolerated. The password, readOnly attributes and unknown attributes are dropped.
+//
+// Errors are of type *Error. The scimType is invalidSyntax if the body is not a JSON object, and invalidValue if a
+// value violates the schema.
 func Parse(rt *ResourceType, body []byte, d Dialect) (Object, []QuirkUse, error) {
 	v, err := DecodeJSON(body)
 	if err != nil {
@@ -94,8 +96,8 @@ func (p *parser) readResource(body Object) (Object, error) {
 	return o, CheckRequired(p.rt, o)
 }
 
-// readAttributes reads the attributes in body into o. If body is the object under a schema's URN, within is that
-// schema. Keys that are paths into an attribute are handled by patch.Read, not here.
+// readAttributes reads the attributes of a body into o. If the body is nested under a schema URN, the within parameter
+// is that schema. Keys that are paths, such as name.givenName, are handled by patch.Read instead.
 func (p *parser) readAttributes(o Object, within *Schema, body Object) error {
 	for _, key := range sortedKeys(body) {
 		if p.putCanonical(o, within, key, body[key]) {
@@ -152,8 +154,8 @@ func (p *parser) put(o Object, ref Ref, v any) error {
 	return nil
 }
 
-// CheckLinks rejects members that have no ID. It also rejects the SCIM 1.1 syntax for deleting a member, which must not
-// be mistaken for adding the member. raw is the value as the client sent it.
+// CheckLinks validates a list of members in the raw form that the client sent. It rejects members that have no ID. It
+// also rejects the SCIM 1.1 syntax for deleting a member, which could otherwise be mistaken for adding the member.
 func CheckLinks(path string, raw any) error {
 	items, many := raw.([]any)
 	if !many {

@@ -5,9 +5,10 @@ import (
 	"strings"
 )
 
-// Pick decodes the named top-level attributes of a stored resource into o, with the same result as Decode. names must
-// not include "schemas". Pick assumes that stored was produced by Encode. It skips other attributes without decoding
-// them, and stops after the last named one.
+// Pick decodes only the named top-level attributes of a stored resource into o. The values are the same as those from
+// Decode. Pick skips other attributes without decoding them, and stops after the last named one.
+//
+// The stored resource must have been produced by Encode, and the names must not include "schemas".
 func Pick(stored string, names []string, o Object) error {
 	for pos, left := 0, len(names); left > 0 && pos < len(stored) && stored[pos] != '}'; {
 		end := skipString(stored, pos+1) // the key starts after { or ,

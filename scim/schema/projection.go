@@ -9,22 +9,24 @@ import (
 // (RFC 7644 §3.9). The zero value selects all attributes that are returned by default.
 type Projection struct {
 	rt *ResourceType
-	// only is true if the attributes parameter was given. The response then contains only the named attributes and
-	// those that are always returned.
+	// The only field is true if the request has an "attributes" parameter. The response then contains just the named
+	// attributes and those that are always returned.
 	only  bool
 	named []selection
 }
 
-// selection is an attribute named in a parameter, either in full or by some of its sub-attributes. attr is empty if an
-// entire schema was named.
+// selection is an attribute, or some of its sub-attributes, named in a projection parameter. The attr field is empty if
+// the parameter named an entire schema.
 type selection struct {
 	urn, attr string
 	subs      []string
 }
 
-// NewProjection compiles the attributes and excludedAttributes parameters. Each item of a parameter may contain several
-// comma-separated names, in any form that ResourceType.Find accepts. Filters are dropped, so emails[type eq "work"] is
-// treated as emails. Unknown names are ignored. If both parameters are given, attributes takes precedence.
+// NewProjection compiles the "attributes" and "excludedAttributes" parameters. If both are given, "attributes" takes
+// precedence.
+//
+// Each item may contain several comma-separated names, in any form that ResourceType.Find accepts. Filters are dropped,
+// so emails[type eq "work"] is treated as emails. Unknown names are ignored.
 func NewProjection(rt *ResourceType, attributes, excluded []string) Projection {
 	if names := splitNames(attributes); len(names) > 0 {
 		return Projection{rt: rt, only: true, named: resolveSelections(rt, names)}
@@ -102,14 +104,14 @@ func addSelection(list []selection, s selection) []selection {
 	return append(list, s)
 }
 
-// IsAll reports whether the projection returns resources unchanged. That is the case if the client neither selected nor
-// excluded attributes and no attribute is returned only on request.
+// IsAll reports whether the projection leaves resources unchanged. That is the case if the client did not select or
+// exclude any attributes, and the resource type has no attributes with returned=request.
 func (p Projection) IsAll() bool {
 	return !p.only && len(p.named) == 0 && (p.rt == nil || !p.rt.onRequest)
 }
 
 // Includes reports whether the response contains any part of a common or core attribute, such as members, groups or
-// meta. If it does not, the attribute need not be loaded.
+// meta. Callers can skip loading attributes that are not included.
 func (p Projection) Includes(name string) bool {
 	for _, s := range p.named {
 		if s.urn == "" && strings.EqualFold(s.attr, name) {
@@ -127,7 +129,7 @@ func (p Projection) Includes(name string) bool {
 }
 
 // Apply returns a resource with only the selected attributes of o. It does not modify o, but the result may share
-// values with it. The "schemas" attribute remains that of the complete resource.
+// values with it. The "schemas" attribute still lists the schemas of the complete resource.
 func (p Projection) Apply(o Object) Object {
 	if p.rt == nil {
 		return o
@@ -152,7 +154,7 @@ func (p Projection) Apply(o Object) Object {
 	return out
 }
 
-// listsSchema reports whether the parameter names the entire schema with the given URN.
+// listsSchema reports whether the projection lists the given schema as a whole.
 func (p Projection) listsSchema(urn string) bool {
 	return slices.ContainsFunc(p.named, func(s selection) bool { return s.urn == urn && s.attr == "" })
 }
@@ -170,8 +172,8 @@ func (p Projection) projectExtension(s *Schema, ext Object) Object {
 	return out
 }
 
-// projectAttribute returns the selected part of the value v, or nil if nothing is selected. whole reports whether the
-// parameter names the attribute's entire schema.
+// projectAttribute returns the selected part of the value v, or nil if nothing is selected. The whole parameter is true
+// if the projection lists the attribute's entire schema.
 func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool) any {
 	switch a.Returned {
 	case ReturnedNever:
@@ -200,8 +202,8 @@ func (p Projection) projectAttribute(urn string, a *Attribute, v any, whole bool
 	return filterSubAttributes(v, subs, p.only)
 }
 
-// filterSubAttributes returns a complex value with only the named sub-attributes if keep is true, and without them
-// otherwise.
+// filterSubAttributes filters a complex value. If keep is true, it keeps only the named sub-attributes. Otherwise it
+// removes them.
 func filterSubAttributes(v any, subs []string, keep bool) any {
 	switch v := v.(type) {
 	case []any:

@@ -49,8 +49,8 @@ type QuirkInfo struct {
 	Strict      bool     // also allowed in the strict profile, because the RFCs do not forbid it
 }
 
-// quirkTable describes every way in which dialects can differ. Code that tolerates a quirk calls Lenience.Tolerate; no
-// other code may depend on which identity provider sent a request.
+// quirkTable describes every way in which dialects can differ. Code that tolerates a quirk must call Lenience.Tolerate.
+// No other code may depend on which identity provider sent a request.
 var quirkTable = [quirkCount]QuirkInfo{
 	MissingSchemas: {
 		Name:        "missingSchemas",

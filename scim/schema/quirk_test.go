@@ -17,10 +17,10 @@ import (
 )
 
 // serviceQuirks lists the quirks that the SCIM service applies itself, because they depend on the contents of the
-// directory. The conversations test them.
+// directory. They are tested by the scimtest conversations.
 var serviceQuirks = []schema.Quirk{schema.RestoreInactive, schema.KeepExternalID, schema.UnknownMember}
 
-// Every entry in the quirk table is complete, and the conversations that it lists use the quirk.
+// Every entry in the quirk table is complete, and each conversation that an entry lists actually uses that quirk.
 func TestQuirkTable_isComplete(t *testing.T) {
 	conversations, err := scimtest.Conversations()
 	if err != nil {
@@ -48,8 +48,8 @@ func TestQuirkTable_isComplete(t *testing.T) {
 	}
 }
 
-// quirksUsedBy returns the quirks that the requests of a conversation use, as far as that can be determined without a
-// directory.
+// quirksUsedBy returns the quirks that a conversation's requests use. It detects only quirks that do not depend on the
+// contents of a directory.
 func quirksUsedBy(c scimtest.Conversation) map[schema.Quirk]bool {
 	seeds := scimtest.ReadSeeds([]scimtest.Conversation{c})
 	var inputs []clientInput
@@ -132,8 +132,8 @@ func patchResource(
 	return fmt.Sprintf("%s %v", schema.Encode(rt, change.Attributes), change.Members), change.Quirks, nil
 }
 
-// For each quirk, an example input is accepted when only that quirk is allowed, and its use is recorded. With all other
-// quirks but not that one, the input is rejected or has a different result.
+// Each quirk has an example input. If only that quirk is allowed, the input is accepted and the quirk is recorded. If
+// every quirk except that one is allowed, the input is rejected or gives a different result.
 func TestQuirks_eachHasAnEffect(t *testing.T) {
 	const (
 		userHead  = `{"schemas":["` + schema.UserURN + `"],"userName":"u"`

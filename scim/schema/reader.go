@@ -16,19 +16,19 @@ const MaxText = 64 << 10
 // values happens here.
 type Reader struct {
 	Lenience
-	// Partial makes the Reader keep a nil entry for every sub-attribute that the client cleared with null or "", so
-	// that a PATCH can distinguish cleared sub-attributes from omitted ones.
+	// Partial makes the Reader keep a nil entry for each sub-attribute that the client cleared with null or "". This
+	// lets a PATCH distinguish cleared sub-attributes from omitted ones.
 	Partial bool
 	// SawUnknown is set when the Reader encounters an unknown sub-attribute that has a value. It remains set until the
 	// caller resets it.
 	SawUnknown bool
-	// selector is true while the Reader is used by ReadSelector.
+	// selector is true during a call to ReadSelector.
 	selector bool
 }
 
-// ReadSelector reads a value that identifies an existing value, such as the value of a PATCH remove operation. Unlike
-// ReadValue, it accepts elements that have only labels. It rejects an element that cannot match anything because all
-// its sub-attributes are unknown or readOnly.
+// ReadSelector reads a value that selects existing values, such as the value of a PATCH remove operation. Unlike
+// ReadValue, it accepts elements that have only labels. It rejects an element if all its sub-attributes are unknown or
+// readOnly, because such an element cannot match anything.
 func (r *Reader) ReadSelector(a *Attribute, path string, v any) (any, error) {
 	reader := Reader{Lenience: r.Lenience, selector: true}
 	value, err := reader.ReadValue(a, path, v)
@@ -48,8 +48,8 @@ func (r *Reader) handleUnknown(path, key string, v any) error {
 	return NewError(InvalidValue, path, "unknown attribute %s", Quote(path))
 }
 
-// ReadValue reads the value of an attribute, which is a list if the attribute is multi-valued. It returns nil for null,
-// [], "" and complex values without content, which all mean "no value". Errors are of type *Error and include path.
+// ReadValue reads the value of an attribute. For a multi-valued attribute, the value is a list. ReadValue returns nil
+// for null, [], "" and empty complex values, which all mean "no value". Errors are of type *Error and include the path.
 func (r *Reader) ReadValue(a *Attribute, path string, v any) (any, error) {
 	if !a.MultiValued {
 		return r.ReadElement(a, path, v)
@@ -216,8 +216,8 @@ func (r *Reader) readComplex(a *Attribute, path string, v any) (any, error) {
 	return nil, nil
 }
 
-// ReadSchemaObject reads the value under a schema's URN, which must be an object of that schema's attributes. The
-// result is empty if there is no value.
+// ReadSchemaObject reads the value that is nested under a schema URN. The value must be an object with that schema's
+// attributes. The result is empty if there is no value.
 func (r *Reader) ReadSchemaObject(urn string, v any) (Object, error) {
 	if text, ok := v.(string); ok {
 		if decoded, ok := r.decodeEmbeddedJSON(urn, text); ok {
@@ -254,8 +254,8 @@ func (r *Reader) unwrap(a *Attribute, path string, o Object) Object {
 	return inner
 }
 
-// scalarToObject converts a scalar that was sent for a complex attribute to an object. A string that contains JSON is
-// decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
+// scalarToObject converts a scalar to an object when a client sends it for a complex attribute. A string that contains
+// JSON is decoded. Any other string or number becomes the "value" sub-attribute, if the attribute has one.
 func (r *Reader) scalarToObject(a *Attribute, path string, v any) (Object, error) {
 	text, isText := v.(string)
 	if isText {

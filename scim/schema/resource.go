@@ -24,8 +24,8 @@ type Extension struct {
 }
 
 // ResourceType is a type of resource (RFC 7643 §6). It consists of a core schema and the extensions that an
-// organization uses. It is immutable and safe for concurrent use. Create one with User or Group, and add extensions
-// with With.
+// organization uses. It is immutable and safe for concurrent use. Call [User] or [Group] to create one, and
+// [ResourceType.With] to add extensions.
 type ResourceType struct {
 	Name        string
 	Endpoint    string
@@ -37,8 +37,8 @@ type ResourceType struct {
 	common []Attribute
 	// onRequest is true if an extension has an attribute that is returned only on request.
 	onRequest bool
-	// immutable lists the immutable attributes of the extensions (see CheckImmutable). The core schemas have immutable
-	// attributes only within members, which are never modified in place.
+	// immutable lists the immutable attributes of the extensions (see CheckImmutable). The core schemas need no
+	// entries: their only immutable attributes belong to group members, which are never modified in place.
 	immutable []Ref
 }
 
@@ -84,8 +84,8 @@ func (rt *ResourceType) Attribute(name string) *Attribute {
 	return findAttribute(rt.common, name)
 }
 
-// commonAttributes returns the attributes of RFC 7643 §3.1 in the order in which they appear in a response. The "meta"
-// attribute is written after all other attributes.
+// commonAttributes returns the attributes of RFC 7643 §3.1 in response order. The "meta" attribute is written last,
+// after the resource's other attributes.
 func commonAttributes() []Attribute {
 	return []Attribute{
 		{Name: "schemas", Type: TypeReference, MultiValued: true, Required: true, Returned: ReturnedAlways,

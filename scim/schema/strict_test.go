@@ -12,8 +12,7 @@ import (
 	"domicile/scim/schema"
 )
 
-// A dateTime attribute of a custom schema is returned as an xsd:dateTime with a zone, regardless of the format in which
-// it was sent.
+// A custom dateTime attribute is always returned as an xsd:dateTime with a zone, whatever format the client used.
 func TestDateTime_isReturnedWithZone(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
 	for _, test := range []struct {
@@ -81,8 +80,8 @@ func TestStrict_rejectsMismatchedTypes(t *testing.T) {
 	}
 }
 
-// The /Schemas endpoint describes every attribute with all characteristics that RFC 7643 §7 requires, including the
-// attributes of custom schemas.
+// The /Schemas endpoint returns all the characteristics that RFC 7643 §7 requires for every attribute, including those
+// in custom schemas.
 func TestSchemaDocument_hasAllCharacteristics(t *testing.T) {
 	custom := mustParseExtension(t,
 		`{"id": "urn:example:scim:schemas:Badge:1.0:User", "attributes": [{"name": "page", "type": "reference"},

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// looseDateTime matches the variants of xsd:dateTime that clients send. The zone may lack its colon, and the time may
-// be missing. The + of a zone may be a space, because that is how it is decoded in a query string.
+// looseDateTime matches the variants of xsd:dateTime that clients send. The time may be missing, and the zone offset
+// may lack its colon. The offset may also start with a space, because a "+" in a query string is decoded as a space.
 var looseDateTime = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
 	`(?:[Tt ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?` +
 	`(?:([Zz])|([-+ ])(\d\d)(?::?(\d\d))?)?$`)
@@ -16,8 +16,9 @@ var looseDateTime = regexp.MustCompile(`^(-?\d{4,6})-(\d\d)-(\d\d)` +
 // xsdDateTime matches xsd:dateTime as defined by XML Schema. The zone is optional.
 var xsdDateTime = regexp.MustCompile(`^-?\d{4,6}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(Z|[-+]\d\d:\d\d)?$`)
 
-// FormatTime returns the form in which a dateTime is stored and returned, with date, time and zone. at is the result of
-// ParseTime(text). isExact reports whether text is a valid xsd:dateTime.
+// FormatTime returns the canonical form of a dateTime, with date, time and zone. That form is used for storage and in
+// responses. The time argument must be the result of ParseTime(text). isExact reports whether the text was already a
+// valid xsd:dateTime.
 func FormatTime(text string, at time.Time) (canonical string, isExact bool) {
 	form := xsdDateTime.FindStringSubmatch(text)
 	at = at.UTC()
@@ -27,7 +28,8 @@ func FormatTime(text string, at time.Time) (canonical string, isExact bool) {
 	return at.Format(time.RFC3339Nano), form != nil
 }
 
-// ParseTime parses a dateTime (RFC 7643 §2.3.5). The zone defaults to UTC, and the time to the start of the day.
+// ParseTime parses a dateTime (RFC 7643 §2.3.5). A missing zone defaults to UTC, and a missing time defaults to
+// midnight.
 func ParseTime(text string) (at time.Time, ok bool) {
 	if at, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return at, true
@@ -37,7 +39,7 @@ func ParseTime(text string) (at time.Time, ok bool) {
 		return time.Time{}, false
 	}
 	number := func(i int) int {
-		n, _ := strconv.Atoi(part[i]) // only digits, or empty, which gives 0
+		n, _ := strconv.Atoi(part[i]) // cannot fail on digits; an empty part yields 0
 		return n
 	}
 	year := number(1)

@@ -30,7 +30,7 @@ func TestParseTime(t *testing.T) {
 	}
 }
 
-// FuzzParseTime checks that every parsed time is unchanged after it is formatted as RFC 3339 and parsed again.
+// FuzzParseTime checks that every parsed time survives a round trip through RFC 3339 format.
 func FuzzParseTime(f *testing.F) {
 	for _, text := range []string{
 		"2026-01-31", "2026-01-31T24:00:00.0+0200", "-0044-03-15T12:00:00", "2026-01-31 12:00 02:00",

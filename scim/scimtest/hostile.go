@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Input is a test input that a server must reject or process quickly and with little memory. Name describes what is
-// unusual about it.
+// Input is an unusual test input. A server must either reject it or process it quickly and with little memory. Name
+// describes what is unusual about it.
 type Input struct{ Name, Text string }
 
-// HostileFilters returns user filters that a parser must reject, such as filters that are too deep, too long, have too
-// many terms, or have unbalanced quotes or brackets.
+// HostileFilters returns filters on users that a parser must reject. Examples are excessive nesting or length, too many
+// terms, and unbalanced quotes or brackets.
 func HostileFilters() []Input {
 	return []Input{
 		{"10,000 terms", `title eq "a"` + strings.Repeat(` or title eq "a"`, 9_999)},

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// operators returns the operators of FORMAT.md by name. Each reports whether its assertion is true for the nodes that a
-// path selected.
+// operators returns the assertion operators defined in FORMAT.md, keyed by name. Each operator reports whether its
+// assertion holds for the selected nodes.
 func operators() map[string]func(list []any, want any) (bool, error) {
 	some := func(test func(node, want any) bool) func([]any, any) (bool, error) {
 		return func(list []any, want any) (bool, error) {
@@ -47,8 +47,8 @@ func operators() map[string]func(list []any, want any) (bool, error) {
 	}
 }
 
-// checkAssertion applies an operator to the nodes that path selected. It returns a failure message, or "" if the
-// assertion is true.
+// checkAssertion applies an operator to the nodes selected by a path. It returns a failure message, or "" if the
+// assertion holds.
 func checkAssertion(path string, list []any, operator string, want any) string {
 	test, ok := operators()[operator]
 	if !ok {
@@ -118,8 +118,7 @@ func compare(node, want any, test func(a, b float64) bool) bool {
 	return ok1 && ok2 && test(a, b)
 }
 
-// hasValue reports whether a node is neither null nor [], both of which are equivalent to a missing attribute (RFC 7643
-// §2.5).
+// hasValue reports whether a node has a value. Both null and [] are equivalent to a missing attribute (RFC 7643 §2.5).
 func hasValue(node any) bool {
 	list, isList := node.([]any)
 	return node != nil && (!isList || len(list) > 0)
@@ -135,8 +134,9 @@ func length(node any) any {
 	return nil
 }
 
-// matches reports whether any node matches the regular expression want. Go's regexp package does not support lookahead,
-// so the one form that the scripts use, ^((?!word).)+$ for "does not contain word", is implemented as a special case.
+// matches reports whether any node matches the expected regular expression. Go's regexp package does not support
+// lookahead. The scripts use it only in the form ^((?!word).)+$, which means "does not contain word", so that form is
+// handled as a special case.
 func matches(list []any, want any) (bool, error) {
 	pattern, _ := want.(string)
 	if word, ok := strings.CutPrefix(pattern, "^((?!"); ok {

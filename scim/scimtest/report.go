@@ -7,7 +7,7 @@ type Failure struct {
 	Conversation string
 	Step         string
 	Text         string
-	// Response summarizes the server's response. It is the zero value if there was none.
+	// Response summarizes the server's response. It is the zero value if the server did not respond.
 	Response Response
 }
 
@@ -29,7 +29,7 @@ type Result struct {
 	Failures []Failure
 	// Refusals lists the failures that were expected. See Report.Allow.
 	Refusals []Failure
-	// Skipped names the capability that the server lacks, if the conversation was skipped for that reason.
+	// Skipped is set if the conversation was skipped. It names the capability that the server lacks.
 	Skipped string
 }
 
@@ -57,8 +57,8 @@ func (r Report) Failures() []Failure {
 	return all
 }
 
-// Allow moves the failures for which isExpected returns true from Failures to Refusals. For example, a strict server is
-// expected to reject requests that depend on a quirk.
+// Allow marks failures as expected. It moves each failure that isExpected accepts from Failures to Refusals. For
+// example, a strict server is expected to reject requests that depend on a quirk.
 func (r Report) Allow(isExpected func(Failure) bool) {
 	for i := range r {
 		var kept []Failure

@@ -40,7 +40,7 @@ type Runner struct {
 	// Profile, if set, overrides the profile of every conversation.
 	Profile string
 	// CheckUnchanged enables a check that rejected requests have no effect. The runner lists /Users and /Groups before
-	// and after such a request, and reports a failure if they differ.
+	// and after such a request, and reports a failure if the listings differ.
 	CheckUnchanged bool
 }
 
@@ -83,7 +83,8 @@ func (r *Runner) Run(ctx context.Context, c Conversation) Result {
 	return result
 }
 
-// createTenants creates the tenants that the conversation needs: always "a", and also "b" if any step uses it.
+// createTenants creates the tenants that the conversation needs. Tenant "a" is always created, and tenant "b" only if a
+// step uses it.
 func (r *Runner) createTenants(p *player, c Conversation) error {
 	profile := c.Profile
 	if r.Profile != "" {

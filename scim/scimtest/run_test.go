@@ -197,8 +197,8 @@ func TestRun_unreachable(t *testing.T) {
 	}
 }
 
-// With CheckUnchanged, a run fails if the server rejects a write but still applies it, or if its resources cannot be
-// listed.
+// With CheckUnchanged, a run fails if the server rejects a write but still applies it. The run also fails if the
+// server's resources cannot be listed.
 func TestRun_detectsChangeByRejectedRequest(t *testing.T) {
 	wrote := false
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -23,8 +23,8 @@ type Seeds struct {
 	Queries  []string // query strings, still escaped
 }
 
-// ReadSeeds collects the request inputs of the conversations. Each variable reference is replaced by the variable's
-// name.
+// ReadSeeds collects fuzz seeds from the requests in the conversations. Each variable reference is replaced by the
+// variable's name.
 func ReadSeeds(conversations []Conversation) Seeds {
 	var s Seeds
 	for _, c := range conversations {
@@ -113,8 +113,9 @@ func Corpus(t testing.TB) Seeds {
 // cpuTimeLimit is far more CPU time than any input within the size limits should need.
 const cpuTimeLimit = 5 * time.Second
 
-// LimitCPUTime fails the test if the process uses more than cpuTimeLimit of CPU time before the returned function is
-// called. It measures CPU time so that load from other processes does not affect the result. Use it like this:
+// LimitCPUTime starts measuring the process's CPU time and returns a function that ends the measurement. That function
+// fails the test if cpuTimeLimit was exceeded. Unlike wall-clock time, CPU time is not affected by load from other
+// processes. Typical use:
 //
 //	defer scimtest.LimitCPUTime(t, input)()
 func LimitCPUTime(t testing.TB, input string) func() {

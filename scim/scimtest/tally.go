@@ -9,8 +9,8 @@ import (
 	"text/tabwriter"
 )
 
-// Count summarizes the results of the conversations for one identity provider or one RFC section. A conversation whose
-// only failures were expected counts as refused, not as passed or failed.
+// Count summarizes the conversation results for one identity provider or one RFC section. A conversation that had only
+// expected failures is counted under Refused, not under Passed or Failed.
 type Count struct {
 	Name    string
 	Passed  int
@@ -47,7 +47,7 @@ func (r Report) Tally() Tally {
 	return r.TallyBy(func(result Result) []string { return []string{result.IdP} })
 }
 
-// TallyBy counts each result under every name that the names function returns for it.
+// TallyBy counts the results by name. The names function returns the names under which each result is counted.
 func (r Report) TallyBy(names func(Result) []string) Tally {
 	counts := make(map[string]*Count)
 	for _, result := range r {
@@ -78,8 +78,8 @@ func compareNatural(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// cutSortKey splits off the first byte of s or, if s starts with a digit, the whole leading number. The number is
-// padded with zeros so that it sorts correctly as a string.
+// cutSortKey splits off the leading number of s, or the first byte if s does not start with a digit. A number is padded
+// with zeros so that it sorts correctly as a string.
 func cutSortKey(s string) (part, rest string) {
 	n := 0
 	for n < len(s) && '0' <= s[n] && s[n] <= '9' {
@@ -107,8 +107,8 @@ type Column struct {
 	Tally Tally
 }
 
-// PrintTable writes the tallies of several runs side by side, with one row per name in order of first appearance. For
-// each run, it shows how many conversations and steps passed, were refused or failed.
+// PrintTable writes the tallies of several runs side by side. There is one row per name, in order of first appearance.
+// For each run, the table shows the number of passed, refused and failed conversations and steps.
 func PrintTable(w io.Writer, title string, columns ...Column) error {
 	var names []string
 	rows := make(map[string][]string)

@@ -177,7 +177,7 @@ func resourceValues(mapping []attribute, r resource) values {
 	return v
 }
 
-// changedAttrs returns the mapped attributes whose values differ between after and before.
+// changedAttrs compares the new and old values and returns the mapped attributes that changed.
 func changedAttrs(mapping []attribute, after, before values) []attribute {
 	var attrs []attribute
 	for _, a := range mapping {

@@ -48,8 +48,8 @@ type scimClient struct {
 type response struct {
 	status int
 	body   []byte
-	// retried is true if an earlier attempt ended without a definitive response. That attempt may have taken effect, so
-	// that a retried DELETE, for example, can get a 404.
+	// retried is true if an earlier attempt ended without a definitive response. That attempt may still have taken
+	// effect. For example, a retried DELETE can then return 404.
 	retried bool
 }
 
@@ -70,8 +70,8 @@ func (resp *response) resource() (resource, error) {
 	return r, nil
 }
 
-// detail returns the type and detail of a SCIM error (RFC 7644 §3.12), or the start of the body if it is not a SCIM
-// error.
+// detail returns the type and detail of a SCIM error (RFC 7644 §3.12). For any other response, it returns the start of
+// the body.
 func (resp *response) detail() string {
 	var e struct{ Detail, ScimType string }
 	if json.Unmarshal(resp.body, &e) == nil && e.Detail != "" {
@@ -112,7 +112,8 @@ func (c *scimClient) send(ctx context.Context, r request) (response, error) {
 	}
 }
 
-// waitForRetry waits before the next attempt, for the delay that the server requested or for the IdP's own backoff.
+// waitForRetry waits before the next attempt. It uses either the delay that the server requested or the IdP's own
+// backoff.
 func (c *scimClient) waitForRetry(ctx context.Context, attempt int, retryAfter time.Duration) error {
 	return pause.For(ctx, c.backoff(attempt, retryAfter))
 }
@@ -152,8 +153,8 @@ func (c *scimClient) sendOnce(ctx context.Context, r request) (response, time.Du
 	return resp, 0, nil
 }
 
-// parseRetryAfter returns the delay in the Retry-After header, or throttleDelay for a 429 without a usable header. It
-// supports only whole seconds, although RFC 9110 §10.2.3 also allows dates.
+// parseRetryAfter returns the delay in the Retry-After header. For a 429 response without a usable header, it returns
+// throttleDelay. Only whole seconds are supported, although RFC 9110 §10.2.3 also allows dates.
 func (c *scimClient) parseRetryAfter(status int, header http.Header) time.Duration {
 	if seconds, err := strconv.Atoi(header.Get("Retry-After")); err == nil && seconds > 0 {
 		return time.Duration(seconds) * time.Second

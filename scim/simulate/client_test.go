@@ -16,7 +16,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newTestClient starts a server for h and returns a client for it that uses the given dialect, with short retry delays.
+// newTestClient starts a server with the given handler and returns a client for that server. The client uses the given
+// dialect, but with short retry delays.
 func newTestClient(t *testing.T, dialect string, h http.HandlerFunc) *scimClient {
 	t.Helper()
 	server := httptest.NewServer(h)
@@ -33,8 +34,8 @@ func newTestClient(t *testing.T, dialect string, h http.HandlerFunc) *scimClient
 	}
 }
 
-// handlerSequence serves each request with the next handler, and keeps using the last one after that. It counts the
-// requests in calls.
+// handlerSequence returns a handler that uses the given handlers in order, one per request. The last handler serves all
+// remaining requests. Each request increments the calls counter.
 func handlerSequence(calls *atomic.Int64, handlers ...http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)

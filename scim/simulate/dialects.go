@@ -34,7 +34,7 @@ func FindDialect(name string) (Dialect, bool) {
 	return all[i], true
 }
 
-// Dialects returns all supported dialects, starting with the most widely used.
+// Dialects returns all supported dialects, with the most widely used first.
 func Dialects() []Dialect {
 	return []Dialect{
 		entra(), entraCompliant(), okta(), oktaWizard(), oneLogin(), jumpCloud(), google(), keycloak(), authentik(), auth0(),

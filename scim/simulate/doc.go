@@ -1,7 +1,7 @@
-// Package simulate is a SCIM 2.0 client that imitates an identity provider (IdP). It provisions a generated directory
-// with that IdP's request formats, headers, lookups, retries and backoff, and then verifies that the server holds
-// exactly that directory. It never changes or deletes resources outside the generated directory, and needs only the
-// server's SCIM base URL and a token.
+// Package simulate is a SCIM 2.0 client that imitates an identity provider (IdP). It provisions a generated directory,
+// using that IdP's request formats, headers, lookups, retries and backoff. It then verifies that the server's data
+// matches the directory exactly. It needs only the server's SCIM base URL and a token, and it never changes or deletes
+// resources outside the generated directory.
 //
 // The main parts are:
 //

@@ -115,8 +115,8 @@ func entraMembers(refs []memberRef) []entraMember {
 	return members
 }
 
-// updateEntraGroup changes the name and the members in separate requests. It removes members by listing them in the
-// value of a Remove operation, which must not clear the other members.
+// updateEntraGroup changes the name and the members in separate requests. To remove members, it lists them in the value
+// of a Remove operation. The server must not treat that as removing all members.
 func updateEntraGroup(c groupChange) []request {
 	var requests []request
 	if c.renamed {
@@ -142,8 +142,8 @@ func updateEntraCompliantGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// removeMembersByFilter returns requests that remove members by filtered paths. The operations in before go at the
-// start of the first request, and are sent even if there are no members to remove.
+// removeMembersByFilter returns requests that remove members using filtered paths. Any given operations are placed at
+// the start of the first request. They are sent even if there are no members to remove.
 func removeMembersByFilter(c *groupChange, op string, before []operation) []request {
 	var requests []request
 	for batch := range slices.Chunk(c.removed, c.batchSize) {
@@ -160,8 +160,8 @@ func removeMembersByFilter(c *groupChange, op string, before []operation) []requ
 	return requests
 }
 
-// updateOktaGroup imitates Okta's Group Push. Every update starts with the group's name. Members are removed by
-// filtered paths and then added in separate requests.
+// updateOktaGroup imitates Okta's Group Push. Every update starts by setting the group's name. Old members are then
+// removed using filtered paths, and new members are added in separate requests.
 func updateOktaGroup(c groupChange) []request {
 	name := []operation{{Op: "replace", Value: resource{"id": c.id, "displayName": c.name}}}
 	requests := removeMembersByFilter(&c, "remove", name)
@@ -181,7 +181,8 @@ func updateOneLoginGroup(c groupChange) []request {
 	return append(requests, removeMembersByFilter(&c, "remove", nil)...)
 }
 
-// updateJumpCloudGroup adds an existing member again along with the new ones, and removes members by a list of values.
+// updateJumpCloudGroup re-adds one existing member along with the new members. It removes members with a list of
+// values.
 func updateJumpCloudGroup(c groupChange) []request {
 	requests := renameGroup(&c)
 	toAdd := c.added

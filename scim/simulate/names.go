@@ -1,7 +1,7 @@
 package simulate
 
-// The names are realistic and include accents, apostrophes, hyphens, spaces and non-Latin scripts. The part after a
-// slash is the form to use in user names. Without a slash, the lowercased name is used.
+// These names are realistic and include accents, apostrophes, hyphens, spaces and non-Latin scripts. If an entry
+// contains a slash, the part after the slash is used in user names. Otherwise the lowercased name is used.
 var (
 	givenNames = []string{
 		"Ada", "Amélie/amelie", "Anne-Marie", "Björn/bjorn", "Chidi", "Dana", "Emre", "Fatima", "Giulia", "Håkon/hakon",

@@ -44,7 +44,7 @@ func (s *session) runPhase(ctx context.Context, name string, tasks []task) error
 	done := 0
 	s.Progress(Progress{name, 0, len(tasks)})
 	attempts := maxRounds
-	if !s.connected { // the connection test is not retried, as with the IdP's test button
+	if !s.connected { // like the IdP's test button, the connection test is not retried
 		attempts = 1
 	}
 	for round := 0; len(tasks) > 0; round++ {
@@ -80,8 +80,8 @@ type failure struct {
 	err error
 }
 
-// runParallel runs the tasks concurrently and returns those that should be retried. It calls onDone for each of the
-// others.
+// runParallel runs the tasks concurrently and returns those that should be retried. It calls onDone for each task that
+// needs no retry.
 func (s *session) runParallel(ctx context.Context, tasks []task, onDone func()) []failure {
 	var (
 		mu     sync.Mutex

@@ -26,7 +26,7 @@ func expectEmptyList(r request) probeStep {
 	return t
 }
 
-// unusedUserName returns a user name that no user has.
+// unusedUserName returns a user name that is not in use.
 func unusedUserName(domain string) string { return "nobody-has-this-name@probe." + domain }
 
 func probeEntra(domain string) []probeStep {

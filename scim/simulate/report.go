@@ -11,14 +11,14 @@ import (
 const (
 	KindLost        = "lost"    // an acknowledged resource or membership is missing
 	KindDuplicate   = "doubled" // a resource or membership exists more than once
-	KindExtra       = "extra"   // a resource or membership exists that was deleted or never created
+	KindExtra       = "extra"   // a resource or membership exists, although it was deleted or never created
 	KindMismatch    = "differs" // a value or membership differs from what was written
 	KindRejected    = "refused" // the server rejected a valid request with a permanent error
 	KindFailed      = "failed"  // a request still failed after all retries
 	KindBadResponse = "answer"  // a response does not conform to RFC 7644
 )
 
-// Difference describes a discrepancy between what the IdP expects and the server's data or responses.
+// Difference describes a case in which the server's data or response is not what the IdP expects.
 type Difference struct {
 	Kind   string `json:"kind"`
 	Object string `json:"object"` // user name, group name, or the request that revealed the difference

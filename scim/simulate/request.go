@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// request is a SCIM request without the base URL and headers, which scimClient adds.
+// request is a SCIM request. The base URL and headers are added later by scimClient.
 type request struct {
 	method string
 	path   string // relative to the base URL
@@ -94,7 +94,7 @@ func quote(value string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`
 }
 
-// eqFilter returns a filter parameter that matches resources whose attribute equals value.
+// eqFilter returns a filter parameter that matches resources in which an attribute has the given value.
 func eqFilter(attribute, value string) parameter {
 	return parameter{"filter", attribute + " eq " + quote(value)}
 }

@@ -16,7 +16,7 @@ func newFullPerson() *Person {
 	}
 }
 
-// Every mapping must survive a JSON round trip, and a full user must list its schemas.
+// Every mapping must survive a JSON round trip, and a complete user resource must list its schemas.
 func TestMapping_roundTrip(t *testing.T) {
 	for _, d := range Dialects() {
 		for _, p := range []*Person{newFullPerson(), {Given: "A", Family: "B", UserName: "a@x.example", ExternalID: "e"}} {

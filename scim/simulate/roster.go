@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Person is a generated person. An empty string means that the attribute has no value.
+// Person is a person in the generated directory. An empty string in a field means that the attribute has no value.
 type Person struct {
 	Key                    int // index in the roster; never changes
 	Given, Family          string
@@ -17,7 +17,7 @@ type Person struct {
 	EmployeeNumber, Locale string
 	Manager                int // the manager's key, or noManager
 	Active                 bool
-	Deleted                bool // a deleted person may return as a new user with the same name
+	Deleted                bool // a deleted person may later be re-created as a new user with the same name
 	managerID              string
 }
 
@@ -51,7 +51,7 @@ type plan struct {
 
 const noManager = -1
 
-// Purposes for newRNG.
+// Values for the purpose argument of newRNG.
 const (
 	forPeople = iota + 1
 	forTeams
@@ -91,7 +91,7 @@ func (p *plan) newPerson(key int) Person {
 }
 
 // setName sets a person's name and derives the user name from it. The person's key makes the user name unique. Every
-// thirteenth user name contains a "+", which exposes servers that decode a URL twice.
+// thirteenth user name contains a "+", in order to detect servers that decode a URL twice.
 func (p *plan) setName(person *Person, given, family string) {
 	person.Given, person.Family = displayForm(given), displayForm(family)
 	separator := "."
@@ -166,8 +166,8 @@ func (p *plan) nextRoster(r Roster, cycle int) Roster {
 	return r
 }
 
-// changePeople renames, promotes and suspends some people, and gives others a new manager. Each person gets at most one
-// of these changes.
+// changePeople applies random changes to some people: a new name, a promotion, a suspension or a new manager. Each
+// person gets at most one of these changes.
 func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 	rest := r.personKeys(func(n *Person) bool { return n.Active && !n.Deleted })
 	var chosen []int
@@ -196,8 +196,8 @@ func (p *plan) changePeople(r *Roster, d *rng, headcount int) {
 	}
 }
 
-// applyLifecycleChanges reactivates some suspended people, deletes others if the IdP deletes users, and restores one
-// previously deleted person.
+// applyLifecycleChanges reactivates some suspended people. If the IdP deletes users, it also deletes some suspended
+// people. Finally, it restores one previously deleted person.
 func (p *plan) applyLifecycleChanges(r *Roster, d *rng) {
 	deleted := r.personKeys(func(n *Person) bool { return n.Deleted })
 	suspended := r.personKeys(func(n *Person) bool { return !n.Active && !n.Deleted })
@@ -267,7 +267,7 @@ func (p *plan) changeTeams(r *Roster, d *rng) {
 	}
 }
 
-// churnMembers adds some members and removes others. A person who is picked for both ends up removed.
+// churnMembers adds some members and removes others. If a person is picked for both, the removal wins.
 func (t *Team) churnMembers(d *rng, staff []int) {
 	members := slices.Sorted(maps.Keys(t.Members))
 	if len(members) == 0 {
@@ -283,8 +283,8 @@ func (t *Team) churnMembers(d *rng, staff []int) {
 	}
 }
 
-// displayForm and userNameForm parse an entry in a name list, such as "Žofie/zofie" or "Ada". They return the form for
-// display and the form for user names, respectively.
+// displayForm returns the display name from a name list entry such as "Žofie/zofie" or "Ada". userNameForm returns the
+// spelling that is used in user names.
 func displayForm(entry string) string {
 	name, _, _ := strings.Cut(entry, "/")
 	return name

@@ -24,14 +24,14 @@ type Config struct {
 
 	Concurrency int           // maximum requests in flight; 0 uses the dialect's default
 	Rate        float64       // maximum requests per second; 0 means no limit
-	MaxWait     time.Duration // caps retry delays, which can be hours at real IdPs; 0 means 15 s
+	MaxWait     time.Duration // maximum retry delay, since real IdPs may wait for hours; 0 means 15 s
 	CleanUp     bool          // delete the generated users and groups at the end
 	Client      *http.Client  // if nil, a client that does not follow redirects is used
 	Progress    func(Progress)
 }
 
-// Progress describes how far a phase has progressed. Config.Progress is called from several goroutines, but never
-// concurrently.
+// Progress reports how much of a phase is complete. The Config.Progress callback is called from several goroutines, but
+// never concurrently.
 type Progress struct {
 	Phase       string
 	Done, Total int
@@ -49,19 +49,19 @@ type session struct {
 	people                 []knownUser // indexed by Person.Key
 	teams                  []knownTeam // indexed by Team.Key
 	batchSize              int         // members per group update request
-	connected, incremental bool        // whether the connection test and the initial cycle have completed
+	connected, incremental bool        // set after the connection test and after the initial cycle, respectively
 }
 
-// knownUser is the IdP's record of a person's user on the server. Only one task uses it at a time.
+// knownUser is what the IdP knows about a user on the server. Only one task uses it at a time.
 type knownUser struct {
 	id           string
 	values       values
 	confirmed    bool   // the server acknowledged this state, and no write is pending
 	maybeCreated bool   // a create request ended without a definitive response
-	deletedID    string // ID of the deleted user, in case the person returns
+	deletedID    string // ID before deletion, kept in case the person is re-created
 }
 
-// knownTeam is the IdP's record of a team's group on the server.
+// knownTeam is what the IdP knows about a group on the server.
 type knownTeam struct {
 	id, name     string
 	members      map[int]bool
@@ -72,8 +72,10 @@ type knownTeam struct {
 const defaultMaxWait = 15 * time.Second
 
 // Run provisions the generated directory, changes it in each cycle, and compares the server's data with the expected
-// state. It returns an error only if the run could not be completed, for example because of a wrong URL, a rejected
-// token or a canceled context. Even without an error, the report may list differences. The report is never nil.
+// state. The returned report is never nil, and may list differences even if the error is nil.
+//
+// Run returns an error only if it could not finish, for example because of a wrong URL, a rejected token or a canceled
+// context.
 func Run(ctx context.Context, c Config) (*Report, error) {
 	s, err := newSession(c)
 	if err != nil {
@@ -116,7 +118,7 @@ func newSession(c Config) (*session, error) {
 		c.Progress = func(Progress) {}
 	}
 	name := fmt.Sprintf("%s-%d", c.Dialect.Name, c.Seed)
-	// Drop any query string, such as Entra's feature flag, that was pasted with the URL.
+	// Drop any query string that was pasted with the URL, such as Entra's feature flag.
 	c.Base = strings.TrimRight(strings.TrimSuffix(c.Base, "?"+base.RawQuery), "/")
 	return &session{
 		Config: c,
@@ -179,8 +181,8 @@ func (s *session) run(ctx context.Context) error {
 	return s.deleteSimulated(ctx, "clean up")
 }
 
-// runCycle syncs the server with the roster. It syncs users first, then managers once all users have IDs, then
-// deletions, groups and memberships.
+// runCycle syncs the server with the roster in this order: users, managers, deletions, groups and memberships. Managers
+// are set in a separate pass, because all users need IDs first.
 func (s *session) runCycle(ctx context.Context, name string) error {
 	s.people = append(s.people, make([]knownUser, len(s.roster.People)-len(s.people))...)
 	s.teams = append(s.teams, make([]knownTeam, len(s.roster.Teams)-len(s.teams))...)

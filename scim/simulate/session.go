@@ -46,8 +46,8 @@ func (s *session) testConnection(ctx context.Context) error {
 	})
 }
 
-// runRequiredPhase runs a phase with a single task that the rest of the run depends on. Unlike runPhase, it returns the
-// task's error.
+// runRequiredPhase runs a single task as a phase that must succeed for the run to continue. Unlike runPhase, it returns
+// the task's error.
 func (s *session) runRequiredPhase(ctx context.Context, name string, fn func(context.Context) error) error {
 	var lastErr error
 	err := s.runPhase(ctx, name, []task{{name, func(ctx context.Context) error {
@@ -164,8 +164,8 @@ type createSpec struct {
 	maybeCreated *bool // whether an earlier attempt may have succeeded; points into knownUser or knownTeam
 }
 
-// findOrCreate creates a resource, or finds the existing one with the IdP's lookup method. Some IdPs look up the
-// resource before they retry a failed create, while others do so only after a 409.
+// findOrCreate creates a resource, or finds the existing one using the IdP's lookup method. Some IdPs look up the
+// resource before they retry a failed create request. Others do so only after a 409 response.
 func (s *session) findOrCreate(ctx context.Context, c *createSpec) (r resource, created bool, err error) {
 	conflict := false
 	for range s.client.maxAttempts + 2 { // a 409 and the lookup after it do not count as attempts
@@ -237,8 +237,8 @@ func (s *session) findResource(ctx context.Context, c *createSpec) (resource, er
 	return matches[0], nil
 }
 
-// listingTasks returns tasks that list all users or groups, for IdPs that start each cycle that way. The tasks record
-// known resources that are missing from the lists.
+// listingTasks returns tasks that list all users or groups, as some IdPs do at the start of each cycle. If a known
+// resource is missing from a list, the task records a difference.
 func (s *session) listingTasks() []task {
 	var tasks []task
 	if ub := &s.Dialect.users; ub.listsAll {

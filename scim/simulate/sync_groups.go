@@ -70,7 +70,7 @@ func (s *session) createGroup(ctx context.Context, key int) error {
 	return s.loadExistingGroup(ctx, k)
 }
 
-// loadExistingGroup reads the name and members of a group that already existed on the server.
+// loadExistingGroup reads the name and members of a group that already exists on the server.
 func (s *session) loadExistingGroup(ctx context.Context, k *knownTeam) error {
 	r, err := s.getResource(ctx, newGet(groupPath(k.id)))
 	if err != nil {
@@ -80,7 +80,7 @@ func (s *session) loadExistingGroup(ctx context.Context, k *knownTeam) error {
 	return nil
 }
 
-// rosterMembers returns the keys of the group's members who are in the roster.
+// rosterMembers returns the person keys of a group's members. Members who are not in the roster are skipped.
 func (s *session) rosterMembers(group resource) map[int]bool {
 	keys := make(map[string]int, len(s.people))
 	for key := range s.people {
@@ -151,7 +151,7 @@ func (s *session) updateGroup(ctx context.Context, key int) error {
 	return nil
 }
 
-// setDifference returns the sorted keys that are in set but not in other.
+// setDifference returns the keys that are in the first set but not in the second, in sorted order.
 func setDifference(set, other map[int]bool) []int {
 	var keys []int
 	for _, k := range sortedKeys(set) {

@@ -6,8 +6,8 @@ import (
 	"maps"
 )
 
-// userTasks returns a task for each user who must be created or updated. Managers are set in a second pass, with
-// withManager true, once all users have IDs.
+// userTasks returns a task for each user who must be created or updated. Managers can be set only after all users have
+// IDs, so they are set in a second pass in which withManager is true.
 func (s *session) userTasks(withManager bool) []task {
 	var tasks []task
 	for key := range s.roster.People {
@@ -20,8 +20,8 @@ func (s *session) userTasks(withManager bool) []task {
 	return tasks
 }
 
-// desiredValues returns the attribute values that a person's user should have. If withManager is false, the current
-// manager is kept, because another task may still be creating the new manager's user.
+// desiredValues returns the attribute values that a user should have on the server. If withManager is false, the
+// current manager is kept, because another task may still be creating the new manager.
 func (s *session) desiredValues(key int, withManager bool) values {
 	p := s.roster.People[key]
 	switch attr := managerAttr(); {
@@ -33,7 +33,7 @@ func (s *session) desiredValues(key int, withManager bool) values {
 	return personValues(s.Dialect.users.mapping, &p)
 }
 
-// syncUser creates or links one user if necessary, and then updates any attributes that differ.
+// syncUser creates a user or links to an existing one, if necessary. It then updates any attributes that differ.
 func (s *session) syncUser(ctx context.Context, key int, withManager bool) error {
 	ub, k, name := &s.Dialect.users, &s.people[key], s.roster.People[key].UserName
 	if k.id == "" {
@@ -71,7 +71,7 @@ func (s *session) syncUser(ctx context.Context, key int, withManager bool) error
 	return nil
 }
 
-// lookupKey returns the value that the IdP uses to look up a person's user.
+// lookupKey returns the value by which the IdP looks up a person on the server.
 func (s *session) lookupKey(p *Person) string {
 	if s.Dialect.users.find.attr == "externalId" {
 		return p.ExternalID
@@ -108,8 +108,8 @@ func (s *session) createUser(ctx context.Context, key int) error {
 	return nil
 }
 
-// reportMismatches records a difference for each attribute whose value in got differs from want. source describes where
-// got was read.
+// reportMismatches compares the expected and actual values, and records a difference for each attribute that does not
+// match. The source parameter describes where the actual values were read.
 func (s *session) reportMismatches(object, source string, want, got values) {
 	for _, a := range changedAttrs(s.Dialect.users.mapping, want, got) {
 		s.findings.add(KindMismatch, object, a.path()+" is "+quote(got[a.path()])+" in "+source+", not "+quote(want[a.path()]))
@@ -139,7 +139,7 @@ func (s *session) refreshUser(ctx context.Context, key int) (missing bool, err e
 	return false, nil
 }
 
-// getIfExists reads one resource. A 404 response sets missing and is not an error.
+// getIfExists reads one resource. For a 404 response, the missing result is true and the error is nil.
 func (s *session) getIfExists(ctx context.Context, r request) (_ resource, missing bool, err error) {
 	resp, err := s.client.send(ctx, r)
 	switch {

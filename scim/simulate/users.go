@@ -24,7 +24,7 @@ type lookup struct {
 	pageSize     int         // page size for list requests
 }
 
-// filterRequest returns the request that looks up value with a filter. It requires l.operator to be set.
+// filterRequest returns a request that looks up a value using a filter. l.operator must be set.
 func (l *lookup) filterRequest(path, value string) request {
 	r := newGet(path, l.query...)
 	filter := parameter{"filter", l.attr + " " + l.operator + " " + quote(value)}
@@ -88,8 +88,8 @@ func replaceUser(u userChange) []request {
 	return []request{newPut(userPath(u.id), user)}
 }
 
-// replaceUserFromTemplate is like replaceUser, but imitates OneLogin's template engine, which does not fill in the ID
-// and leaves a trailing "?" in the URL.
+// replaceUserFromTemplate is like replaceUser, but imitates OneLogin's template engine. That engine does not fill in
+// the ID, and it leaves a trailing "?" in the URL.
 func replaceUserFromTemplate(u userChange) []request {
 	r := newPut(userPath(u.id), u.behavior.fullUser(u.after))
 	r.suffix = "?"
@@ -135,8 +135,8 @@ func patchEntraUser(u userChange) []request {
 }
 
 // patchEntraCompliantUser imitates Entra with the aadOptscim062020 flag, which uses lowercase operations and JSON
-// booleans. The status, the manager, filtered paths, and added or removed values each get their own operation. All
-// other changes are combined in one operation without a path.
+// booleans. It sends separate operations for the status, the manager, each filtered path, and each added or removed
+// value. All other changes are combined in one operation without a path.
 func patchEntraCompliantUser(u userChange) []request {
 	var ops []operation
 	combined := make(resource)
@@ -161,8 +161,8 @@ func patchEntraCompliantUser(u userChange) []request {
 	return []request{newPatch(userPath(u.id), ops...)}
 }
 
-// entraPath returns the PATCH path that Entra uses for a. For the manager, the path has no sub-attribute, because Entra
-// sends the ID as a plain string.
+// entraPath returns the PATCH path that Entra uses for an attribute. For the manager, the path has no sub-attribute,
+// because Entra sends the ID as a plain string.
 func entraPath(a *attribute) string {
 	if a.name == "manager" {
 		parent := attribute{schema: a.schema, name: a.name}

@@ -10,8 +10,8 @@ import (
 
 const verifyPageSize = 100
 
-// verify reads all resources back and compares them with the expected state. It reads them by listing, by cursor if the
-// server supports cursors, and individually.
+// verify reads all resources back and compares them with the expected state. It reads them in three ways: from lists,
+// with cursors (if the server supports them), and individually.
 func (s *session) verify(ctx context.Context) error {
 	var listed, listedGroups []resource
 	err := s.runRequiredPhase(ctx, "verify: lists", func(ctx context.Context) (err error) {
@@ -34,8 +34,8 @@ func (s *session) verify(ctx context.Context) error {
 	return s.verifyEach(ctx)
 }
 
-// verifyCursors lists the users with cursor pagination (RFC 9865), if the server advertises it, and compares the result
-// with listed.
+// verifyCursors lists the users with cursor pagination (RFC 9865) and compares the result with the earlier listing. It
+// does nothing unless the server advertises cursor pagination.
 func (s *session) verifyCursors(ctx context.Context, listed []resource) error {
 	config, missing, err := s.getIfExists(ctx, newGet("/ServiceProviderConfig"))
 	if err != nil || missing {
@@ -144,8 +144,8 @@ func (s *session) indexSimulated(listed []resource) map[string]resource {
 	return byID
 }
 
-// reportLeftovers records a difference for each resource in byID. A resource is a duplicate if its name is in the
-// roster, and otherwise should have been deleted.
+// reportLeftovers records a difference for each resource in byID. A resource whose name is in the roster is reported as
+// a duplicate. Any other resource should have been deleted.
 func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name string) bool) {
 	for id, r := range byID {
 		if inRoster(resourceName(r)) {
@@ -156,7 +156,8 @@ func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name s
 	}
 }
 
-// verifyEach reads every user and group by ID. It checks memberships in both the group's members and the user's groups.
+// verifyEach reads every user and group by ID. It checks each membership from both sides, in the group's "members" and
+// in the user's "groups".
 func (s *session) verifyEach(ctx context.Context) error {
 	groupIDs := make([]map[string]bool, len(s.people)) // each user's group IDs, indexed by Person.Key
 	for i := range groupIDs {

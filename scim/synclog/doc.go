@@ -1,4 +1,4 @@
-// Package synclog records SCIM activity that an identity provider's own writes do not capture in the ledger: rejected
-// requests, and when each token was last used. Recording never delays a request. It is best effort, so buffered data
-// may be lost when the process exits.
+// Package synclog records rejected SCIM requests and the time at which each token was last used. The ledger would not
+// otherwise contain this information. Recording never delays a request. It is best effort, so buffered data may be lost
+// when the process exits.
 package synclog

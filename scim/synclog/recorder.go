@@ -18,7 +18,7 @@ import (
 const (
 	maxFailures       = 2000     // maximum number of buffered rows
 	flushThreshold    = 200      // number of buffered rows that triggers an early flush
-	maxBatchBytes     = 96 << 10 // approximate limit per command; one such command fits in a log entry
+	maxBatchBytes     = 96 << 10 // approximate size limit per command, so that a command fits in a log entry
 	failuresPerSecond = 20       // limit per organization and node; further rows are only counted
 	maxUsedTokens     = 20_000   // maximum number of tokens tracked at a time
 
@@ -32,11 +32,11 @@ const (
 // recorderActor is the actor of the commands that the Recorder proposes.
 const recorderActor = "scim"
 
-// Recorder writes token usage and rejected SCIM requests to the ledger. It buffers them, so that a request does not
-// cause an extra write and an identity provider that fails in a loop does not flood the log. Buffered data is lost when
-// the process exits.
+// Recorder writes token usage and rejected SCIM requests to the ledger. The data is buffered, so requests cause no
+// extra writes, and an identity provider that keeps failing cannot flood the log. Buffered data is lost when the
+// process exits.
 //
-// All methods are safe for concurrent use. All except Run can be called on a nil Recorder.
+// All methods are safe for concurrent use. Every method except Run can be called on a nil Recorder.
 type Recorder struct {
 	proposer command.Proposer
 	now      func() time.Time
@@ -45,21 +45,21 @@ type Recorder struct {
 
 	mu            sync.Mutex // guards the fields below; never held during a flush
 	uses          map[directory.TokenID]*tokenUse
-	newUses       int // number of previously idle tokens with an unreported use
+	newUses       int // number of tokens that became active and have not been reported yet
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
-	loggedIgnored map[string]bool // sets of ignored names that were already logged in this cycle
+	loggedIgnored map[string]bool // sets of ignored attribute names already logged in this cycle
 
 	flushMu sync.Mutex // serializes flushes and guards unsent
 	unsent  []command.Command
 }
 
-// tokenUse is the most recent use of a token. It is reported at the end of each one-minute cycle in which the token was
-// used. A previously idle token may be reported early, for example if many tokens become active at once. It is then not
-// reported again until the end of the next cycle.
+// tokenUse is the most recent use of a token. A token is normally reported at the end of each one-minute cycle in which
+// it was used. A previously idle token may be reported early, for example if many tokens become active at once. After
+// an early report, the token is not reported again until the end of the next cycle.
 type tokenUse struct {
 	command.TokenUse
-	isNew         bool // the token was idle and has not been reported since
+	isNew         bool // the token became active and has not been reported yet
 	dirty         bool // used since it was last reported
 	reportedEarly bool // reported early in this cycle
 }
@@ -107,8 +107,7 @@ func (r *Recorder) RecordUse(org directory.OrganizationID, token directory.Token
 	}
 }
 
-// FlushNewUses asks Run to write the uses of previously idle tokens now instead of at the end of the minute. It never
-// blocks.
+// FlushNewUses asks Run to report newly active tokens immediately, instead of at the end of the cycle. It never blocks.
 func (r *Recorder) FlushNewUses() {
 	if r == nil {
 		return
@@ -121,10 +120,11 @@ func (r *Recorder) FlushNewUses() {
 	}
 }
 
-// Add buffers a row for the organization's sync log. The row describes either a failure or parts of a request that were
-// ignored. Rows of the second kind are deduplicated within a cycle, because an identity provider may send the same
-// unknown attributes for every user. If the row has no time, the current time is used. Add never blocks. Rows that
-// exceed the limits are only counted.
+// Add buffers a row for the organization's sync log. It never blocks. If the row has no time, the current time is used.
+// Rows that exceed the limits are counted but not stored.
+//
+// A row describes either a failure or the ignored parts of a request. Rows about ignored parts are deduplicated within
+// a cycle, because an identity provider may send the same unknown attributes for every user.
 func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	if r == nil {
 		return
@@ -148,7 +148,7 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 		f.second, f.count = second, 0
 	}
 	limit := failuresPerSecond
-	if row.FailedDeactivation() { // reserve room so that other failures cannot crowd these out
+	if row.FailedDeactivation() { // use a higher limit, so that other failures cannot crowd out failed deactivations
 		limit *= 2
 	}
 	switch {
@@ -164,8 +164,8 @@ func (r *Recorder) Add(org directory.OrganizationID, row directory.SyncRow) {
 	}
 }
 
-// markIgnoredLogged marks a set of ignored names as logged for the organization, and reports whether it was already logged in
-// this cycle.
+// markIgnoredLogged records that a set of ignored attribute names was logged for the organization. It reports whether
+// that set had already been logged in this cycle.
 func (r *Recorder) markIgnoredLogged(org directory.OrganizationID, names []string) bool {
 	key := string(org) + "\n" + strings.Join(names, "\n")
 	logged := r.loggedIgnored[key]
@@ -183,8 +183,8 @@ func (r *Recorder) requestFlush() {
 	}
 }
 
-// Run flushes rows every second and token uses every minute, or sooner if many are buffered, until ctx is done. Call
-// Flush afterward to write the remaining data.
+// Run flushes the buffers until ctx is done. It flushes rows every second and token uses every minute, or sooner if
+// many are buffered. Call Flush afterward to write the remaining data.
 func (r *Recorder) Run(ctx context.Context) {
 	flush := func(endOfCycle bool) {
 		ctx, cancel := context.WithTimeout(ctx, flushTimeout)
@@ -214,9 +214,10 @@ func (r *Recorder) Flush(ctx context.Context) {
 	}
 }
 
-// flush sends the data that is due, which includes the token uses if endOfCycle is true. Commands that the ledger could
-// not accept earlier are retried first, with the same request ID, so that no row is written twice as long as the ledger
-// remembers that ID.
+// flush sends the data that is due. If endOfCycle is true, that includes the token uses.
+//
+// Commands that failed earlier are retried first, with their original request IDs. This prevents duplicate rows for as
+// long as the ledger remembers those IDs.
 func (r *Recorder) flush(ctx context.Context, endOfCycle bool) {
 	r.flushMu.Lock()
 	defer r.flushMu.Unlock()
@@ -227,7 +228,7 @@ func (r *Recorder) flush(ctx context.Context, endOfCycle bool) {
 	r.send(ctx)
 }
 
-// send proposes the unsent commands in order and reports whether none are left.
+// send proposes the unsent commands in order, and reports whether all of them were sent.
 func (r *Recorder) send(ctx context.Context) bool {
 	for len(r.unsent) > 0 {
 		c := r.unsent[0]
@@ -260,7 +261,7 @@ func (r *Recorder) releaseRows(c command.Command) {
 	r.buffered -= len(rows.Rows)
 }
 
-// enqueueDue turns the data that is due into commands and appends them to unsent.
+// enqueueDue creates commands for the data that is due, and appends them to r.unsent.
 func (r *Recorder) enqueueDue(endOfCycle bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -289,9 +290,9 @@ func (r *Recorder) enqueueRows() {
 	}
 }
 
-// summarizeSuppressed appends the number of suppressed rows to the detail of the last buffered row. If all rows have
-// already been flushed, it waits for the next one-second window and then buffers the last suppressed row to carry the
-// count.
+// summarizeSuppressed appends the number of suppressed rows to the detail of the last buffered row. If the buffer is
+// empty, the count is held back until the next one-second window. The last suppressed row is then buffered, and the
+// count is appended to that row.
 func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 	if f.suppressed == 0 {
 		return
@@ -313,7 +314,8 @@ func (r *Recorder) summarizeSuppressed(f *rowBuffer, second int64) {
 	f.lastSuppressed, f.suppressed = directory.SyncRow{}, 0
 }
 
-// appendSuppressedCount appends a count to detail, and truncates detail if the result would exceed maxDetail.
+// appendSuppressedCount appends a count to a row's detail text. It truncates the text if the result would exceed
+// maxDetail.
 func appendSuppressedCount(detail string, n int) string {
 	suffix := fmt.Sprintf(" (and %d more like it)", n)
 	if limit := maxDetail - len(suffix); len(detail) > limit {
@@ -325,7 +327,7 @@ func appendSuppressedCount(detail string, n int) string {
 // maxDetail is the maximum length of a row's detail in the ledger, in bytes.
 const maxDetail = 500
 
-// batchLen returns the number of leading rows that fit in one command.
+// batchLen returns how many rows, from the start of the slice, fit in one command.
 func batchLen(rows []directory.SyncRow) int {
 	size := 0
 	for i := range rows {

@@ -112,8 +112,8 @@ func TestRecorder_writesFailuresOnFlush(t *testing.T) {
 	}
 }
 
-// Each organization gets a limited number of rows per second, plus a count of the rest. Other organizations are not
-// affected.
+// Only a limited number of rows per second is logged for each organization, and the rest are counted. One
+// organization's failures do not affect other organizations.
 func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	r := newManualRecorder(t, "acme", "globex")
 	for i := range 100 {
@@ -129,8 +129,7 @@ func TestRecorder_limitsRowsPerOrganization(t *testing.T) {
 	if len(r.rows("globex")) != 1 {
 		t.Error("the row for globex is missing")
 	}
-	// The limit resets in the next second. Rows that are suppressed after that second's rows were flushed are reported
-	// in the following second.
+	// The limit resets every second. If rows are suppressed after a flush, they are reported in the following second.
 	for i := range failuresPerSecond {
 		r.Add("acme", failureRow(i))
 	}
@@ -169,7 +168,7 @@ func TestRecorder_limitsBufferAndCommandSize(t *testing.T) {
 	}
 	r.SetUnavailable(false)
 	r.takeCommands()
-	for r.buffered > 0 { // a busy machine may need several ticks and resend a command
+	for r.buffered > 0 { // on a busy machine, this may take several ticks and a command may be resent
 		r.tick()
 	}
 	rows, sent := 0, map[command.RequestID]bool{}
@@ -334,7 +333,8 @@ func (ll leaderlessLedger) Propose(ctx context.Context, c command.Command) (comm
 	}
 }
 
-// At shutdown, buffered rows are written once the region has a leader, or dropped if the deadline passes first.
+// At shutdown, Flush waits for a leader and then writes the buffered rows. If the deadline passes first, the rows are
+// dropped.
 func TestRecorder_flushWaitsForLeader(t *testing.T) {
 	for timeout, want := range map[time.Duration]int{time.Minute: 1, time.Second: 0} {
 		synctest.Test(t, func(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// attack describes an attack that has worked against a similar product, and lists the tests that show that it fails
-// against Domicile.
+// attack describes an attack that has succeeded against a similar product. It lists the tests that show Domicile is not
+// vulnerable.
 type attack struct {
 	title string
 	tests []testRef
@@ -22,8 +22,8 @@ const (
 	oidc       = "oidc"
 )
 
-// responseTests refers to the subtests that check an identity provider's responses during sign-in. Their names start
-// with the number of the attack.
+// responseTests returns a reference to the subtests that check an identity provider's responses during sign-in. The
+// subtest names start with the attack number.
 func responseTests(number, minCount int) testRef {
 	return testRef{httpapi, fmt.Sprintf("TestAttacks_idpResponses/%02d_", number), minCount}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// testRef identifies a test that must run and pass, along with all its subtests, for a row to pass.
+// testRef identifies a test that a row requires. The row passes only if the test and all its subtests run and pass.
 type testRef struct {
 	pkg      string // package path relative to the module root
 	test     string // test name, or a name prefix if it ends in "_"
@@ -47,8 +47,8 @@ func (r rowResult) String() string {
 	return fmt.Sprintf("ok    %d", r.passed)
 }
 
-// evaluate counts the passed and failed tests of a row. A parent test is counted only if it failed and none of its
-// subtests did.
+// evaluate counts the passed and failed tests of a row. A parent test is counted only if it failed even though none of
+// its subtests failed.
 func (tr *testResults) evaluate(r row) rowResult {
 	var result rowResult
 	for _, ref := range r.tests {
@@ -78,7 +78,8 @@ func (tr *testResults) evaluate(r row) rowResult {
 // testNamePattern extracts the attack number or module name from a test name.
 var testNamePattern = regexp.MustCompile(`(?:TestAttack|/)(\d\d)_|/(oidcc-[^/]+)`)
 
-// unlistedTests returns the tests that are named after an attack or a module but are not listed in its rows.
+// unlistedTests returns the tests that are named after an attack or a module but are missing from the corresponding
+// row.
 func (tr *testResults) unlistedTests() []string {
 	known := map[string][]testRef{}
 	for _, r := range attackRows() {

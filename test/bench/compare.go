@@ -10,11 +10,12 @@ import (
 	"text/tabwriter"
 )
 
-// products holds the regions under test: first the one that runs -binary, then the one that runs -beside, if that flag
-// is set. The regions take turns on each row, because the machine's speed changes from minute to minute.
+// products holds the regions under test. The first runs the binary given by -binary. If -beside is set, the second runs
+// the binary given by that flag. The regions take turns on each row, because the machine's speed changes from minute to
+// minute.
 type products []*product
 
-// startProducts starts a region for each binary. Even on error, it returns the regions that it started so that the
+// startProducts starts a region for each binary. On error, it still returns the regions that were started, so that the
 // caller can close them.
 func startProducts(ctx context.Context, s settings, dir string, users int) (all products, err error) {
 	for i, binary := range slices.DeleteFunc([]string{s.binary, s.beside}, func(path string) bool { return path == "" }) {
@@ -46,14 +47,14 @@ func (all products) each(measure func(*product) error) error {
 	return nil
 }
 
-// rotate returns the products in the order for the given round. The order alternates because the product that runs
-// second is slowed by the garbage collection and snapshots of the first.
+// rotate returns the products in the order in which they run in the given round. The order alternates between rounds,
+// because the first product's garbage collection and snapshots slow down the second.
 func (all products) rotate(round int) products {
 	first := round % len(all)
 	return slices.Concat(all[first:], all[:first])
 }
 
-// cost records the time or memory that a region used for one row in each round.
+// cost records how much time or memory a region used for one report row, with one value per round.
 type cost struct {
 	row    string
 	rounds []float64
@@ -67,10 +68,11 @@ func (p *product) recordCost(row string, value float64) {
 	p.costs[i].rounds = append(p.costs[i].rounds, value)
 }
 
-// comparisonGoal allows a row to cost 10% more than in the other release.
+// comparisonGoal allows a row to cost up to 10% more than it does in the release given by -beside.
 var comparisonGoal = goal{max: 1.1}
 
-// compare prints the ratio of the first region's cost to the second region's, for each row that was measured in both.
+// compare prints the cost of the first region relative to the second. It includes only rows that were measured in both
+// regions.
 func (all products) compare(w io.Writer) {
 	if len(all) < 2 {
 		return

@@ -1,6 +1,6 @@
-// Command bench measures a region of three real node processes against three baselines that run on the same machine: a
-// bare gin handler, the bare Raft library and etcd. Because machines are noisy, the rounds are interleaved and the
-// results are compared as ratios.
+// Command bench benchmarks a region of three real node processes. It compares the region with three baselines on the
+// same machine: a bare gin handler, the bare Raft library and etcd. Because machines are noisy, the rounds are
+// interleaved and the results are compared as ratios.
 //
 // The command is a separate module to keep the etcd client out of Domicile's go.mod.
 package main

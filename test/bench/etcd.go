@@ -14,8 +14,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// etcd is the etcd baseline: three processes of Debian's etcd-server with default settings. The benchmark puts 1 KB
-// values through etcd's Go client.
+// etcd is the etcd baseline. It consists of three processes of Debian's etcd-server with default settings. The
+// benchmark writes 1 KB values using etcd's Go client.
 type etcd struct {
 	commands []*exec.Cmd
 	clients  []*clientv3.Client

@@ -14,8 +14,8 @@ import (
 	"domicile/internal/pause"
 )
 
-// ginBaseline is the argument that makes this program run as the gin baseline, a separate process with a single handler
-// that returns 1 KB.
+// ginBaseline is the argument that makes this program run as the gin baseline. That baseline is a separate process with
+// a single handler that returns 1 KB.
 const ginBaseline = "yardstick-gin"
 
 func serveGin(address string) error {
@@ -26,7 +26,8 @@ func serveGin(address string) error {
 	return http.ListenAndServe(address, engine)
 }
 
-// startBaseline runs this program in a child process as the named baseline, and waits until it listens on address.
+// startBaseline starts the named baseline by running this program in a child process. It waits until the child is
+// listening on the given address.
 func startBaseline(ctx context.Context, name, address string, args ...string) (*exec.Cmd, error) {
 	self, err := os.Executable()
 	if err != nil {

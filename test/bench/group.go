@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// groupRounds holds one region's measurements of creating a group that contains all users.
+// groupRounds holds the measurements, for one region, of creating a group that contains all users.
 type groupRounds struct {
 	bystanders bystanders
 	idle       waitResult // bystanders' longest wait before the first round
@@ -18,8 +18,8 @@ type groupRounds struct {
 	waits      []float64  // bystanders' longest wait in each round, in milliseconds
 }
 
-// measureGroups creates the groups that later rows need. It measures the creation of the all-users group in several
-// rounds, because a single measurement varies by a third.
+// measureGroups creates the groups that later rows need, and times the creation of the all-users group. It repeats the
+// timing over several rounds, because individual measurements vary by a third.
 func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) error {
 	results := make(map[*product]*groupRounds)
 	err := all.each(func(p *product) (err error) {
@@ -43,8 +43,9 @@ func measureGroups(ctx context.Context, w io.Writer, all products, rounds int) e
 	return all.each(func(p *product) error { return results[p].report(w, p) })
 }
 
-// measure deletes the all-users group and times its creation. The request always goes to a follower, because forwarding
-// affects the latency and the products being compared have different leaders.
+// measure deletes the all-users group and then times how long it takes to create it again. The request always goes to a
+// follower. Forwarding affects latency, so a fixed node would be unfair when the compared products have different
+// leaders.
 func (r *groupRounds) measure(ctx context.Context, p *product) error {
 	leader, err := p.Leader(ctx)
 	if err != nil {

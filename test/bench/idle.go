@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// idleRow is the name of the row that compares the CPU usage of three idle nodes with that of three idle etcd members.
+// idleRow names the row that compares the CPU usage of three idle nodes and three idle etcd members.
 const idleRow = "idle"
 
 const (
-	idleSettleTime = 10 * time.Second // time for the writes that populated the region to finish
+	idleSettleTime = 10 * time.Second // time allowed for the setup writes to finish
 	idleTime       = 30 * time.Second
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// idp is a minimal OpenID provider, so that the benchmark measures Domicile rather than the provider. It does not
-// authenticate users, and an authorization code simply contains the claims of its token. It records the total time
+// idp is an OpenID provider. It is minimal so that the benchmark measures Domicile rather than the provider. It does
+// not authenticate users, and each authorization code simply contains the token's claims. It records the total time
 // spent in its token endpoint.
 type idp struct {
 	issuer string

@@ -24,7 +24,7 @@ type largeRow struct {
 }
 
 // largeClients is the number of concurrent clients for operations that are cheap for the server. Expensive operations
-// use one or two clients, and operations with a latency goal use one.
+// use one or two clients. Operations with a latency goal use a single client.
 const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
@@ -82,7 +82,7 @@ func measureLarge(ctx context.Context, w io.Writer, all products, s settings) er
 		return nil
 	}
 	for round := range largeRounds {
-		// interleave the rows, because a snapshot takes seconds and could skew every round of one row
+		// Interleave the rows. A snapshot takes seconds, so it could otherwise skew all rounds of a single row.
 		for _, row := range rows {
 			if err := all.rotate(round).each(func(p *product) error { return row.measure(ctx, p) }); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
@@ -207,7 +207,7 @@ func (p *product) listAllUsers() (users, pages int, err error) {
 	}
 }
 
-// checkAllSeen returns an error that names the first user who is not in seen, if there is one.
+// checkAllSeen returns an error if any user is missing from the seen set. The error names the first such user.
 func (p *product) checkAllSeen(seen map[string]bool) error {
 	for _, id := range p.users {
 		if !seen[id] {

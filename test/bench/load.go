@@ -23,7 +23,7 @@ type sample struct {
 	err         error
 }
 
-// run calls every client in a closed loop for the duration d.
+// run calls each client repeatedly for the given duration. Each call starts as soon as the client's previous call ends.
 func run(clients []client, d time.Duration, cpu func() time.Duration) sample {
 	return runPaced(clients, d, 0, cpu)
 }
@@ -79,7 +79,7 @@ func median(samples []sample, stat func(sample) float64) float64 {
 	return medianOf(values)
 }
 
-// medianRatio divides a statistic of a by that of b for each round, and returns the median of these ratios.
+// medianRatio computes stat(a[i]) / stat(b[i]) for each round i, and returns the median of these ratios.
 func medianRatio[T any](a, b []T, stat func(T) float64) float64 {
 	var values []float64
 	for i := range min(len(a), len(b)) {

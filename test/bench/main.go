@@ -196,7 +196,8 @@ func (p *product) benchCases(ctx context.Context) ([]benchCase, error) {
 	}), err
 }
 
-// startBaselines starts the gin, raft and etcd baselines. The caller must call stop even if err is not nil.
+// startBaselines starts the gin, raft and etcd baselines. The caller must call the returned stop function even if there
+// is an error.
 func startBaselines(ctx context.Context, dir string) (cases []benchCase, stop func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop = cancel
@@ -288,8 +289,8 @@ func measure(ctx context.Context, s settings, all products, cases []benchCase) {
 	}
 }
 
-// addSample adds a sample to the results of owner. If owner is nil, the sample is from a baseline and is added to all
-// products.
+// addSample adds a sample to the results of the product that owns it. Baseline samples have no owner and are added to
+// all products.
 func (all products) addSample(owner *product, key resultKey, got sample) {
 	for _, p := range all {
 		if owner == nil || owner == p {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// The noisy neighbor cases measure the latency for a small organization while another organization sends as many
-// requests as it can. Gets and creates are measured separately, each with a few clients. The number of noisy clients is
-// fixed, and they retry immediately when they are rate limited.
+// The noisy neighbor cases measure a small organization's latency while another organization sends as many requests as
+// it can. Reads and creates are measured separately, each with a few clients. There is a fixed number of noisy clients,
+// which retry immediately when they are rate limited.
 const (
 	noisyClients    = 64
 	neighborClients = 4
@@ -37,7 +37,7 @@ var neighborCases = []struct {
 	{"neighbour create, no limits", noisyClients, unlimited, (*product).createClients},
 }
 
-// createNeighbor creates a small organization in addition to the one that the other rows use.
+// createNeighbor creates a second, small organization. All other rows use the main organization.
 func (p *product) createNeighbor(ctx context.Context) (quiet *product, err error) {
 	quiet = &product{Region: p.Region}
 	if quiet.org, err = p.NewOrganization(ctx, p.Nodes[0], "neighbour", "", "neighbour.example"); err != nil {
@@ -110,7 +110,8 @@ func (p *product) startNoise(count int) (stop func()) {
 	}
 }
 
-// bystanders are clients of a neighbor organization, one per node, that alternate between reads and writes.
+// bystanders are clients of a neighboring organization that alternate between reads and writes. There is one for each
+// node.
 type bystanders []client
 
 // waitResult holds the longest time that a bystander waited for a response.
@@ -140,8 +141,8 @@ func (p *product) newBystanders(ctx context.Context) (bystanders, error) {
 	return all, nil
 }
 
-// retryWhileBusy retries a request after a 503 response, as an identity provider would. As a result, a stall of more
-// than five seconds counts as waiting time instead of ending the run.
+// retryWhileBusy retries a request after a 503 response, as an identity provider would. Without the retry, a stall of
+// more than five seconds would end the run instead of counting as waiting time.
 func retryWhileBusy(request client) error {
 	const timeout = time.Minute
 	for began := time.Now(); ; time.Sleep(bystanderPause) {
@@ -151,7 +152,8 @@ func retryWhileBusy(request client) error {
 	}
 }
 
-// runDuring runs the bystanders while work runs, and waits for their pending requests before it returns.
+// runDuring calls the given function while the bystanders send requests. It waits for their pending requests before it
+// returns.
 func (b bystanders) runDuring(work func()) waitResult {
 	var done atomic.Bool
 	var running sync.WaitGroup

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// clockTick is the unit of CPU times in /proc, fixed at 100 per second on Linux.
+// clockTick is the unit of CPU times in /proc. On Linux, there are always 100 ticks per second.
 const clockTick = 10 * time.Millisecond
 
-// cpuTimer returns a function that returns the total CPU time that the processes have used.
+// cpuTimer returns a function that reads the total CPU time used by the given processes.
 func cpuTimer(pids func() []int) func() time.Duration {
 	return func() time.Duration {
 		var total time.Duration

@@ -82,16 +82,17 @@ func userDocument(name string) []byte {
 			`"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{"employeeNumber":"%[1]s","costCenter":"4130","organization":"Universal","division":"Theme Park","department":"Tour Operations"}}`, name)
 }
 
-// Users are created with Bulk requests, which cost a third as much as single requests. All concurrent operations
-// together must fit in the leader's queue. Many clients are needed for releases that run Bulk operations sequentially.
+// Users are created with Bulk requests, which cost a third as much as individual requests. The number of clients times
+// the batch size must fit in the leader's queue. The client count is high because some releases run the operations of a
+// Bulk request sequentially.
 const (
 	populateClients   = 60
 	populateBatchSize = 60
 	progressInterval  = 100_000 // number of users between progress messages
 )
 
-// populate creates count users through all nodes and returns their IDs. The numbers in their names continue after those
-// of the existing users.
+// populate creates the given number of users, spreading the requests across all nodes, and returns their IDs. The user
+// names are numbered, continuing from the existing users.
 func (p *product) populate(count int) ([]string, error) {
 	first := len(p.users)
 	ids := make([]string, count)
@@ -122,8 +123,8 @@ func (p *product) populate(count int) ([]string, error) {
 	return ids, errors.Join(errs...)
 }
 
-// maxBulkRetries is how many times a Bulk request is retried, once per second, while the node has no leader. Retrying
-// is safe because no part of the request was applied.
+// maxBulkRetries limits how often a Bulk request is retried while the node has no leader. Retries are one second apart.
+// They are safe because no part of the request was applied.
 const maxBulkRetries = 20
 
 // bulkCreate creates len(ids) users with one Bulk request and stores their IDs in ids.

@@ -19,9 +19,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// raftBaseline is the argument that makes this program run as one of the three processes of the Raft baseline. Each
-// process is a Raft node with Domicile's settings, a raft-boltdb store on disk with fsync, plain TCP on loopback, and a
-// no-op FSM. The callers run in the leader's process and apply one 1 KB command per log entry.
+// raftBaseline is the argument that makes this program run as a node of the three-process Raft baseline. Each node uses
+// Domicile's Raft settings, an on-disk raft-boltdb store with fsync, plain TCP on loopback, and a no-op FSM. The
+// callers run in the leader's process and apply one 1 KB command per log entry.
 const raftBaseline = "yardstick-raft"
 
 type nopFSM struct{}
@@ -35,8 +35,8 @@ type nopSnapshot struct{}
 func (nopSnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (nopSnapshot) Release()                             {}
 
-// serveRaft runs a Raft node at the address own and an HTTP server at address. GET /run?callers=N&ms=M runs a
-// measurement and returns the sample as JSON, or returns 503 if the node is not the leader.
+// serveRaft runs a Raft node and an HTTP server that controls it. The own parameter is the node's Raft address. GET
+// /run?callers=N&ms=M runs a measurement and returns the sample as JSON. It returns 503 if the node is not the leader.
 func serveRaft(address, dir string, own string, all []string) error {
 	node, err := startRaft(dir, own, all)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 // largePrefix starts the name of every row that uses the large directory, so that -only can select these rows.
 const largePrefix = "large: "
 
-// Names of the large-directory rows that have their own measurement code instead of an entry in largeRows.
+// Names of the large-directory rows that are measured by dedicated code and are not listed in largeRows.
 const (
 	largeGroup   = "a group of everybody"
 	largeWalk    = "everybody by cursor"
@@ -42,8 +42,8 @@ func largeRowNames() []string {
 	return append(names, largePrefix+largeWalk, largePrefix+largeRestart, largePrefix+largeMove)
 }
 
-// measureScale populates new regions with a large directory, measures their memory use and request latency, restarts
-// them, and moves the organization out of the first one.
+// measureScale populates new regions with a large directory and measures their memory use and request latency. It then
+// restarts the regions, and moves the organization out of the first one.
 func measureScale(ctx context.Context, w io.Writer, s settings, dir string) error {
 	all, err := startProducts(ctx, s, filepath.Join(dir, "scale"), 100)
 	defer all.close()
@@ -143,12 +143,12 @@ func restartGoal(users int) goal {
 	return goal{max: 1.5}
 }
 
-// measureMemory prints how much heap a node uses per user. The before argument holds the heap size of each node before
-// the users were added.
+// measureMemory prints how much heap memory a node uses per user. The before parameter holds each node's heap size from
+// before the users were added.
 func measureMemory(ctx context.Context, w io.Writer, p *product, before []float64, users int) error {
-	// Exclude memory that does not belong to the users. Command results are retained for a few seconds and are then
-	// evicted by later writes. The newest log entries are cached in memory, so replace the large Bulk entries with
-	// small ones.
+	// Exclude memory that is not used for the users. Command results are retained for a few seconds and then evicted by
+	// later writes. The newest log entries are also cached in memory, so write small entries to push out the large Bulk
+	// entries.
 	time.Sleep(20 * time.Second)
 	if err := awaitSnapshots(ctx, p.Region); err != nil {
 		return err
@@ -174,8 +174,8 @@ func measureMemory(ctx context.Context, w io.Writer, p *product, before []float6
 	return err
 }
 
-// awaitSnapshots waits until no node has written a snapshot for a while. A snapshot in progress keeps an older view in
-// memory, and a node starts a new snapshot within seconds of becoming idle.
+// awaitSnapshots waits until no node has written a snapshot for a while. This matters because a snapshot in progress
+// keeps an older view in memory. A node starts a new snapshot within seconds of becoming idle.
 func awaitSnapshots(ctx context.Context, r *region.Region) error {
 	const quiet = 5 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, restartTimeout)
@@ -244,8 +244,8 @@ func heapSizes(ctx context.Context, r *region.Region) ([]float64, error) {
 	return scrapeMetric(ctx, r, "/metrics", "go_memstats_heap_alloc_bytes")
 }
 
-// scrapeMetric requests path from every node's operations listener and returns each node's value of the named metric.
-// If name is empty, it only sends the requests.
+// scrapeMetric requests a path from every node's operations listener, and returns the value of the named metric on each
+// node. If the name is empty, it only sends the requests.
 func scrapeMetric(ctx context.Context, r *region.Region, path, name string) ([]float64, error) {
 	var values []float64
 	for _, node := range r.Nodes {

@@ -217,7 +217,8 @@ func (b *signInBench) measureDeactivation(ctx context.Context) error {
 	return nil
 }
 
-// deactivate deactivates a user through one node while it polls the user's session on every node once per millisecond.
+// deactivate deactivates a user through one node. Meanwhile, it polls the user's session on every node once per
+// millisecond.
 func (b *signInBench) deactivate(ctx context.Context, br *browser, n int) (sent, responded, rejected time.Time, err error) {
 	var wg sync.WaitGroup
 	ends := make([]time.Time, len(b.Nodes))

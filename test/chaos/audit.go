@@ -149,7 +149,7 @@ func (i *inventory) compare(org *orgModel) []string {
 	return violations
 }
 
-// alarms lists the messages that a node logs if it detects, however briefly, that its data has diverged.
+// alarms lists the messages that a node logs when it detects that its data has diverged, even briefly.
 var alarms = []string{"nodes hold different data", "this node is excluded", "data differs from its leader"}
 
 // checkAlarms returns an error if any node has ever logged one of the alarms. None of the injected faults should cause
@@ -157,7 +157,7 @@ var alarms = []string{"nodes hold different data", "this node is excluded", "dat
 func (tc *testCluster) checkAlarms() error {
 	for _, tn := range tc.nodes {
 		log, err := os.ReadFile(tn.node.Log())
-		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes that test this checker have no log.
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // The fake nodes in this package's own tests have no log.
 			return err
 		}
 		for _, alarm := range alarms {
@@ -193,9 +193,10 @@ func (tc *testCluster) compareDigests(ctx context.Context) error {
 	}
 }
 
-// fetchDigests returns a map from seq to digest and a map from digest to node name. It queries the nodes concurrently,
-// because the region keeps writing while a webhook catches up, and computing one digest can take longer than the
-// interval between those writes.
+// fetchDigests returns a map from seq to digest, and a map from digest to node name.
+//
+// It queries the nodes concurrently so that they are likely to be at the same seq. The region keeps writing while a
+// webhook catches up, and computing one digest can take longer than the interval between those writes.
 func (tc *testCluster) fetchDigests(ctx context.Context) (seqs map[uint64]string, digests map[string]string, err error) {
 	seqs, digests = map[uint64]string{}, map[string]string{}
 	var mu sync.Mutex

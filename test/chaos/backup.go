@@ -18,8 +18,8 @@ import (
 // The faults in this file make the backup location fail when a backup is due. Requests must not be affected, and
 // afterward the region must create a valid backup without intervention.
 
-// hangBackups replaces the first file that a node reads from the backup location with a named pipe. The node blocks on
-// the pipe as it would on a mount whose server is down.
+// hangBackups makes the backup location hang, like a network mount whose server is down. It replaces the first file
+// that a node reads from that location with a named pipe, so the read blocks.
 func hangBackups(ctx context.Context, t *trial) error {
 	marker := filepath.Join(t.cluster.backupDir, "domicile-backups.json")
 	return t.withTinyBackupDisk(ctx, func() error { return syscall.Mkfifo(marker, 0o600) }, func() error {
@@ -47,8 +47,9 @@ func fillBackups(ctx context.Context, t *trial) error {
 	})
 }
 
-// withTinyBackupDisk mounts a tiny file system over the backup location until check confirms that a node has hit the
-// fault. It transfers leadership because a new leader checks the backup location immediately.
+// withTinyBackupDisk mounts a tiny file system over the backup location. It unmounts it once the check function
+// confirms that a node has hit the fault. It also transfers leadership, because a new leader checks the backup location
+// immediately.
 func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() error) error {
 	tc := t.cluster
 	if err := errors.Join(tc.deleteBackups(), syscall.Mount("tmpfs", tc.backupDir, "tmpfs", 0, "size=8k"),

@@ -20,8 +20,8 @@ import (
 	"domicile/test/region"
 )
 
-// capture records the source and destination of all connections that pass through the router, which is the only way out
-// of a node's namespace.
+// capture records the source and destination of all connections that pass through the router. A node can leave its
+// namespace only through the router.
 type capture struct {
 	socket *os.File
 
@@ -70,7 +70,7 @@ func (c *capture) read() {
 		}
 		payload := packet[4*(packet[0]&15):]
 		if packet[9] == unix.IPPROTO_ICMP && payload[0] == 3 {
-			// "destination unreachable", which the kernel sends after a late response
+			// Ignore ICMP "destination unreachable", which the kernel sends after a late response.
 			continue
 		}
 		to := netip.AddrPortFrom(netip.AddrFrom4([4]byte(packet[16:])), binary.BigEndian.Uint16(payload[2:]))
@@ -93,8 +93,9 @@ func compareResidency(ctx context.Context, h *harness) error {
 	return errors.Join(sleep(ctx, 5*time.Second), h.packets.compare(ctx, us, eu), h.packets.compare(ctx, eu, us))
 }
 
-// compare checks a region's residency report in both directions. Every flow that was captured before the report was
-// requested must be in the report, and every address in the report must have been captured shortly afterward.
+// compare checks a region's residency report against the captured traffic, in both directions. The report must list
+// every flow that was captured before the report was requested. Conversely, every address in the report must appear in
+// the capture within a short time.
 func (c *capture) compare(ctx context.Context, r, foreign *region.Region) error {
 	var report api.Residency
 	before := c.capturedFlows()

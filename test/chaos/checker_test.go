@@ -16,7 +16,8 @@ import (
 	"domicile/test/region"
 )
 
-// buggyServer is a small SCIM directory behind three listeners that deliberately violates one guarantee.
+// buggyServer is a small SCIM server that deliberately violates one guarantee. It serves the same directory on three
+// listeners.
 type buggyServer struct {
 	bug string
 
@@ -281,8 +282,8 @@ func TestChecker_detectsViolations(t *testing.T) {
 	}
 }
 
-// runChecker runs clients against the server until they have sent enough writes, audits the server, and returns the
-// statistics.
+// runChecker runs clients against the server until they have sent enough writes. It then audits the server and returns
+// the statistics.
 func runChecker(t *testing.T, buggy *buggyServer) *stats {
 	t.Helper()
 	r := &region.Region{Options: region.Options{ID: "us"}, Client: http.DefaultClient}

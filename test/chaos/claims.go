@@ -17,7 +17,7 @@ import (
 	"domicile/test/region"
 )
 
-// claims holds the claims that every release with support for applications issues. Claims that were added later are
+// claims holds the claims that are common to all releases that support applications. Claims that were added later are
 // ignored.
 type claims struct {
 	Role  string `json:"organization_role"`
@@ -29,12 +29,12 @@ type team struct {
 	Name string `json:"name"`
 }
 
-// catchUpTimeout is how long a node may take to apply a write that another node acknowledged, and how long a region may
-// take to create its first signing key.
+// catchUpTimeout is how long a node may take to apply a write that another node acknowledged. It is also how long a
+// region may take to create its first signing key.
 const catchUpTimeout = 30 * time.Second
 
-// checkAllClaims checks the claims of every signed-in user on every ready node, both as a reverse proxy and as an
-// application.
+// checkAllClaims checks the claims of every signed-in user on every ready node. It requests the claims both as a
+// reverse proxy and as an application.
 func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 	for _, node := range f.region.Nodes {
 		if node.PID() == 0 || !node.Ready(ctx) {

@@ -30,7 +30,7 @@ type testCluster struct {
 
 	backupDir string
 
-	gate    sync.RWMutex // read-locked during each client step; audit write-locks it to pause the clients
+	gate    sync.RWMutex // each client step holds a read lock; the audit takes the write lock to pause the clients
 	running sync.WaitGroup
 }
 
@@ -113,7 +113,8 @@ func (tc *testCluster) setUp(ctx context.Context) error {
 	return nil
 }
 
-// startClients creates the writers' resources and starts writers and readers that run until ctx is done.
+// startClients creates the resources that the writers need, and then starts the writers and readers. They run until ctx
+// is done.
 func (tc *testCluster) startClients(ctx context.Context, writers, readers int, think time.Duration, seed uint64) error {
 	var all []*writer
 	for i := range writers {
@@ -143,7 +144,7 @@ func (tc *testCluster) startConsumers(ctx context.Context, seed uint64) error {
 }
 
 // route returns the index of the node that a load balancer would choose for the given attempt. It cycles through the
-// healthy nodes starting at home, or through all nodes if none is healthy.
+// healthy nodes, starting at the client's home node. If no node is healthy, it cycles through all nodes.
 func (tc *testCluster) route(home, attempt int) int {
 	var healthy, all []int
 	for i := range tc.nodes {
@@ -202,7 +203,7 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 			return fmt.Sprintf("%s is %d commands behind", state.Node, newest-state.Seq)
 		}
 		for _, member := range state.Members {
-			if !member.Voter { // a node with a new disk is ready before it votes, so another fault now would break the quorum
+			if !member.Voter { // a node with a new disk becomes ready before it is a voter; another fault now would break the quorum
 				return member.Node + " is not a voter yet"
 			}
 		}

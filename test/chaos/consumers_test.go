@@ -105,7 +105,7 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 		userEvent("7.0.0", "deleted", "ada", ""),
 	}
 	for name, tc := range map[string]struct {
-		delivered string // delivered IDs; the suffix ! marks a modified body, and ? a snapshot.needed event
+		delivered string // delivered IDs; a "!" suffix marks a modified body, and "?" marks a snapshot.needed event
 		pending   int    // number of events that remain undelivered
 		want      string // substring of the error; empty if none is expected
 	}{
@@ -161,7 +161,7 @@ func TestDeliveryChecker_detectsViolations(t *testing.T) {
 func TestDeliveryChecker_allowsSnapshotOnlyIfFeedIsFull(t *testing.T) {
 	now := time.Now()
 	for name, tc := range map[string]struct {
-		written time.Time // time of the events after the position of snapshot.needed
+		written time.Time // when the events that follow snapshot.needed were written
 		wantErr bool
 	}{
 		"the feed was full":       {written: now.Add(-time.Second)},

@@ -103,7 +103,7 @@ func dirSize(dir string) (total int64, err error) {
 	return total, err
 }
 
-// failDisk makes the leader's disk report write errors, although most of the data is in fact written. The node must
+// failDisk makes the leader's disk report write errors, even though most of the data is actually written. The node must
 // exit before any client sees these errors.
 func failDisk(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
@@ -148,8 +148,8 @@ func fillDisk(percent int64) func(context.Context, *trial) error {
 	}
 }
 
-// killIfStuck kills the node if the region does not recover within 10 seconds, so that the node is restarted at the end
-// of the trial.
+// killIfStuck kills the node if the region does not recover within 10 seconds. The node is then restarted at the end of
+// the trial.
 func (t *trial) killIfStuck(ctx context.Context, tn *testNode) error {
 	waitCtx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

@@ -20,7 +20,7 @@ type harness struct {
 	stopLoad context.CancelFunc
 }
 
-// bystanders is the number of writers, and also of readers, in the other region.
+// bystanders is the number of writers in the other region. That region has the same number of readers.
 const bystanders = 3
 
 // startHarness starts both regions and their clients.
@@ -164,7 +164,7 @@ func (h *harness) runNemesis(ctx context.Context, n nemesis) row {
 // runTrial waits until the region is healthy, injects the fault, restarts any nodes that have exited, and waits until
 // the region has recovered.
 func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
-	// random, so that faults hit every phase of the heartbeat cycle
+	// Use a random delay, so that faults hit every phase of the heartbeat cycle.
 	delay := time.Duration(300+h.rng.IntN(400)) * time.Millisecond
 	if err := errors.Join(h.target.awaitHealthy(ctx), sleep(ctx, delay)); err != nil {
 		return err
@@ -184,8 +184,8 @@ func (h *harness) runTrial(ctx context.Context, n nemesis, t *trial) error {
 	return err
 }
 
-// auditConsumers waits until the feed reader, the webhook receiver and the PostgreSQL mirror have caught up, and
-// returns their rows.
+// auditConsumers waits until the feed reader, the webhook receiver and the PostgreSQL mirror have caught up. It returns
+// a report row for each of them.
 func (h *harness) auditConsumers(ctx context.Context) []row {
 	tc := h.target
 	tc.gate.Lock()

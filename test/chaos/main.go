@@ -80,8 +80,8 @@ func parseFlags() (settings, error) {
 	return s, nil
 }
 
-// run runs the chaos or upgrade test. Unless -dir is set, it creates a temporary directory, which it deletes only if
-// the test passes.
+// run runs the chaos test or the upgrade test. Unless -dir is set, it works in a temporary directory. That directory is
+// kept if the test fails.
 func run(ctx context.Context, s settings) (err error) {
 	if s.dir == "" {
 		if s.dir, err = os.MkdirTemp("", "domicile-chaos-"); err != nil {

@@ -29,15 +29,16 @@ type mirror struct {
 	onEvent func(*api.Event) // called once for each event; may be nil
 
 	state         regionFacts
-	cursor        string        // feed position of state
+	cursor        string        // feed position that the state corresponds to
 	unsaved       []api.Event   // events that were read but not saved before a simulated crash
-	pending       *feedSnapshot // snapshot to compare with once the cursor reaches its position
+	pending       *feedSnapshot // compared with the state once the cursor reaches the snapshot's position
 	discrepancies []discrepancy
 	lags          []time.Duration
 }
 
-// A discrepancy is a violation unless the organization had already been deleted or moved when it was found. The
-// deletion or move event replaces the organization's unread events, and appears later in the feed.
+// A discrepancy is a possible violation. It is dismissed if the organization turns out to have been deleted or moved
+// before the discrepancy was found. In that case, the organization's unread events were replaced by a deletion or move
+// event, which the mirror reads only later.
 type discrepancy struct {
 	organization string // empty matches any organization
 	at           time.Time
@@ -70,8 +71,8 @@ func (m *mirror) run(ctx context.Context) {
 	}
 }
 
-// step reads and applies one page of events. At random, it also simulates a crash before the page is saved, hangs, or
-// reads a snapshot.
+// step reads and applies one page of events. At random, it also hangs, reads a snapshot, or simulates a crash before
+// the page is saved.
 func (m *mirror) step(ctx context.Context) (pause time.Duration) {
 	page, ok := m.readPage(1)
 	if !ok {
@@ -90,7 +91,7 @@ func (m *mirror) step(ctx context.Context) (pause time.Duration) {
 	return max(pause, 20*time.Millisecond)
 }
 
-// get sends a request to the events API of a node that the load balancer chooses.
+// get sends a request to the events API through the load balancer.
 func (m *mirror) get(kind, path string) (response, bool) {
 	node := m.cluster.route(m.rng.IntN(len(m.cluster.nodes)), 0)
 	began := time.Now()
@@ -178,7 +179,8 @@ func (m *mirror) applyPage(page *api.Events) {
 	}
 }
 
-// checkUnsaved checks that a page that is requested again after a crash starts with the same events as before.
+// checkUnsaved checks a page that was requested again after a crash. The page must start with the same events as before
+// the crash.
 func (m *mirror) checkUnsaved(reread []api.Event) {
 	for _, event := range m.unsaved {
 		if len(reread) > 0 && reread[0].ID == event.ID {
@@ -231,8 +233,8 @@ func (m *mirror) addDiscrepancy(organization, format string, args ...any) {
 	m.discrepancies = append(m.discrepancies, discrepancy{organization, time.Now(), fmt.Sprintf(format, args...)})
 }
 
-// reportDiscrepancies records a violation for each discrepancy that no deletion has explained. The mirror must be at
-// the end of the feed.
+// reportDiscrepancies records a violation for each discrepancy that is not explained by a deletion. The mirror must
+// have read the entire feed.
 func (m *mirror) reportDiscrepancies() {
 	for _, d := range m.discrepancies {
 		m.violationf("%s", d.text)
@@ -271,12 +273,11 @@ func (m *mirror) compare(org *orgModel, found *inventory, tn *testNode) {
 // regionFacts is the state of a mirror, indexed by organization ID.
 type regionFacts map[string]facts
 
-// facts is the state of an organization as key-value pairs, which hold the names of its resources, its memberships and
-// its roles.
+// facts is the state of an organization as key-value pairs. It covers resource names, memberships and roles.
 type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
-	if endsOrganization(e) { // The mirror may not know the organization, because this event replaces its unread ones.
+	if endsOrganization(e) { // The mirror may never have seen the organization, because this event replaces all its unread events.
 		delete(r, e.Organization)
 		return nil
 	}
@@ -313,8 +314,8 @@ func (f facts) apply(e *api.Event) error {
 	return nil
 }
 
-// isNextVersion reports whether no change was skipped between two states of a user. It can detect a skipped change only
-// if the display name is a counter.
+// isNextVersion reports whether the new state of a user directly follows the old one. It can detect a skipped change
+// only if the display name is a counter.
 func isNextVersion(old, next string) bool {
 	before, _, _ := strings.Cut(old, " ")
 	after, _, _ := strings.Cut(next, " ")
@@ -344,12 +345,12 @@ func factOf(e *api.Event) (key, value string) {
 	return key, value
 }
 
-// userFact returns the value of a user's fact. The display name defaults to the user name.
+// userFact returns the value that is stored in facts for a user. The display name defaults to the user name.
 func userFact(displayName, userName, externalID string) string {
 	return cmp.Or(displayName, userName) + " " + userName + " " + externalID
 }
 
-// differences returns a sorted list of messages that describe how f differs from want.
+// differences returns sorted messages that describe how f differs from the expected facts.
 func (f facts) differences(want facts) (all []string) {
 	for key := range want {
 		if got, ok := f[key]; !ok || got != want[key] {

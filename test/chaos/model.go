@@ -74,8 +74,8 @@ func (o *orgModel) newLifecycle(writer string) *lifecycle {
 	return l
 }
 
-// recentWindow is the number of newest lifecycles that readers prefer, because those users are the most likely to
-// change.
+// recentWindow is how many of the newest lifecycles count as recent. Readers prefer recent users, because those are the
+// most likely to change.
 const recentWindow = 64
 
 // randomLifecycle returns a random lifecycle, usually a recent one, or nil if there are none.

@@ -14,9 +14,9 @@ import (
 	"domicile/test/region"
 )
 
-// moveOrganization moves an organization to a second cluster of the region while its identity provider keeps writing.
-// It kills the leaders of both clusters while the organization is frozen. Afterward every write must have been applied
-// exactly once, and other organizations must not have been affected.
+// moveOrganization moves an organization to a second cluster in the region while its identity provider keeps writing.
+// The leaders of both clusters are killed while the organization is frozen. Every write must still be applied exactly
+// once, and other organizations must not be affected.
 func moveOrganization(ctx context.Context, t *trial) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
@@ -82,8 +82,8 @@ func killWhenFrozen(ctx context.Context, t *trial, o region.Organization, second
 	return errors.Join(old.node.Kill(), next.node.Kill(), t.awaitNewLeader(ctx, old))
 }
 
-// provisionDuringMove creates users on whichever node accepts them until the new cluster has accepted 10. It returns
-// the total number of users created.
+// provisionDuringMove creates users on whichever node accepts them. It stops when the new cluster has accepted 10
+// users, and returns the total number created.
 func provisionDuringMove(ctx context.Context, o region.Organization, from, to *region.Region) (created int, err error) {
 	nodes := slices.Concat(from.Nodes, to.Nodes)
 	for atDestination := 0; atDestination < 10 && err == nil; created++ {

@@ -17,7 +17,7 @@ import (
 type nemesis struct {
 	name          string
 	goal          goal
-	limit         time.Duration // a longer gap fails the run
+	limit         time.Duration // maximum gap; exceeding it fails the run
 	allNodes      bool          // the fault affects every node, so acknowledgments from faulted nodes count too
 	trials, short int
 	prepare       func(ctx context.Context, h *harness) error // called once before the trials; may be nil
@@ -30,7 +30,7 @@ type goal struct{ median, worst time.Duration }
 const defaultGapLimit = 2 * time.Second
 
 // nemeses returns all faults in the order in which they run. The faults that fill a disk come last, because they move
-// the data to tmpfs, where fsync takes no time.
+// the data to tmpfs. On tmpfs, fsync takes no time.
 func nemeses(kills int) []nemesis {
 	return slices.Concat(failoverNemeses(kills), recoveryNemeses())
 }
@@ -192,7 +192,7 @@ func (t *trial) stopMeasuring() {
 	}
 }
 
-// awaitNewLeader waits until all nodes other than old and the frozen ones report a leader other than old.
+// awaitNewLeader waits until the nodes report a new leader. It does not ask the old leader or any frozen nodes.
 func (t *trial) awaitNewLeader(ctx context.Context, old *testNode, frozen ...*testNode) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -234,15 +234,15 @@ func killLeader(ctx context.Context, t *trial) error {
 	return err
 }
 
-// killLeaderWithoutDNS kills the leader while the DNS server does not respond.
+// killLeaderWithoutDNS kills the leader while the DNS server is unresponsive.
 func killLeaderWithoutDNS(ctx context.Context, t *trial) error {
 	t.cluster.dns.SetMode(dnstest.Silent)
 	defer t.cluster.dns.SetMode(dnstest.Normal)
 	return killLeader(ctx, t)
 }
 
-// freezeSuccessor freezes a follower and requests two leadership transfers: one to that follower, which must fail, and
-// one to any node. Clients of the other nodes must not be affected.
+// freezeSuccessor freezes a follower and requests two leadership transfers. The first targets that follower and must
+// fail. The second may go to any node. Clients of the other nodes must not be affected.
 func freezeSuccessor(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
 	if err != nil {
@@ -276,7 +276,8 @@ func pauseLeader(ctx context.Context, t *trial) error {
 	return errors.Join(err, leader.node.Signal(syscall.SIGCONT))
 }
 
-// partitionDuration is how long a node is cut off. It is longer than a node waits for a leader before it returns 503.
+// partitionDuration is how long a node is cut off. It exceeds the time that a node waits for a leader before returning
+// 503.
 const partitionDuration = 8 * time.Second
 
 // partitionLeader returns a fault that drops packets between the leader and the other nodes in the selected directions.
@@ -351,7 +352,7 @@ func killAll(_ context.Context, t *trial) error {
 	return nil
 }
 
-// changeAllAddresses kills all nodes and assigns them new peer addresses for their next start.
+// changeAllAddresses kills all nodes and assigns them new peer addresses, which they use when they restart.
 func changeAllAddresses(ctx context.Context, t *trial) error {
 	return errors.Join(killAll(ctx, t), t.cluster.region.ChangePeerPorts())
 }

@@ -17,7 +17,7 @@ import (
 	"domicile/internal/egress/dnstest"
 )
 
-// inNamespaceEnv is the environment variable that is set for the child process that runs inside the namespaces.
+// inNamespaceEnv is an environment variable that tells the child process that it is running inside the namespaces.
 const inNamespaceEnv = "DOMICILE_CHAOS_INSIDE"
 
 // runInNamespaces runs this program again in new namespaces and returns its exit code. All processes, links and mounts
@@ -123,8 +123,8 @@ func (n *network) addService(name string) (string, error) {
 	return address.String(), runIP("addr add " + address.String() + "/32 dev lo")
 }
 
-// expose makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the certificate
-// because newReceiver installs it.
+// expose makes a loopback address available to the nodes over HTTPS until the run ends. The nodes trust the server's
+// certificate because newReceiver installs it as a CA.
 func (n *network) expose(target string) (string, error) {
 	host := fmt.Sprintf("idp-%d.example.com", n.services)
 	address, err := n.addService(host)

@@ -15,7 +15,7 @@ type faultKind int32
 const (
 	faultNone      faultKind = iota // the node is healthy
 	faultPartition                  // the node may return 503 at any time, but must respond
-	faultShutdown                   // the node may refuse connections, but only clients that ignore /readyz may lose a request
+	faultShutdown                   // the node may refuse connections; only clients that ignore /readyz may lose requests
 	faultCrash                      // the node may exit or freeze without warning
 )
 
@@ -48,7 +48,7 @@ func (tn *testNode) endFault() {
 	}
 }
 
-// faultSince returns the fault that affected the node between began and now, or faultNone.
+// faultSince returns the fault that has affected the node since the given time, or faultNone.
 func (tn *testNode) faultSince(began time.Time) faultKind {
 	if kind := faultKind(tn.fault.Load()); kind != faultNone {
 		return kind
@@ -68,7 +68,8 @@ func (tn *testNode) start() error {
 	return nil
 }
 
-// restartedSince reports whether the node has been restarted since t, which breaks any connection that was opened at t.
+// restartedSince reports whether the node has been restarted since t. If so, a connection that was opened at t is
+// broken.
 func (tn *testNode) restartedSince(t time.Time) bool { return t.UnixNano() < tn.restartedAt.Load() }
 
 // probeInterval is how often the simulated load balancer checks readiness. It is much shorter than the drain delay of

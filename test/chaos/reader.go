@@ -129,7 +129,8 @@ func (r *reader) reportIfStale(subject string, seen any, err error) {
 	}
 }
 
-// get sends one GET request without retries. It also reports whether the status is 200 or one of otherStatuses.
+// get sends one GET request without retries. The second result reports whether the status is 200 or one of
+// otherStatuses.
 func (r *reader) get(ctx context.Context, kind, key, path string, otherStatuses ...int) (response, bool) {
 	node := r.home
 	if !r.sticky {

@@ -55,9 +55,9 @@ const (
 	numModes
 )
 
-// newReceiver starts a receiver with a DNS name and TLS, both of which the nodes require.
+// newReceiver starts a receiver. It has a DNS name and uses TLS, because the nodes require both.
 func newReceiver(n *network, s settings, region string) (*receiver, error) {
-	host := region + ".example.com" // httptest has a certificate for it
+	host := region + ".example.com" // covered by httptest's certificate
 	address, err := n.addService(host)
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func newReceiver(n *network, s settings, region string) (*receiver, error) {
 	if err := os.WriteFile(caFile, certificate, 0o600); err != nil {
 		return nil, err
 	}
-	return r, os.Setenv("SSL_CERT_FILE", caFile) // the nodes inherit it
+	return r, os.Setenv("SSL_CERT_FILE", caFile) // the nodes inherit this variable
 }
 
 // subscribe creates a webhook that sends the organization's events to the receiver.
@@ -160,7 +160,7 @@ func (r *receiver) finish(ctx context.Context, m *mirror) error {
 	}
 }
 
-// finishTimeout is how long a consumer of the feed may take to catch up once no more faults are injected.
+// finishTimeout is how long a feed consumer may take to catch up after the last fault.
 const finishTimeout = time.Minute
 
 // deliveryChecker compares webhook deliveries with the feed.
@@ -177,7 +177,7 @@ type deliveryChecker struct {
 type expectedEvent struct {
 	hash   [sha256.Size]byte
 	at     time.Time
-	urgent bool // may be delivered ahead of other events, and is then delivered again in order
+	urgent bool // may be delivered early, and is then delivered a second time in order
 }
 
 // expect adds an event from the feed to the expected deliveries.
@@ -194,9 +194,11 @@ func (c *deliveryChecker) expect(e *api.Event) {
 // minRetainedEvents is the minimum number of events that an organization's feed retains.
 const minRetainedEvents = 5000
 
-// skipToSnapshot drops the pending events up to the position of a snapshot.needed event. That event is valid only if
-// the feed was full when it was sent. It may skip just a few events, because a webhook that has fallen behind resumes
-// at the oldest event, which is the next to expire.
+// skipToSnapshot handles a snapshot.needed event by dropping the pending events up to its position. Such an event is
+// valid only if the feed was full when the event was sent.
+//
+// The number of skipped events may be small. A webhook that has fallen behind resumes at the oldest event, and that
+// event is the next to expire.
 func (c *deliveryChecker) skipToSnapshot(got delivery) error {
 	lost, err := events.ParseCursor(got.id)
 	if err != nil {

@@ -99,8 +99,8 @@ func (r *recorder) addViolationLocked(format string, args ...any) {
 	}
 }
 
-// record adds a request to the history and validates its outcome. The value that a read returned is validated
-// separately by its register.
+// record adds a request to the history and validates its outcome. For a read, the returned value is validated
+// separately by the corresponding register.
 func (r *recorder) record(o op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -128,9 +128,9 @@ func (r *recorder) record(o op) {
 	}
 }
 
-// checkOutcome describes what is wrong with the outcome of a request, or returns "" if it is acceptable. A healthy node
-// may return 503 only if the request has taken at least minLeaderWait, or if the region has acknowledged no write for
-// that long.
+// checkOutcome describes what is wrong with the outcome of a request, or returns "" if the outcome is acceptable. A
+// healthy node may return 503 in only two cases: the request took at least minLeaderWait, or the region has not
+// acknowledged a write for that long.
 func checkOutcome(o *op, fault faultKind, lastAck time.Time) string {
 	waited := o.ended.Sub(o.began)
 	if !lastAck.IsZero() {
@@ -173,8 +173,8 @@ func (r *recorder) writeHistory(o *op, fault faultKind) {
 // span is a time interval.
 type span struct{ from, to time.Time }
 
-// longestGap returns the longest interval without an acknowledgment that overlaps the span. Acknowledgments from
-// faulted nodes count only if includeFaulted is true.
+// longestGap returns the longest interval between acknowledgments, among the intervals that overlap the span.
+// Acknowledgments from faulted nodes count only if includeFaulted is true.
 func longestGap(acks []ack, during span, includeFaulted bool) time.Duration {
 	last, longest := time.Time{}, time.Duration(0)
 	for _, a := range acks {

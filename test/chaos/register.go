@@ -5,9 +5,10 @@ import (
 	"sync"
 )
 
-// register models a versioned value that has a single writer, such as a counter, a membership, or the existence of a
-// user. The writer attempts the versions in order, one at a time, and retries each until it is acknowledged. Readers
-// observe the value on any node. With a single writer, the rules below amount to linearizability.
+// register models a versioned value that has a single writer. Examples are a counter, a membership, and the existence
+// of a user. The writer writes the versions in order, one at a time, and retries each one until it is acknowledged.
+// Readers may read the value from any node. Because there is only one writer, the checks below are equivalent to
+// checking linearizability.
 type register struct {
 	mu        sync.Mutex
 	attempted int64 // newest version that may have been applied
@@ -37,8 +38,8 @@ func (r *register) floor() int64 {
 	return max(r.acked, r.seen)
 }
 
-// observe validates a read that has just finished. The floor argument is the result of calling floor when the read
-// started, and matches reports whether the value that was read is the value of a given version.
+// observe validates a read that has just finished. The floor parameter is the value that r.floor returned when the read
+// started. The matches function reports whether the read returned the value of a given version.
 func (r *register) observe(floor int64, matches func(version int64) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

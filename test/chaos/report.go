@@ -43,7 +43,7 @@ func printReport(out io.Writer, rows []row, elapsed time.Duration) (failed int) 
 			fmt.Fprintf(out, "FAIL %s: %s\n", rows[i].name, reason)
 		}
 		if i == len(rows)-1 {
-			for _, example := range rows[i].stats.examples { // printProgress has printed the examples for the nemeses
+			for _, example := range rows[i].stats.examples { // printProgress already printed the examples for the nemesis rows
 				fmt.Fprintln(out, "   ", example)
 			}
 		}

@@ -12,9 +12,9 @@ import (
 	"domicile/test/region"
 )
 
-// rejoinRevokedNode revokes the certificate of a running follower and then restarts the follower with an empty disk.
-// Like an attacker, the node keeps using the CA file from before the revocation. It must not receive any data until it
-// has a new certificate.
+// rejoinRevokedNode revokes the certificate of a running follower, and then restarts the follower with an empty disk.
+// The follower keeps using the old CA file, as an attacker would. It must not receive any data until it has a new
+// certificate.
 func rejoinRevokedNode(ctx context.Context, t *trial) error {
 	leader, err := t.cluster.leader(ctx)
 	if err != nil {

@@ -24,9 +24,9 @@ import (
 	"domicile/test/region"
 )
 
-// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Every node, whichever
-// release it runs, must give applications the same claims as before the upgrade. The identity provider keeps changing
-// the users' groups during the test.
+// signInFixture holds users who sign in on the old release and stay signed in during the upgrade. Every node must give
+// applications the same claims as before the upgrade, regardless of the release that it runs. The identity provider
+// keeps changing the users' groups during the test.
 type signInFixture struct {
 	region       *region.Region
 	organization region.Organization
@@ -66,8 +66,8 @@ const (
 	clientSecret = "upgrade"
 )
 
-// newSignInFixture starts an identity provider and a mail server. Call it before starting the region, whose
-// configuration refers to the mail server.
+// newSignInFixture starts an identity provider and a mail server. Call it before starting the region, because the
+// region's configuration refers to the mail server.
 func newSignInFixture() (*signInFixture, error) {
 	f := new(signInFixture)
 	for _, name := range []string{"ada", "carl", "ivy", "root"} {
@@ -104,8 +104,11 @@ func (f *signInFixture) configure(_ int, c *config.Config) {
 	c.Mail = config.Mail{SMTP: f.mailServer.Addr, TLS: "none", From: "Upgrade <no-reply@region.example>"}
 }
 
-// setUp creates the users and groups, and signs the users in. Ada is provisioned through SCIM, Carl is provisioned and
-// then converted to an invited user, and Ivy is invited. The root user is created at its first sign-in.
+// setUp creates the users and groups, and signs the users in.
+//   - Ada is provisioned through SCIM.
+//   - Carl is provisioned and then converted to an invited user.
+//   - Ivy is invited.
+//   - The root user is created at its first sign-in.
 func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Organization) error {
 	f.region, f.organization = r, o
 	ada, carl, ivy := f.users[0], f.users[1], f.users[2]
@@ -169,8 +172,8 @@ func (f *signInFixture) scim(ctx context.Context, method, path string, body any,
 	}
 }
 
-// signInAll registers the application if necessary and signs in every user who has no session yet. It skips what the
-// release does not support: v0.1 has no applications, and its root user cannot sign in.
+// signInAll registers the application if necessary, and signs in every user who has no session yet. It skips features
+// that the release does not support. In v0.1, there are no applications and the root user cannot sign in.
 func (f *signInFixture) signInAll(ctx context.Context) error {
 	if f.application.ID == "" {
 		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
@@ -270,8 +273,8 @@ func submitPasskey(
 	return err
 }
 
-// changeGroups simulates changes at the identity provider between two checks. It renames one group, and adds Ada to
-// another group or removes her from it.
+// changeGroups simulates changes at the identity provider between two checks. It renames one group and toggles Ada's
+// membership in another.
 func (f *signInFixture) changeGroups(ctx context.Context) error {
 	ada, renamed, changed := f.users[0], f.groups[0], f.groups[2]
 	renamed.name = fmt.Sprintf("Engineering %d", f.sequence)

@@ -22,7 +22,7 @@ import (
 	"domicile/test/postgres"
 )
 
-// postgresMirror runs domicile mirror, which copies a region's data into PostgreSQL tables. The process connects
+// postgresMirror runs `domicile mirror`, which copies a region's data into PostgreSQL tables. The process connects
 // through a load balancer. It is restarted only as part of a fault.
 type postgresMirror struct {
 	cluster  *testCluster
@@ -33,7 +33,7 @@ type postgresMirror struct {
 	process  *exec.Cmd
 }
 
-// startPostgresMirror starts the database and the domicile mirror process.
+// startPostgresMirror starts the database and the `domicile mirror` process.
 func (tc *testCluster) startPostgresMirror(ctx context.Context, run settings) error {
 	var key api.CreatedKey
 	body := map[string]any{"name": "Mirror", "rights": []string{"events:read"}}
@@ -95,8 +95,8 @@ func (m *postgresMirror) close() error {
 	return errors.Join(err, m.database.Close())
 }
 
-// killDatabase kills the mirror's database and, while the database is down, the leader. It then kills the mirror, and
-// finally kills the database again, so that the mirror process that is audited has had to reconnect by itself.
+// killDatabase kills the mirror's database, and kills the leader while the database is down. It then kills the mirror.
+// Finally, it kills the database again, to verify that the new mirror process can reconnect on its own.
 func killDatabase(ctx context.Context, t *trial) error {
 	m := t.cluster.tables
 	pause := func() error { return sleep(ctx, time.Duration(500+t.rng.IntN(1000))*time.Millisecond) }

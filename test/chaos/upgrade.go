@@ -84,14 +84,14 @@ const (
 	ifSameLevel                // the old release has the current level
 )
 
-// The number of clients during an upgrade, and how long each writer pauses between writes.
+// These constants set the number of clients during an upgrade, and the pause between writes.
 const (
 	upgradeWriters, upgradeReaders = 4, 4
 	upgradeThink                   = 5 * time.Millisecond
 )
 
-// upgrade upgrades a region from a release to the current binary while clients write and read. The clients check that
-// responses are correct but ignore their latency, which each release's own chaos test covers.
+// upgrade upgrades a region from an old release to the current binary while clients write and read. The clients check
+// that the responses are correct. They ignore latency, because each release's own chaos test covers that.
 func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	fmt.Printf("%s → current\n", from.version)
 	old, err := buildRelease(ctx, from, dir)
@@ -162,7 +162,8 @@ func upgrade(ctx context.Context, s settings, from release, dir string) error {
 	return nil
 }
 
-// gomaxprocsLauncher returns a command prefix that gives each node a different GOMAXPROCS, which must not affect its digest.
+// gomaxprocsLauncher returns a command prefix that gives each node a different GOMAXPROCS. The setting must not affect
+// a node's digest.
 func gomaxprocsLauncher(node int) []string {
 	return []string{"env", fmt.Sprint("GOMAXPROCS=", []int{1, 2, 8}[node])}
 }
@@ -183,7 +184,7 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 		clients.audit(ctx)
 		return ctx.Err()
 	}
-	earlyStatus := http.StatusNoContent // expected status of a level 6 feature; level 7 added nothing that can be requested
+	earlyStatus := http.StatusNoContent // expected status for a level 6 feature; level 7 has no new requests to test
 	if level < command.SixthLevel {
 		earlyStatus = http.StatusServiceUnavailable
 	}
@@ -228,8 +229,8 @@ func upgradeSteps(clients *testCluster, users *signInFixture, leader *testNode, 
 	}
 }
 
-// endQuietMode sends the request that ends quiet mode, which is the first feature of level 6, and checks the response
-// status.
+// endQuietMode sends the request that ends quiet mode, and checks the response status. This request is the first
+// feature of level 6.
 func endQuietMode(ctx context.Context, r *region.Region, node *region.Node, want int) error {
 	status, raw, err := region.Call(ctx, r.Client, http.MethodPost, node.URL+"/api/v1/quiet/end", r.Operator,
 		"application/json", map[string]any{})
@@ -242,7 +243,7 @@ func endQuietMode(ctx context.Context, r *region.Region, node *region.Node, want
 	return nil
 }
 
-// checkRejectsData checks that the old binary does not start on the node's data and that it logs the reason.
+// checkRejectsData checks that the old binary refuses to start with the node's data, and that it logs the reason.
 func checkRejectsData(ctx context.Context, node *region.Node, old string) error {
 	if err := node.Stop(); err != nil {
 		return err

@@ -28,8 +28,8 @@ type writer struct {
 	lifecycles  []*lifecycle // users that currently exist
 }
 
-// The number of counters and memberships that each writer owns, and the number of users it creates before it starts to
-// delete them.
+// These constants set how many counters and memberships each writer owns, and how many users it creates before it
+// starts deleting them.
 const (
 	countersPerWriter    = 4
 	membershipsPerWriter = 4
@@ -127,8 +127,8 @@ func (w *writer) run(ctx context.Context) {
 // step performs one random write. Half of the writes increment a counter, a quarter toggle a membership, and a quarter
 // create or delete a user.
 //
-// Every second writer only increments counters. A write that revokes access waits for unresponsive nodes, and that
-// delay must not count as a gap in the region's availability.
+// Half of the writers only increment counters, so they never revoke access. This matters because a write that revokes
+// access waits for unresponsive nodes. That delay must not count as a gap in the region's availability.
 func (w *writer) step(ctx context.Context) {
 	switch roll := w.rng.IntN(100); {
 	case roll < 50 || w.countersOnly:
@@ -234,7 +234,7 @@ type write struct {
 	register     *register
 	method, path string
 	body         []byte
-	retryStatus  int // status that means success if an earlier attempt may have been applied; 0 if none
+	retryStatus  int // status that counts as success if an earlier attempt may have been applied; 0 if none
 }
 
 func (w *writer) sendAndAck(ctx context.Context, wr write) {
@@ -243,8 +243,8 @@ func (w *writer) sendAndAck(ctx context.Context, wr write) {
 	}
 }
 
-// sendWithRetry sends a write through the load balancer and retries it until it gets a response other than 503. It also
-// reports whether that response acknowledges the write.
+// sendWithRetry sends a write through the load balancer, and retries until it gets a response other than 503. The
+// second result reports whether that response acknowledges the write.
 func (w *writer) sendWithRetry(ctx context.Context, wr write) (response, bool) {
 	maybeApplied := false
 	start := time.Now()

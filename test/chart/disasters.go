@@ -13,12 +13,13 @@ import (
 	"domicile/test/region"
 )
 
-// Scripts for procedures that the manual describes without giving the commands, or advises against.
+// Scripts for procedures whose commands are not in the manual. The manual either describes them only in prose or
+// advises against them.
 const (
 	stopRegion = "helm " + upgrade + "replicas=0 --wait\nkubectl wait --for=delete --timeout=2m pod/us-{0,1,2}\n"
 
-	// stopAfterRestore saves the Helm revision of the restore in $restore and stops the region. The restore is the
-	// revision before the one that started the region.
+	// stopAfterRestore saves the Helm revision of the restore in $restore, and then stops the region. The current
+	// revision started the region, so the restore is the previous revision.
 	stopAfterRestore  = "restore=$(($(helm get all us --template '{{.Release.Version}}') - 1))\n" + stopRegion
 	rollBackToRestore = "helm rollback us $restore --wait --wait-for-jobs"
 
@@ -31,8 +32,8 @@ const (
 		helm ` + upgrade + `restore.file=/mnt/backups/missing --wait --wait-for-jobs`
 )
 
-// createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim has the same labels
-// as the nodes' claims, to verify that the manual's commands still do not delete it.
+// createBackupClaim creates the shared volume claim that values/backups.yaml refers to. The claim gets the same labels
+// as the nodes' claims. This verifies that the manual's commands do not delete it even then.
 func (s *scenario) createBackupClaim(ctx context.Context) error {
 	var node claim
 	if err := s.kube.get(ctx, core+"/"+claims+"/data-us-0", &node); err != nil {
@@ -62,7 +63,7 @@ func (s *scenario) loseAllVolumes(ctx context.Context) error {
 	})
 }
 
-// checkOpsResponse returns an error unless the response from a path on the pod's operations port contains text.
+// checkOpsResponse requests a path on the pod's operations port, and checks that the response contains the given text.
 func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string) error {
 	var found struct{ Status struct{ PodIP string } }
 	if err := s.kube.get(ctx, core+"/pods/"+pod, &found); err != nil || found.Status.PodIP == "" {
@@ -80,8 +81,7 @@ func (s *scenario) checkMemoryLimit(ctx context.Context) error {
 	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
 }
 
-// checkOpenShiftValues checks that the values for OpenShift remove the user and group IDs from a Helm release that has
-// set them.
+// checkOpenShiftValues checks that the OpenShift values remove any user and group IDs that a Helm release has set.
 func (s *scenario) checkOpenShiftValues(ctx context.Context) error {
 	return s.runScript(ctx, `helm upgrade us deploy/chart --reuse-values -f test/chart/values/openshift.yaml --dry-run=server |
 		grep -F 'securityContext: {"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile"'`)

@@ -42,7 +42,7 @@ func (s *scenario) createSecrets(ctx context.Context) (errs error) {
 	}
 	var err error
 	s.client, err = newTLSClient(filepath.Join(s.dir, "web", "ca.pem"), publicHost)
-	// Without keep-alives, every request is load balanced separately, and net/http never retries one.
+	// Disable keep-alives, so that every request is load balanced separately and net/http never retries a request.
 	s.client.Transport.(*http.Transport).DisableKeepAlives = true
 	return errors.Join(errs, err)
 }

@@ -109,8 +109,8 @@ func (k kubernetes) post(ctx context.Context, path string, body object) error {
 	return k.Do(ctx, http.MethodPost, path, body, nil)
 }
 
-// patchOrDelete applies a merge patch to an object or deletes it, depending on method. It is not an error if the object
-// no longer exists.
+// patchOrDelete either applies a merge patch to an object or deletes the object, depending on the HTTP method. It is
+// not an error if the object no longer exists.
 func (k kubernetes) patchOrDelete(ctx context.Context, method, path string, patch any) error {
 	status, body, err := region.Call(ctx, k.Client, method, k.Base+path, k.Token, "application/merge-patch+json", patch)
 	if err == nil && status >= http.StatusMultipleChoices && status != http.StatusNotFound {

@@ -40,7 +40,7 @@ func (l *loadGenerator) prepare(ctx context.Context, operator region.API) error 
 	return err
 }
 
-// runDuring generates load while do runs. It returns an error if do or any request fails.
+// runDuring calls the given function while generating load. It returns an error if the function or any request fails.
 func (l *loadGenerator) runDuring(ctx context.Context, scim region.API, do func() error) error {
 	loadCtx, cancel := context.WithCancel(ctx)
 	var group errgroup.Group

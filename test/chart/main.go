@@ -57,8 +57,8 @@ func runInNamespaces() error {
 	return os.RemoveAll(dir)
 }
 
-// singleUserEnv is the environment variable that is set when the test runs in a user namespace, where pods cannot run
-// as a separate user.
+// singleUserEnv is an environment variable that is set when the test runs in a user namespace. In that case, pods
+// cannot run as a separate user.
 const singleUserEnv = "DOMICILE_CHART_ONE_USER"
 
 func run(binary, dir string) error {
@@ -96,7 +96,7 @@ func execute(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
-// retry calls try until it succeeds, for up to two minutes.
+// retry calls a function until it succeeds, for up to two minutes.
 func retry(ctx context.Context, try func() error) error {
 	for deadline := time.Now().Add(2 * time.Minute); ; {
 		if err := try(); err == nil || time.Now().After(deadline) || pause.For(ctx, 500*time.Millisecond) != nil {

@@ -22,8 +22,8 @@ func (s *scenario) runManualSection(ctx context.Context, heading string) error {
 	return s.runScript(ctx, strings.Join(commands, "\n"))
 }
 
-// runScript runs a Bash script in an operator's environment, with the domicile binary, the region's URL and the
-// operator token.
+// runScript runs a Bash script in an operator's environment. The script has access to the domicile binary, the region's
+// URL and the operator token.
 func (s *scenario) runScript(ctx context.Context, script string) error {
 	token := filepath.Join(s.dir, "operator-token")
 	if err := os.WriteFile(token, []byte(s.operator), 0o600); err != nil {

@@ -162,8 +162,8 @@ func (s *scenario) run(ctx context.Context) error {
 	return nil
 }
 
-// checkRegion checks that the region accepts a write and has all earlier writes. It then transfers leadership to the
-// last node, which is the first to be removed when the region is scaled down.
+// checkRegion checks that the region accepts a write and still has all earlier writes. It then transfers leadership to
+// the last node, because scaling down removes that node first.
 func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if s.load.token == "" {
 		if err := s.load.prepare(ctx, s.admin()); err != nil {
@@ -221,7 +221,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 		s.checkReplaced(ctx, claims, disks, step.replacedVolumes))
 }
 
-// readLogs returns the contents of the files. A Job that has not run has no log, and gets an empty string.
+// readLogs returns the contents of the given log files. The entry is empty for a Job that has not run.
 func readLogs(files []string) (logs []string) {
 	for _, file := range files {
 		log, _ := os.ReadFile(file)
@@ -255,8 +255,8 @@ func (s *scenario) checkSize(ctx context.Context, nodes int) error {
 	return nil
 }
 
-// checkReplaced checks that want lists exactly the objects of the given kind that have been replaced. The before map
-// holds their earlier UIDs by name. A deleted volume counts as replaced, but a deleted pod does not.
+// checkReplaced checks that exactly the expected objects of a kind were replaced. The before parameter maps object
+// names to their earlier UIDs. A deleted volume counts as replaced, but a deleted pod does not.
 func (s *scenario) checkReplaced(ctx context.Context, kind string, before map[string]string, want string) error {
 	now, err := s.kube.uids(ctx, kind)
 	var names []string

@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// services simulates DNS and kube-proxy. Like them, it relies on the endpoints that Kubernetes publishes.
+// services simulates DNS and kube-proxy. Like the real components, it relies on the endpoints that Kubernetes
+// publishes.
 type services struct {
 	kube      kubernetes
 	forwarded map[string]bool // by address

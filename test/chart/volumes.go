@@ -69,7 +69,7 @@ func (p *process) applyFSGroup(disk string) error {
 	})
 }
 
-// setPermissions sets the mode of a file, and makes root its owner and the pod's fsGroup its group.
+// setPermissions sets the mode of a file. It also sets the file's owner to root and its group to the pod's fsGroup.
 func (p *process) setPermissions(file string, mode os.FileMode) error {
 	if os.Getenv(singleUserEnv) != "" {
 		return os.Chmod(file, mode)

@@ -23,8 +23,8 @@ var binary string
 
 func TestMain(m *testing.M) { os.Exit(region.Main(m, &binary)) }
 
-// TestConversations replays every conversation against a follower in a three-node region, once under the profile that
-// it was written for and once under the strict profile.
+// TestConversations replays every conversation against a follower in a three-node region. Each conversation runs once
+// under its own profile and once under the strict profile.
 func TestConversations(t *testing.T) {
 	conversations := loadConversations(t)
 	r := region.New(t, region.Options{Binary: binary})

@@ -1,6 +1,6 @@
 // Package conformance replays the scripted SCIM conversations of scim/scimtest against a follower in a region of three
-// real nodes. Each conversation runs under the profile that it was written for and under the strict profile. The
-// results are printed per identity provider and per RFC section.
+// real nodes. Each conversation runs twice: under its own profile and under the strict profile. The results are printed
+// per identity provider and per RFC section.
 //
 // The tests use only HTTP responses and never inspect the internals of a node.
 package conformance

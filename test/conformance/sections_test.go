@@ -88,8 +88,9 @@ const (
 	discovery   = "RFC 7644 §4 discovery"
 )
 
-// sectionsOf returns the sections that a conversation covers. An external conversation that is not in the table is
-// listed under the name of its identity provider, so that the report by section still includes every conversation.
+// sectionsOf returns the RFC sections that a conversation covers. For an external conversation that is not in the
+// table, it returns the name of the identity provider instead. That way, the per-section report still includes every
+// conversation.
 func sectionsOf(id string) []string {
 	if known, ok := sections[id]; ok {
 		return known

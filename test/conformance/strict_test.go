@@ -6,7 +6,7 @@ import (
 	"domicile/scim/scimtest"
 )
 
-// A strictRejection is the expected response of the strict profile to a step that demonstrates a quirk.
+// A strictRejection is the expected response when a step uses a quirk under the strict profile.
 type strictRejection struct {
 	conversation string
 	step         string
@@ -14,8 +14,8 @@ type strictRejection struct {
 	scimType     string
 }
 
-// strictRejections lists every step to which the strict and interop profiles respond differently. Under the strict
-// profile, a listed step must get exactly the listed response, and all other steps must pass.
+// strictRejections lists every step whose response differs between the strict and interop profiles. Under the strict
+// profile, each listed step must get exactly the listed response, and all other steps must pass.
 var strictRejections = []strictRejection{
 	{"entra-02-create-default-mapping", "match by externalId unquoted", 400, "invalidFilter"},
 	{"interop-01-filtered-path-upsert", "upsert by replace", 400, "noTarget"},

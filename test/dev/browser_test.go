@@ -86,8 +86,8 @@ func step(t *testing.T, browser context.Context, what string, actions ...chromed
 	}
 }
 
-// clickAndWait clicks an element and waits until the next page has loaded. Waiting for a text is not enough, because
-// the text may appear on both pages.
+// clickAndWait clicks an element and waits until the next page has loaded. Waiting for specific text would not be
+// enough, because the text may appear on both pages.
 func clickAndWait(t *testing.T, browser context.Context, what, selector string) {
 	t.Helper()
 	step(t, browser, what, chromedp.WaitVisible(selector),
@@ -110,7 +110,7 @@ func currentPage(browser context.Context) (location, text string) {
 	return location, text
 }
 
-// awaitText waits until the browser shows a page whose URL starts with prefix and that contains text.
+// awaitText waits until the current page has the given URL prefix and contains the given text.
 func awaitText(t *testing.T, browser context.Context, prefix, text string) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -147,8 +147,8 @@ func emulateColorScheme(name string) chromedp.Action[chromedp.Void] {
 	})
 }
 
-// screenshot saves a screenshot of the page in each display mode to the directory named by the SCREENSHOTS environment
-// variable. It does nothing if the variable is not set.
+// screenshot captures the page in each display mode. The images are saved in the directory named by the SCREENSHOTS
+// environment variable. If the variable is not set, screenshot does nothing.
 func screenshot(t *testing.T, browser context.Context, name string) {
 	t.Helper()
 	dir := os.Getenv("SCREENSHOTS")
@@ -216,8 +216,8 @@ func newSignedInBrowser(t *testing.T, r dev.RegionManifest, email, name string) 
 	return browser
 }
 
-// sendCallback simulates a response from the identity provider, whose page must be open. It navigates to the callback
-// URL with the given values plus the state and iss parameters.
+// sendCallback simulates a response from the identity provider. It navigates to the callback URL with the given values
+// plus the state and iss parameters. The identity provider's page must be open.
 func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	t.Helper()
 	query := authorizationRequest(t, browser)
@@ -226,8 +226,8 @@ func sendCallback(t *testing.T, browser context.Context, values url.Values) {
 	step(t, browser, "open the callback", chromedp.Navigate(query.Get("redirect_uri")+"?"+values.Encode()))
 }
 
-// authorizationRequest returns the parameters of the authorization request from the URL of the identity provider's
-// page.
+// authorizationRequest returns the parameters of the authorization request. It reads them from the current URL, which
+// belongs to the identity provider.
 func authorizationRequest(t *testing.T, browser context.Context) url.Values {
 	t.Helper()
 	location, _ := currentPage(browser)

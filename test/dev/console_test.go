@@ -30,12 +30,12 @@ func submitForm(t *testing.T, browser context.Context, action string, fields ...
 }
 
 // A new customer is onboarded entirely in the browser. The operator creates an organization. Its owner adds a passkey,
-// verifies a domain, and connects and tests the identity provider, and the operator approves the connection. Groups are
-// then provisioned and mapped, and a user has access until the identity provider deactivates the user.
+// verifies a domain, and then connects and tests the identity provider. The operator approves the connection. Finally,
+// groups are provisioned and mapped, and a user has access until the identity provider deactivates that user.
 func TestBrowser_onboardsCustomerInConsole(t *testing.T) { onboardCustomer(t, true) }
 
-// Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. A form that is
-// submitted after the session has ended is not lost.
+// Onboarding also works without JavaScript. The owner is invited and signs in with an emailed code. If a form is
+// submitted after the session has ended, its input is not lost.
 func TestBrowser_onboardsCustomerWithoutJavaScript(t *testing.T) {
 	owner, console, email := onboardCustomer(t, false)
 	step(t, owner, "open the people page", chromedp.Navigate(console+"/people"),
@@ -128,8 +128,8 @@ func disableJavaScript(t *testing.T, browser context.Context) {
 	}))
 }
 
-// connectProvider has the owner verify the spare domain and connect and test the demo identity provider. The operator
-// approves the request, and the owner activates the connection.
+// connectProvider sets up single sign-on. The owner verifies the spare domain, and then connects and tests the demo
+// identity provider. The operator approves the request, and the owner activates the connection.
 func connectProvider(t *testing.T, operator, owner context.Context, home, slug string) {
 	t.Helper()
 	spare, console := devEnv.IdP.Spare, home+"/console/"+slug

@@ -43,8 +43,8 @@ func TestBrowser_signOutEndsIdentityProviderSession(t *testing.T) {
 }
 
 // An application signs a user in through the region, which delegates to the organization's identity provider. Signing
-// out of the application also signs the user out of the region and the identity provider. Signing out of the region
-// also signs the user out of the application.
+// out of the application also ends the sessions at the region and the identity provider. Likewise, signing out of the
+// region ends the application's session.
 func TestBrowser_signsInToAndOutOfApplication(t *testing.T) {
 	us := devEnv.Regions[0]
 	app := startExampleApp(t, us)
@@ -89,8 +89,8 @@ func startExampleApp(t *testing.T, r dev.RegionManifest) string {
 		example.StartDatabase(t))
 }
 
-// When a session ends, the leader sends the application a back-channel logout token that an off-the-shelf library
-// accepts.
+// When a session ends, the leader sends a back-channel logout token to the application. An off-the-shelf library
+// accepts the token.
 func TestBrowser_sendsBackChannelLogout(t *testing.T) {
 	us := devEnv.Regions[0]
 	codes, tokens := make(chan string, 10), make(chan string, 10)

@@ -26,11 +26,11 @@ type pageInfo struct {
 	Texts  []string `json:"texts"` // all text except code and the names of users and applications
 	Loaded []string `json:"loaded"`
 	Bytes  int      `json:"bytes"`
-	Menu   []string `json:"menu"` // menu links, or the links on the page of a user who has no menu
+	Menu   []string `json:"menu"` // menu links; for a user without a menu, the links on the page
 }
 
-// pageInfoScript collects a pageInfo. A page with live updates requests itself repeatedly, but is counted only once.
-// The favicon is not counted, because the browser loads it at unpredictable times.
+// pageInfoScript collects a pageInfo. A page with live updates reloads its own URL repeatedly, but that URL is counted
+// only once. The favicon is not counted, because the browser loads it at unpredictable times.
 const pageInfoScript = `(() => {
 	const texts = [...document.querySelectorAll("[aria-label], [placeholder]")].flatMap((e) => [e.ariaLabel, e.placeholder]);
 	const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -92,8 +92,8 @@ func signInByEmail(t *testing.T, browser context.Context, r dev.RegionManifest, 
 	clickAndWait(t, browser, "type the code", "main form button")
 }
 
-// Each role opens every page in its menu, in German and in dark mode on a phone. Every page must load, fit the screen,
-// be translated, be small, and make no requests to other hosts.
+// A user with each role opens every page in the menu, in German and in dark mode on a phone. Every page must load, fit
+// the screen and be translated. It must also be small and make no requests to other hosts.
 func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 	us := devEnv.Regions[0]
 	acme := "/organizations/" + us.Organizations[0].ID
@@ -142,7 +142,7 @@ func TestBrowser_rendersEveryMenuPage(t *testing.T) {
 			signInByEmail(t, browser, us, viewer.role+suffix)
 		} else {
 			step(t, browser, "open the link", chromedp.Navigate(viewer.link))
-			if viewer.role == "operator" { // a setup link needs no confirmation
+			if viewer.role == "operator" { // only the operator's link needs confirmation; a setup link does not
 				clickAndWait(t, browser, "open the console", "main form button")
 			}
 		}

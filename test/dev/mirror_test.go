@@ -168,7 +168,7 @@ func forEachPage[Page any](t *testing.T, r dev.RegionManifest, path string, visi
 	}
 }
 
-// awaitRows waits until the rows of the mirror equal want.
+// awaitRows waits until the mirror has the expected rows.
 func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string) {
 	t.Helper()
 	for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(50 * time.Millisecond) {
@@ -187,8 +187,8 @@ func (c *consumer) awaitRows(t *testing.T, after string, want map[string]string)
 	}
 }
 
-// The example mirrors converge on the data that the API lists, even if users change while the mirrors are down or
-// events expire before the mirrors read them.
+// The example mirrors eventually match the data that the API lists. This holds even if users change while the mirrors
+// are down, or if events expire before they are read.
 func TestMirrors_convergeWithAPI(t *testing.T) {
 	us := devEnv.Regions[0]
 	acme := us.Organizations[0]
@@ -245,7 +245,7 @@ func TestMirrors_convergeWithAPI(t *testing.T) {
 	for _, c := range all {
 		c.kill()
 	}
-	for i := range 150 { // exceeds the amount of event data that is retained per organization
+	for i := range 150 { // produces more event data than is retained per organization
 		callSCIM(t, acme, http.MethodPatch, "/Users/"+ids["third"], map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 			"Operations": []map[string]any{

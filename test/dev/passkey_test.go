@@ -47,8 +47,8 @@ func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, bod
 	}
 }
 
-// awaitEmail waits for an email to the given address whose body matches pattern, and returns the first submatch from
-// the newest such email.
+// awaitEmail waits until the given address receives an email that matches the pattern. It returns the first submatch
+// from the newest matching email.
 func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)

@@ -13,8 +13,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// A user who exists at the identity provider but was never provisioned sees a helpful error page that links back to the
-// sign-in page.
+// A user exists at the identity provider but was never provisioned. The user sees a helpful error page that links back
+// to the sign-in page.
 func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -25,8 +25,8 @@ func TestBrowser_rejectsUnprovisionedUser(t *testing.T) {
 	awaitText(t, browser, us.LoginURL, "Work email")
 }
 
-// If the identity provider returns an error, the page explains who has to act and does not repeat the error
-// description. Its button restarts the sign-in at the identity provider.
+// If the identity provider returns an error, the error page explains who must fix the problem. The page does not echo
+// the identity provider's error description, and it has a button that restarts the sign-in.
 func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	us := devEnv.Regions[0]
 	tests := []struct{ code, text string }{
@@ -52,9 +52,9 @@ func TestBrowser_explainsIdentityProviderError(t *testing.T) {
 	}
 }
 
-// If a user stays at the identity provider until the cookie of the sign-in transaction has expired, the callback
-// matches no transaction. A new sign-in then starts automatically, and succeeds because the user now has a session at
-// the identity provider.
+// A user stays at the identity provider until the sign-in transaction's cookie expires, so the callback matches no
+// transaction. A new sign-in then starts automatically. It succeeds because the user now has a session at the identity
+// provider.
 func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -67,8 +67,9 @@ func TestBrowser_restartsExpiredSignIn(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
-// A successful callback can be repeated, either with the same URL or by navigating back to the identity provider, which
-// sends a new response. In both cases the user ends up at the original destination of the sign-in.
+// A successful callback can be repeated in two ways. The user can open the same URL again, or navigate back to the
+// identity provider, which sends a new response. In both cases, the user ends up at the original destination of the
+// sign-in.
 func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	us := devEnv.Regions[0]
 	browser := newBrowser(t)
@@ -92,7 +93,7 @@ func TestBrowser_handlesReplayedCallback(t *testing.T) {
 	awaitText(t, other, devEnv.IdP.Issuer, "Demo identity provider")
 }
 
-// deleteCookies deletes the cookies of a page whose names start with prefix, and returns how many it deleted.
+// deleteCookies deletes a page's cookies that have the given name prefix. It returns the number of deleted cookies.
 func deleteCookies(t *testing.T, browser context.Context, page, prefix string) (n int) {
 	t.Helper()
 	step(t, browser, "delete cookies", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {

@@ -13,7 +13,7 @@ import (
 	"domicile/test/region"
 )
 
-// runCLI runs a domicile command against the us region and, unless result is nil, decodes its JSON output into result.
+// runCLI runs a domicile command against the "us" region. If result is not nil, the JSON output is decoded into it.
 func runCLI(t *testing.T, result any, args ...string) {
 	t.Helper()
 	args = append(args, "--dev", devEnv.dir, "--region", "us", "-o", "json")
@@ -27,8 +27,8 @@ func runCLI(t *testing.T, result any, args ...string) {
 }
 
 // This test follows the README from a connection request to a sign-in, using the demo's spare client and DNS server.
-// The browser starts at the API host, which redirects to the sign-in host. It returns from the identity provider with a
-// form POST, which carries no cookies.
+// The browser starts at the API host, which redirects to the sign-in host. The browser later returns from the identity
+// provider with a form POST, which carries no cookies.
 func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	us, spare := devEnv.Regions[0], devEnv.IdP.Spare
 	var request struct {

@@ -43,8 +43,8 @@ func TestBrowser_regionSwitchKeepsEmail(t *testing.T) {
 	awaitText(t, browser, homeURL(us)+"/", "Ada Byron")
 }
 
-// The sign-in page responds to an email address from another region exactly as it does to an unknown one, and lets the
-// user switch regions.
+// The sign-in page treats an email address from another region exactly like an unknown address. In both cases, it lets
+// the user switch regions.
 func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	browser := newBrowser(t)
@@ -70,8 +70,8 @@ func TestBrowser_wrongRegionRevealsNothing(t *testing.T) {
 	awaitText(t, browser, homeURL(eu)+"/", "Emmy Amalie")
 }
 
-// A user who is deactivated while a page is open is signed out on the next request. Signing in again shows an error
-// page until the user is reactivated.
+// If a user is deactivated while a page is open, the next request signs the user out. Further sign-in attempts show an
+// error page until the user is reactivated.
 func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 	us := devEnv.Regions[0]
 	o := us.Organizations[0]
@@ -89,8 +89,8 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 }
 
 // A sign-in starts on node 1 and finishes on node 3. The load balancer would pick arbitrary nodes, so the test uses its
-// own proxy, which sends callbacks to node 3 and all other requests for the region to node 1. The metrics of each node
-// show which part it handled.
+// own proxy. The proxy sends callbacks to node 3, and the region's other requests to node 1. Each node's metrics show
+// which part it handled.
 func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
 	eu := devEnv.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]

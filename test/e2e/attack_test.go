@@ -34,7 +34,7 @@ func (f *fixture) getWithCookies(t *testing.T, node *region.Node, path string, c
 	return resp
 }
 
-// cookiesOf returns the browser's cookies for the region whose names start with prefix.
+// cookiesOf returns the browser's cookies for the region, filtered by name prefix.
 func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix string) []*http.Cookie {
 	t.Helper()
 	origin, err := url.Parse(f.Nodes[0].URL)
@@ -53,8 +53,8 @@ func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix stri
 	return cookies
 }
 
-// The same callback is sent to two nodes several times concurrently. The identity provider accepts the code repeatedly,
-// so only the ledger can prevent the replay.
+// The same callback is sent several times to two nodes concurrently. The identity provider accepts the code more than
+// once, so only the ledger can prevent the replay.
 func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
@@ -160,9 +160,9 @@ func TestAttack36_deactivationUnderLoad(t *testing.T) {
 		served.Load(), rejected.Load(), time.Duration(last.Load()-acknowledged.Load()))
 }
 
-// A node is paused while a user is deactivated, and the rest of the region is unreachable when it resumes, so it still
-// holds a session that has ended. The node may accept that session until the cutoff, but no longer. It must never
-// respond with 401 to another user who is still signed in.
+// A user is deactivated while a node is paused. When the node resumes, it cannot reach the rest of the region, so it
+// does not know that the session has ended. The node may accept that session until the cutoff, but no longer. It must
+// never respond with 401 to another user who is still signed in.
 func TestAttack37_pausedNode(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")

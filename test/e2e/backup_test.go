@@ -170,8 +170,8 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	wantRestoreError("is running and holds data of this region")
 	destroy(r.Nodes[1])
 	destroy(r.Nodes[2])
-	// The other two nodes start first, with no data. They wait, although each is configured to bootstrap a region of
-	// three nodes.
+	// The other two nodes start first, with no data. They must wait, even though each is configured to bootstrap a
+	// three-node region.
 	for _, node := range r.Nodes[1:] {
 		if err := node.Start(); err != nil {
 			t.Fatal(err)
@@ -199,7 +199,7 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 			t.Errorf("%s returned status %d for a session from before the restore", node.Name, status)
 		}
 	}
-	// Like any three-node region, it tolerates the loss of one node, even the one that was restored.
+	// The restored region tolerates the loss of any one node, even the node that was restored from the backup.
 	if err := r.Nodes[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -210,8 +210,8 @@ func TestBackup_restoresLostRegion(t *testing.T) {
 	}
 }
 
-// Through any node, an operator can list the members, transfer leadership, remove a node, and let it rejoin with an
-// empty data directory.
+// An operator can use any node to list the members, transfer leadership and remove a node. The removed node can rejoin
+// with an empty data directory.
 func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -264,7 +264,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 	}
 }
 
-// The API streams a backup with a descriptive file name, and the CLI verifies the backup while the region is down.
+// The API streams a backup with a descriptive file name. The CLI can verify that backup while the region is down.
 func TestBackup_verifiesOffline(t *testing.T) {
 	r := startRegion(t, nil)
 	newFixture(t, r)

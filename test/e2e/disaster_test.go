@@ -75,7 +75,7 @@ func (r bucketRegion) wantUnchanged(before map[string][]byte) {
 	}
 }
 
-// awaitMetric waits until a line of the leader's metrics matches the regular expression sample.
+// awaitMetric waits until a line of the leader's metrics matches the given regular expression.
 func (r bucketRegion) awaitMetric(sample string) {
 	r.t.Helper()
 	pattern := regexp.MustCompile(`(?m)^` + sample + `$`)
@@ -95,7 +95,8 @@ func (r bucketRegion) restart() {
 
 const backupVerifiedMetric = `domicile_backup_proven_timestamp_seconds\S* 1\.\d+e\+09`
 
-// The last node has the wrong access key, so it cannot see the backups and would bootstrap a new region.
+// A region is restored from its bucket as the manual describes. The last node has the wrong access key, so it cannot
+// see the backups. On its own, it would bootstrap a new region.
 func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(n int, c *config.Config) {

@@ -18,7 +18,7 @@ import (
 )
 
 // The leader's disk fails to sync a write. The process exits before the write is acknowledged, and the other nodes
-// continue. Every acknowledged write is on every node, including the restarted one.
+// continue. Every acknowledged write ends up on every node, including the one that was restarted.
 func TestDisk_failedSyncStopsNode(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -77,7 +77,7 @@ func TestDisk_failedSyncStopsNode(t *testing.T) {
 	awaitDigest(t, r)
 }
 
-// The gauges for the free list of the Raft log report the statistics of bbolt.
+// The gauges for the Raft log's free list report bbolt's statistics.
 func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Size = 1 })
 	for _, name := range []string{
@@ -90,8 +90,8 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 	}
 }
 
-// Two of three disks are permanently lost. The region is restored from the third disk with everything that the node had
-// received. Writes continue, and the other nodes join with empty data directories.
+// Two of the three disks are permanently lost. The region is restored from the third disk, and keeps all data that the
+// third node had received. Writes continue, and the other nodes join with empty data directories.
 func TestRestore_fromTheLastDisk(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada")
@@ -114,7 +114,7 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 		}
 	}
 	wantRestoreError("address already in use", "--yes")
-	seq, before := awaitStableDigest(t, r) // This comes last, because a node may write logs in the background at any time.
+	seq, before := awaitStableDigest(t, r) // Read the digest as late as possible, because a node may write logs in the background at any time.
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
 	}

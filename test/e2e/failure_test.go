@@ -66,7 +66,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 	}
 }
 
-// During a rolling restart with SIGTERM, no request fails for clients that use only nodes that are ready.
+// During a rolling restart with SIGTERM, no request fails as long as clients use only ready nodes.
 func TestSIGTERM_failsNoRequest(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -111,7 +111,7 @@ func createUsersUntilDone(ctx context.Context, t *testing.T, f *fixture, i int) 
 	}
 }
 
-// A node with the data directory or certificate of another cluster logs the reason and does not join.
+// If a node has another cluster's data directory or certificate, it does not join and logs the reason.
 func TestForeignNodes_areRejected(t *testing.T) {
 	us := startRegion(t, nil)
 	eu := startRegion(t, func(o *region.Options) { o.ID = "eu" })

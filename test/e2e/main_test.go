@@ -154,8 +154,8 @@ func (f *fixture) getSession(t *testing.T, browser *oidctest.Browser, node *regi
 
 func hostOf(node *region.Node) string { return strings.TrimPrefix(node.URL, "http://") }
 
-// rerouteTransport takes the place of a load balancer. It sends requests for one host to another host if their path
-// starts with pathPrefix.
+// rerouteTransport stands in for a load balancer. It reroutes requests from one host to another if their path starts
+// with pathPrefix.
 type rerouteTransport struct{ from, to, pathPrefix string }
 
 func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -166,7 +166,7 @@ func (r rerouteTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	return http.DefaultTransport.RoundTrip(request)
 }
 
-// eventually polls until ok returns true, and fails the test after 20 seconds.
+// eventually polls until the condition is true. It fails the test if that takes more than 20 seconds.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)

@@ -23,7 +23,7 @@ func TestMove_betweenClusters(t *testing.T) {
 	events := make(chan string, 100)
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var event api.Event
-		_ = json.NewDecoder(r.Body).Decode(&event) // on error, the empty type fails the test
+		_ = json.NewDecoder(r.Body).Decode(&event) // on error, the event type stays empty, which fails the test
 		events <- event.Type
 	}))
 	defer receiver.Close()

@@ -16,9 +16,9 @@ import (
 // cutoff is how long a node may keep serving from its local state after its last contact with the other nodes.
 const cutoff = 5 * time.Second
 
-// One node is partitioned from the others, first as a follower and then as the leader. Meanwhile the others deactivate
-// a user, sign in another user, and create a SCIM token. The isolated node may serve from its local state until the
-// cutoff, and not a millisecond longer. It must never respond with 401, and it must catch up once the partition heals.
+// One node is partitioned from the others, first as a follower and then as the leader. Meanwhile, the other nodes
+// deactivate a user, sign in another user, and create a SCIM token. The isolated node may serve from its local state
+// until the cutoff, but no longer. It must never respond with 401, and it must catch up once the partition heals.
 func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
 	activeUser := newIdPUser("bob", "Bob")
@@ -120,8 +120,8 @@ type probe struct {
 	token, body        string
 }
 
-// probes returns requests for each kind of service that authenticates users or machines. The isolated node has no local
-// state for a session or token that was created after the partition began.
+// probes returns requests for each kind of service that authenticates users or machines. Some of them use a session or
+// token that was created after the partition began, which the isolated node does not know about.
 func (p *partition) probes(leaverID string, fresh []*http.Cookie, newToken string) []probe {
 	scim := strings.TrimPrefix(p.org.SCIM(p.isolated), p.isolated.URL)
 	patch := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[{"op":"replace","path":"active","value":true}]}`

@@ -18,8 +18,8 @@ import (
 	"domicile/test/region"
 )
 
-// An email is pending when the backup is taken. A region that is restored from this backup, as in a drill, sends
-// nothing until an operator ends quiet mode.
+// A backup is taken while an email is pending. A region is then restored from that backup, as in a disaster recovery
+// drill. It must send nothing until an operator ends quiet mode.
 func TestRestore_startsInQuietMode(t *testing.T) {
 	addresses, err := port.Free(1)
 	if err != nil {
@@ -96,8 +96,8 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 	}
 }
 
-// A node is removed under load. It keeps receiving requests until a load balancer would have noticed that it is not
-// ready.
+// A node is removed under load. The test keeps sending it requests for as long as a load balancer would need to notice
+// that the node is not ready.
 func TestMembers_removalUnderLoadFailsNoRequest(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)

@@ -15,8 +15,8 @@ import (
 	"domicile/test/region"
 )
 
-// After a full run, no name, email address, code, token, password, key or secret appears in any file that a node
-// writes, in its metrics or status, or in a backup.
+// Nodes must not leak names, email addresses, codes, tokens, passwords, keys or secrets. After a full run, the test
+// searches for them in every file that a node wrote, in its metrics and status, and in a backup.
 func TestAttack57_nothingPersonalIsWritten(t *testing.T) {
 	inbox := newMailbox(t)
 	r := startRegion(t, func(o *region.Options) {
@@ -126,7 +126,7 @@ func (c *secretCollector) addFiles(t *testing.T, contents map[string]string, dir
 	}
 }
 
-// sendInvalidRequests sends failing requests that contain values that must not be logged.
+// sendInvalidRequests sends requests that fail. The values in them must not be logged.
 func sendInvalidRequests(t *testing.T, f *fixture, id string) {
 	t.Helper()
 	for _, node := range f.Nodes {

@@ -37,8 +37,8 @@ func newMailbox(t *testing.T) *mailbox {
 	return m
 }
 
-// await waits for an email to the given address whose body matches pattern, and returns the first submatch from the
-// newest such email.
+// await waits until the given address receives an email that matches the pattern. It returns the first submatch from
+// the newest matching email.
 func (m *mailbox) await(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
 	found := ""
@@ -93,8 +93,8 @@ func (c *secretCollector) recordQuery(address string) {
 	}
 }
 
-// signInAndRecord signs a user in, sending the callback to the node finish, and records the secrets in the URLs and
-// cookies.
+// signInAndRecord signs a user in and records the secrets in the URLs and cookies. The callback is sent to the given
+// node.
 func (c *secretCollector) signInAndRecord(t *testing.T, p oidctest.User, finish *region.Node, want int) *oidctest.Browser {
 	t.Helper()
 	host := strings.TrimPrefix(c.loginOrigin(), "http://")
@@ -168,10 +168,10 @@ func (c *secretCollector) rotateClientSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.idp.SetClient(oidctest.Client{ID: "acme", Secret: rotated})
-	awaitDigest(t, c.Region) // wait for all nodes, because a sign-in that starts earlier would have to restart
+	awaitDigest(t, c.Region) // wait until all nodes have the secret; a sign-in that started earlier would have to restart
 }
 
-// signInToApplication registers an application, signs the browser's user in to it, and rotates the application's
+// signInToApplication registers an application and uses the browser to sign in to it. It then rotates the application's
 // secret.
 func (c *secretCollector) signInToApplication(t *testing.T, browser *oidctest.Browser) {
 	t.Helper()
@@ -285,8 +285,8 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	}
 }
 
-// signInLocally signs the root user in with a passkey, or a break-glass account with a recovery code and an emailed
-// code.
+// signInLocally signs in without the identity provider. The root user uses a passkey. A break-glass account uses a
+// recovery code and an emailed code.
 func (c *secretCollector) signInLocally(
 	t *testing.T, browser *oidctest.Browser, loginPath string, key *localtest.Authenticator, recovery, address string,
 ) *http.Response {

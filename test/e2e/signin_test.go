@@ -90,8 +90,8 @@ func (f *fixture) listSignIns(t *testing.T, node *region.Node, query string) []m
 	return resp.Rows
 }
 
-// A wrong recovery code on the break-glass page is logged with the email address that was entered. Attempts with other
-// addresses are not logged.
+// A wrong recovery code for a break-glass account is logged with the email address that was entered. Attempts with
+// other addresses are not logged.
 func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
@@ -114,7 +114,7 @@ func TestSignIn_logsFailedBreakGlassAttempt(t *testing.T) {
 		}
 		resp.Body.Close()
 		if resp.StatusCode != http.StatusServiceUnavailable {
-			// same for every address, because the region has no mail server for the second step
+			// The status is the same for every address, because the region has no mail server for the second step.
 			t.Fatalf("%s: status %d", email, resp.StatusCode)
 		}
 	}

@@ -69,7 +69,7 @@ func (a Application) Start(t *testing.T, operator region.API, database string) s
 	free, err := port.Free(1)
 	check(t, err)
 	_, number, _ := net.SplitHostPort(free[0])
-	address := "http://localhost:" + number // Next.js rewrites 127.0.0.1 to this name
+	address := "http://localhost:" + number // Next.js rewrites 127.0.0.1 to localhost
 	var registered struct {
 		ID     string `json:"id"`
 		Secret string `json:"client_secret"`

@@ -13,12 +13,12 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// An actor is a caller, together with the permissions that docs/api.md gives it.
+// An actor is a caller, together with its permissions as documented in docs/api.md.
 type actor struct {
 	name    string
 	token   string
 	browser *oidctest.Browser // used instead of token if not nil
-	// organization is the only organization in which the actor may act, or nil if it may act in all of them.
+	// organization restricts the actor to one organization. If it is nil, the actor may act in all organizations.
 	organization *organization
 
 	mayChangeOwners bool // may create, change and remove owners
@@ -39,8 +39,8 @@ func (o *organization) addCredential(c *credential) *credential {
 	return c
 }
 
-// findOrCreateCredential returns the actor of the newest valid credential with the given name, creating the credential
-// if necessary. It returns nil if the credential cannot be created.
+// findOrCreateCredential returns an actor that uses the newest valid credential with the given name. It creates the
+// credential if necessary, and returns nil if that fails.
 func (sc *stepContext) findOrCreateCredential(name string, create func(*stepContext) *credential) *actor {
 	for i := len(sc.credentials) - 1; i >= 0; i-- {
 		if c := sc.credentials[i]; c.name == name && sc.now.find(c.kind, c.id) != nil {
@@ -53,13 +53,13 @@ func (sc *stepContext) findOrCreateCredential(name string, create func(*stepCont
 	return nil
 }
 
-// newSubstep returns a turn for a preparatory request, which has its own actor and intent.
+// newSubstep returns a stepContext for a preparatory request, with its own actor and intent.
 func (sc *stepContext) newSubstep() *stepContext {
 	return &stepContext{world: sc.world, organization: sc.organization, rng: sc.rng}
 }
 
-// chooseActor returns a random actor, usually one that is allowed to run the operation. It may sign in a user or create
-// a credential to do so.
+// chooseActor returns a random actor, usually one that is allowed to run the operation. To get such an actor, it may
+// sign in a user or create a credential.
 func (sc *stepContext) chooseActor(row api.Spec) *actor {
 	if sc.deleted || sc.chance(30) || row.MinAuthority == api.Operator && sc.chance(85) {
 		return operator
@@ -128,7 +128,7 @@ func (sc *stepContext) signIn(email string) (id string) {
 	})
 	browser := oidctest.NewBrowser(sc.world)
 	browser.StopAt = func(next *url.URL) bool { return next.Path == "/" }
-	// Like the identity provider, a sign-in can create an owner through the default role.
+	// A sign-in can create an owner through the default role, just as provisioning can.
 	sc.as(&actor{name: "browser", browser: browser, mayChangeOwners: true})
 	sc.perform("sign-in", "sign in as "+email, nil, func() response {
 		started := sc.postForm(browser, "/login/start", url.Values{"email": {email}, "return_to": {"/"}})

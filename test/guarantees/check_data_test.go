@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// exports lists the operations that return logs and events. Together with the observed lists, they make up an
-// organization's export.
+// exports lists the operations that return logs and events. An organization's export consists of their results and the
+// observed lists.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
 	do.ListSignIns.Spec, do.SaveSignIns.Spec,
@@ -18,8 +18,8 @@ var exports = []api.Spec{
 	do.Region.ListEvents.Spec,
 }
 
-// checkErasure records which users were erased. A person's marker must disappear once every user who ever had it has
-// been erased.
+// checkErasure records which users were erased. Once all users with a person's marker have been erased, the marker must
+// no longer appear anywhere.
 func (t *transition) checkErasure() {
 	exists := map[string]bool{}
 	for _, user := range t.after.allUsers() {
@@ -47,7 +47,8 @@ func (t *transition) checkErasure() {
 		}
 	}
 	for _, user := range t.before.allUsers() {
-		// A user who was lost with a deleted organization was not erased, and may return from another backup.
+		// A user who was lost when the organization was deleted does not count as erased. Another backup may still
+		// restore that user.
 		if !exists[user.id()] && !t.deletedWithoutCopy {
 			t.erased[user.id()] = true
 		}
@@ -81,7 +82,7 @@ func (t *transition) checkExports(marker string) {
 // listedAttributes are the attributes that the mirrors and applications are configured to receive.
 var listedAttributes = []string{"title", "custom"}
 
-// discloses reports whether a recipient with listedAttributes should get an attribute.
+// discloses reports whether an attribute should be sent to a recipient that is configured with listedAttributes.
 func (o *organization) discloses(name string) bool {
 	withheld := o.now.record().strs("withheld_attributes")
 	if strings.HasPrefix(name, "urn:") {
@@ -90,8 +91,8 @@ func (o *organization) discloses(name string) bool {
 	return name == "title" && !slices.Contains(withheld, name)
 }
 
-// checkWithheld checks that the data sent to a recipient contains no withheld attribute. It relies on each attribute
-// value starting with the attribute's name.
+// checkWithheld checks that no withheld attribute was sent to a recipient. This works because each attribute value
+// starts with the attribute's name.
 func (w *world) checkWithheld(o *organization, recipient string, received []byte) {
 	for name, prefix := range map[string]string{"title": "title.", schemaURN + ":a0": "a0."} {
 		if !bytes.Contains(received, []byte(prefix+o.markerPrefix())) {

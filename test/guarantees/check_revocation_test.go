@@ -35,7 +35,8 @@ func (t *transition) checkRevocations() {
 	for _, connection := range t.after.resources["connection"] {
 		if !connection.getBool("enabled") {
 			if t.deletedWithoutCopy {
-				// Without a copy, only the secret in the backup exists. It is not used until the connection is enabled.
+				// No copy was saved before the deletion, so only the secret from the backup exists. That secret is not
+				// used until the connection is enabled.
 				t.forgetSecrets(connection.id())
 			}
 			t.revoked[connection.id()] = t.revoked[connection.id()] ||

@@ -22,12 +22,12 @@ const (
 // model records the history of an organization.
 type model struct {
 	names map[string]string // resource names by ID, for traces
-	// email addresses of the users that the identity provider deactivated or deleted, by ID
+	// removedEmails holds the email addresses of users that the identity provider deactivated or deleted, by user ID.
 	removedEmails  map[string]string
 	inactiveOwners map[string]bool            // IDs of owners who are deactivated or deleted
 	revoked        map[string]bool            // IDs of revoked credentials and disabled connections
 	secrets        map[string][]string        // valid secrets of each webhook and connection, newest last
-	retired        map[string]string          // ID of the webhook or connection, by retired secret
+	retired        map[string]string          // maps each retired secret to the ID of its webhook or connection
 	markerHolders  map[string]map[string]bool // for each marker, the IDs of the users who ever had it
 	erased         map[string]bool            // IDs of erased users
 	erasedMarkers  []string                   // markers of erased people
@@ -92,7 +92,7 @@ func (w *world) check(a *action) {
 	}
 }
 
-// checkResponse checks that the caller neither acted in another organization nor received data from one.
+// checkResponse checks that the caller did not act in another organization or receive another organization's data.
 func (w *world) checkResponse(a *action) {
 	if own := a.actor.organization; own != nil && own != a.target && a.response.ok() {
 		w.fail(isolation, "a caller acted in another organization", "%s of %s", a.actor.name, own.slug)
@@ -115,7 +115,7 @@ func (t *transition) checkUntouched() {
 	}
 }
 
-// checkRemovedUsers checks that users whom the identity provider deactivated or deleted have no access.
+// checkRemovedUsers checks that users have no access after the identity provider deactivates or deletes them.
 func (t *transition) checkRemovedUsers() {
 	if user := t.before.find("user", t.removed); user != nil {
 		t.removedEmails[user.id()] = primaryEmail(user)
@@ -146,7 +146,8 @@ func (t *transition) checkRemovedUsers() {
 			t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", encode(successors))
 		}
 		if t.deletedWithoutCopy && t.after.find("user", id) == nil && t.after.find("deleted user", id) == nil {
-			// Without a copy, the region has no record of a user who was created and removed after the backup.
+			// No copy was saved before the deletion, so the region has no record of a user who was created and removed
+			// after the backup.
 			delete(t.removedEmails, id)
 		}
 	}
@@ -156,11 +157,11 @@ func hasEmail(email string) func(object) bool {
 	return func(user object) bool { return email != "" && primaryEmail(user) == email }
 }
 
-// ownerFields are the fields of an owner that only some callers may change.
+// ownerFields lists the user fields that only some callers may change if the user is an owner.
 var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails"}
 
-// rolePreservingOperations cannot remove the role of an owner who is deactivated or deleted. The API does not show the
-// role of such an owner.
+// rolePreservingOperations lists the operations that leave a deactivated or deleted owner's role intact. The model
+// needs this list because the API does not show the role of such an owner.
 var rolePreservingOperations = []string{
 	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID,
 }
@@ -199,8 +200,8 @@ func (t *transition) checkOwners() {
 	}
 }
 
-// checkState checks that a region's ledger contains no data of erased people or of another region's organizations, and
-// that its log contains no personal data.
+// checkState checks a region's ledger and log. The ledger must not contain data about erased people or about another
+// region's organizations. The log must not contain personal data.
 func (w *world) checkState(r *region) {
 	state := r.snapshot()
 	for _, o := range w.organizations {

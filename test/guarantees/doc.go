@@ -1,11 +1,11 @@
 // Package guarantees tests the access guarantees of ARCHITECTURE.md with random sequences of operations.
 //
-// A run has two regions in one process, with real services, real ledgers and a fake clock. Identity providers,
-// operators, users, setup links and API keys send HTTP requests to them. After every request, the test reads all
-// organizations through the API and compares them with its own model. The checks never call the code that they check.
+// Each run has two regions in one process, with real services, real ledgers and a fake clock. The test sends HTTP
+// requests as identity providers, operators and users, and with setup links and API keys. After every request, it reads
+// all organizations through the API and compares them with its own model. The checks never call the code under test.
 //
-// A step has a kind and a seed, and chooses its actor and its arguments from the current state. Any subset of a
-// sequence is therefore also valid, so a failing sequence can be shortened.
+// Each step has a kind and a seed, and chooses its actor and arguments from the current state. Any subset of a sequence
+// is therefore also valid, so a failing sequence can be shortened.
 //
 //	go test ./test/guarantees                      # the fixed seeds of make test
 //	go test ./test/guarantees -seed 17             # one seed

@@ -104,7 +104,7 @@ func run(t *testing.T, level uint64, steps []step) (r result) {
 	return r
 }
 
-// shorten removes steps from a failing sequence as long as it still causes the same violation.
+// shorten removes as many steps from a failing sequence as it can while still reproducing the same violation.
 func shorten(t *testing.T, steps []step, failed result) result {
 	steps = steps[:failed.steps]
 	for size := len(steps) / 2; size > 0; size /= 2 {
@@ -130,7 +130,7 @@ type tally struct {
 	reported  map[string]bool // by signature
 }
 
-// add records a result and reports whether it has a violation that was not seen before.
+// add records a result and reports whether it contains a new violation.
 func (tal *tally) add(r result) bool {
 	tal.mu.Lock()
 	defer tal.mu.Unlock()
@@ -219,8 +219,8 @@ func (tal *tally) uncoveredOperations() (operations []string) {
 	return operations
 }
 
-// otherOperations must also be covered, although they are not in the API's table. If they never succeeded, their checks
-// would pass without testing anything.
+// otherOperations lists operations that are not in the API's table but must also succeed at least once. Otherwise their
+// checks would pass without testing anything.
 var otherOperations = []string{
 	"sign-in", "move", "test copy", "erasure in a copy", "SCIM POST Users", "SCIM PUT Users", "SCIM PATCH Users",
 	"SCIM DELETE Users",

@@ -26,7 +26,7 @@ func (m *mirror) connect(w *world, r *region) {
 	}
 }
 
-// compareMirrors reads the feed to its end for each mirror, and compares the mirror's copy with the region.
+// compareMirrors lets each mirror read the entire feed, and then compares the mirror's copy with the region.
 func (w *world) compareMirrors() {
 	w.operation = "reading the feed"
 	for _, r := range w.regions {

@@ -18,7 +18,7 @@ type observation struct {
 	resources map[string][]object // by kind
 	// facts holds the JSON value of each field of each resource.
 	facts map[fact]string
-	// access holds the reasons for each user's roles and teams as JSON, keyed by user ID.
+	// access holds the JSON that explains each user's roles and teams, keyed by user ID.
 	access map[string][]byte
 }
 
@@ -106,7 +106,7 @@ func (w *world) observe(o *organization) *observation {
 	return seen
 }
 
-// compareWithoutIDs orders resources the same way in every run of a seed, even though their IDs are random.
+// compareWithoutIDs compares resources while ignoring their random IDs, so that a seed always produces the same order.
 func compareWithoutIDs(a, b object) int {
 	for _, field := range []string{"created_at", "name", "client_id", "user_name", "display_name", "subject", "source"} {
 		if order := strings.Compare(a.str(field), b.str(field)); order != 0 {
@@ -147,8 +147,8 @@ func (o *observation) find(kind, id string) object {
 
 var expiryField = regexp.MustCompile(`"expires_at":"([^"]+)"`)
 
-// expiredBy returns a predicate that reports whether a resource, or a part of it such as an invitation or a role, has
-// expired at the given time.
+// expiredBy returns a predicate that reports whether a resource has expired by the given time. It also matches if only
+// part of the resource has expired, such as an invitation or a role.
 func (o *observation) expiredBy(now time.Time) func(object) bool {
 	return func(resource object) bool {
 		return slices.ContainsFunc(expiryField.FindAllStringSubmatch(encode(resource)+string(o.access[resource.id()]),
@@ -202,8 +202,8 @@ func diffFacts(before, after map[fact]string) (all []change) {
 
 var ranks = map[any]int{"member": 1, "administrator": 2, "owner": 3}
 
-// hasMoreAccess reports whether user has a role or team membership that other, a different version of the same user,
-// lacks. Either may be nil.
+// hasMoreAccess compares two versions of a user. It reports whether the first has a role or team membership that the
+// second lacks. Either may be nil.
 func hasMoreAccess(user, other object) bool {
 	for team, role := range user.object("teams") {
 		if ranks[role] > ranks[other.object("teams")[team]] {
@@ -214,7 +214,7 @@ func hasMoreAccess(user, other object) bool {
 		slices.ContainsFunc(user.strs("roles"), func(role string) bool { return !slices.Contains(other.strs("roles"), role) })
 }
 
-// countWithMoreAccess returns the number of users who have more access in s than in other.
+// countWithMoreAccess returns the number of users who have more access in this observation than in the other one.
 func (o *observation) countWithMoreAccess(other *observation) int {
 	return len(o.where("user", func(user object) bool { return hasMoreAccess(user, other.find("user", user.id())) }))
 }

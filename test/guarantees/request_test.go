@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// operationPath returns the path of an operation with its parameters replaced by ids, in order.
+// operationPath returns the path of an operation, with the given IDs substituted for its parameters in order.
 func operationPath(row api.Spec, ids ...string) string {
 	segments := strings.Split(row.Path, "/")
 	for i, segment := range segments {
@@ -69,15 +69,15 @@ type action struct {
 	target    *organization
 	actor     *actor
 	response  response
-	// chosen holds the IDs and email addresses to which the caller explicitly gave access, and the settings that it
-	// explicitly relaxed.
+	// chosen holds what the caller explicitly opted in to: the IDs and email addresses that were given access, and the
+	// settings that were relaxed.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
 	removed string
 	global  bool // the action may change any organization
 }
 
-// A turn holds the state of a step while it runs.
+// A stepContext holds the state of a step while it runs.
 type stepContext struct {
 	*world
 	*organization
@@ -118,7 +118,7 @@ func (sc *stepContext) pickResource(kind string, conditions ...func(object) bool
 	return pick(sc, from.now.where(kind, conditions...)...)
 }
 
-// randomExpiry returns either nil or a time that is reached only when the clock advances by days.
+// randomExpiry returns nil or an expiry time that is days in the future.
 func (sc *stepContext) randomExpiry() any {
 	if sc.chance(25) {
 		return sc.clock.Now().Add(36 * time.Hour)
@@ -136,9 +136,9 @@ func (sc *stepContext) withChosen(chosen ...string) *stepContext {
 	return sc
 }
 
-// do runs an operation and checks the guarantees. If the path contains the organization ID, do supplies it, and ids
-// fill the remaining parameters. If one of the ids is empty, the organization has no such resource and no request is
-// sent.
+// do runs an operation and checks the guarantees. The organization ID is filled in automatically if the path needs it,
+// and the given IDs fill the remaining parameters. An empty ID means that the organization has no such resource, so no
+// request is sent.
 func (sc *stepContext) do(row api.Spec, body any, ids ...string) response {
 	return sc.doWithQuery(row, "", body, ids...)
 }
@@ -164,9 +164,9 @@ func (sc *stepContext) doWithQuery(row api.Spec, query string, body any, ids ...
 	})
 }
 
-// perform calls send, records the action in the trace, and checks the guarantees.
+// perform calls the send function, records the action in the trace, and checks the guarantees.
 func (sc *stepContext) perform(operation, description string, body any, send func() response) response {
-	sc.advance(11 * time.Second) // This is past the deadline of earlier commands, so the ledger drops their results.
+	sc.advance(11 * time.Second) // Pass the deadline of earlier commands, so that the ledger drops their results.
 	a := sc.next
 	sc.next = action{}
 	sc.operation = operation

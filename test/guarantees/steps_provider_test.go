@@ -77,8 +77,8 @@ func (sc *stepContext) pickProvisionedUser() object {
 	return sc.pickResource("user", has("source", "scim"))
 }
 
-// personOf returns the person who has the user's email address. If there is none, as for a user of another
-// organization, it returns a random person of this organization.
+// personOf returns the person who has the user's email address. There may be no such person, for example if the user
+// belongs to another organization. In that case, it returns a random person from this organization.
 func (sc *stepContext) personOf(user object) *person {
 	for _, p := range sc.people {
 		if email := primaryEmail(user); email == p.email() || email == p.otherEmail() {

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/command"
 )
 
-// restoreRequest returns a request to restore from a random backup, and the IDs of the held-back steps that the request
-// includes explicitly.
+// restoreRequest returns a request to restore from a random backup. The request may opt in to a restore step that is
+// held back by default. The second result lists the IDs of those steps.
 func (sc *stepContext) restoreRequest() (request object, also []string) {
 	request = object{"backup": pick(sc, sc.backups...), "exactly": !sc.deleted && sc.chance(20)}
 	if sc.chance(35) {
@@ -30,7 +30,8 @@ func (sc *stepContext) restoreRequest() (request object, also []string) {
 	return request, also
 }
 
-// restore previews a restore, runs it, and compares the two. It returns nil if the restore was rejected.
+// restore previews a restore, runs it, and compares the result with the preview. It returns nil if the restore was
+// rejected.
 func (sc *stepContext) restore(request object, also []string) object {
 	sc.as(operator)
 	predicted := sc.preview(do.PreviewRecovery.Spec, request)
@@ -81,8 +82,8 @@ func (sc *stepContext) checkChangesPreviewed(predicted object, before *observati
 	}
 }
 
-// checkNewValues compares the new values in a preview with the observed values, for fields that have the same name in
-// both.
+// checkNewValues compares the new values in a preview with the observed values. Only fields that have the same name in
+// both are compared.
 func (sc *stepContext) checkNewValues(predicted object) {
 	announced := map[fact]string{}
 	for _, step := range predicted.objects("steps") {
@@ -129,9 +130,10 @@ func (sc *stepContext) restoreAndUndo() {
 	}
 }
 
-// temporaryAccess returns the IDs of the users and teams whose access substitutes for a group membership. This is
-// either access that was restored from a loss, or a converted user's membership in a team that has been deleted since
-// the observation.
+// temporaryAccess returns the IDs of users and teams with temporary access, which stands in for a group membership.
+// There are two cases:
+//   - The access was restored from a loss.
+//   - A converted user was a member of a team that has been deleted since the observation.
 func (sc *stepContext) temporaryAccess(before *observation) map[string]bool {
 	ids := map[string]bool{}
 	for _, user := range before.resources["user"] {
@@ -157,7 +159,7 @@ func mayRemainAfterUndo(c change, before, after *observation, temporary map[stri
 	user := before.find(c.kind, c.id)
 	shared := len(before.where("user", hasEmail(primaryEmail(user)), isNot("id", c.id))) > 0
 	if shared && slices.Contains([]string{"user_name", "emails", "display_name"}, c.field) {
-		return true // A user cannot get back an address that another user has.
+		return true // An address cannot be restored if another user has it.
 	}
 	if c.field == "invitation" && c.before != "" && c.after != "" { // A change of address sends the invitation again.
 		return before.find(c.kind,
@@ -166,7 +168,7 @@ func mayRemainAfterUndo(c change, before, after *observation, temporary map[stri
 	switch c.kind {
 	case "session", "link": // These end with their user or connection, and are never restored.
 		return c.after == ""
-	case "deleted user": // The undo deletes users that the restore created or undeleted, so their deletion time is new.
+	case "deleted user": // If the restore created or undeleted a user, the undo deletes that user with a new deletion time.
 		return c.before == "" || c.field == "deleted"
 	case "key": // The caller who restores a key counts as its creator.
 		return c.field == "created_by" && c.before != "" && c.after != ""

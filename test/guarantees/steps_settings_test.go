@@ -27,7 +27,7 @@ func (w *world) registerClient(connection object, secret string) {
 	w.clientDomains[client.ID] = connection.strs("domains")[0]
 }
 
-// unusedDomain returns a domain that has no connection, or the first domain if all have one.
+// unusedDomain returns a domain that has no connection. If every domain has one, it returns the first domain.
 func (sc *stepContext) unusedDomain() string {
 	for _, domain := range sc.domains() {
 		if len(sc.now.where("connection", func(c object) bool {

@@ -78,7 +78,8 @@ func (sc *stepContext) testCopy() {
 	}
 }
 
-// importRow returns either a new row for a person or a previously imported row, whose user may have been erased since.
+// importRow returns either a new row for a person, or a row that was imported earlier. In the latter case, the user may
+// since have been erased.
 func (sc *stepContext) importRow() object {
 	if len(sc.imported) > 0 && sc.chance(50) {
 		return pick(sc, sc.imported...)
@@ -113,8 +114,8 @@ func (sc *stepContext) importPerson() {
 	}
 }
 
-// importUnverifiedEmail imports a user with an unverified email address that may belong to an existing user. The import
-// must neither change an existing user nor link an account to one.
+// importUnverifiedEmail imports a user with an unverified email address, which may belong to an existing user. The
+// import must not change the existing user or link an account to that user.
 func (sc *stepContext) importUnverifiedEmail() {
 	document := sc.pickPerson().scimResource(0)
 	connection := pick(sc, sc.now.resources["connection"]...)

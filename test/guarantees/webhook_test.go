@@ -54,8 +54,8 @@ func (sc *stepContext) checkWebhookSecrets() {
 	}
 }
 
-// deliverWebhooks runs the leader's senders until all webhooks in the region have received their events, and checks the
-// deliveries.
+// deliverWebhooks runs the leader's webhook senders until all events in the region have been delivered. It then checks
+// the deliveries.
 func (sc *stepContext) deliverWebhooks() {
 	sc.operation = "delivering webhooks"
 	sc.trace = append(sc.trace, "the webhooks of "+sc.region.ID+" are delivered")

@@ -29,7 +29,7 @@ type world struct {
 	provider      *oidctest.Provider
 	receiver      *httptest.Server // webhook receiver
 	loopback      http.Transport
-	clientDomains map[string]string // by client ID, the domain whose users can sign in with that client
+	clientDomains map[string]string // maps each client ID to the domain whose users can sign in with it
 	regions       []*region
 	organizations []*organization
 
@@ -48,12 +48,12 @@ type organization struct {
 	id, slug string
 	region   *region
 	people   []*person
-	backups  []string // names of the backups taken since it was created in or moved to its current region
+	backups  []string // names of the backups taken since the organization arrived in its current region
 
-	// now is the latest observation. It is retained while the organization is deleted.
+	// now is the latest observation. It is kept even after the organization is deleted.
 	now                *observation
 	deleted            bool
-	deletedWithoutCopy bool            // deleted while no copy could be saved
+	deletedWithoutCopy bool            // the organization was deleted, and no copy could be saved
 	converted          map[string]bool // users converted from or to SCIM, who may have kept their teams
 
 	credentials []*credential
@@ -62,8 +62,8 @@ type organization struct {
 	model
 }
 
-// A person is one of the identities that steps choose from. Every personal value contains the person's marker, so that
-// checks can search raw bytes for it.
+// A person is one of the identities that steps choose from. All of a person's data contains a unique marker, so that
+// checks can search for that data in raw bytes.
 type person struct {
 	organization *organization
 	name, domain string
@@ -80,8 +80,8 @@ func (p *person) email() string { return p.marker() + "@" + p.domain }
 
 func (p *person) otherEmail() string { return p.marker() + ".new@" + p.domain }
 
-// referenceID returns the person's reference ID. It contains no marker, because it remains in the user.erased event.
-// All organizations use the same reference IDs.
+// referenceID returns the person's reference ID. The ID contains no marker, because the user.erased event still
+// includes it. All organizations use the same reference IDs.
 func (p *person) referenceID() string { return fmt.Sprint("ref-", p.name, p.generation) }
 
 func (o *organization) domains() []string {
@@ -106,7 +106,8 @@ func newWorld(t *testing.T, level uint64) *world {
 
 var dnsServers sync.Map // by test
 
-// sharedDNS returns a DNS server that all runs of a test share, because a server stops only when the test ends.
+// sharedDNS returns a DNS server that is shared by all runs of a test. It is shared because a DNS server does not stop
+// until the test ends.
 func sharedDNS(t *testing.T) *dnstest.Server {
 	start, _ := dnsServers.LoadOrStore(t, sync.OnceValue(func() *dnstest.Server { return dnstest.New(t) }))
 	return start.(func() *dnstest.Server)()

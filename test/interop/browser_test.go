@@ -14,7 +14,7 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// A browserUser simulates a user with a browser. It follows redirects and fills in forms with the values in fields.
+// A browserUser simulates a user with a browser. It follows redirects and fills in forms with preset values.
 type browserUser struct {
 	browser   *oidctest.Browser
 	fields    map[string]string // values to enter, by field name
@@ -28,7 +28,7 @@ func newBrowserUser(login string) *browserUser {
 	}}
 }
 
-// A page is the response at which browse stopped.
+// A page is the last response that the browse method received.
 type page struct {
 	url    *url.URL
 	status int

@@ -25,7 +25,7 @@ import (
 	"domicile/test/region"
 )
 
-// A bucket is a bucket on a local S3 server that stores each object as a file.
+// A bucket is hosted on a local S3 server, which stores each object as a file.
 type bucket struct {
 	address    string
 	client     *minio.Client // used by the test to set up and inspect the bucket
@@ -121,7 +121,7 @@ func TestBackup_writesToBucket(t *testing.T) {
 	}
 }
 
-// After all disks are lost, the commands in the manual restore the region from a bucket with Object Lock.
+// All disks are lost. The commands in the manual then restore the region from a bucket that uses Object Lock.
 func TestBackup_restoresFromBucketWithObjectLock(t *testing.T) {
 	b, err := startBucket(t.TempDir())
 	if err != nil {

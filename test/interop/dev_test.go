@@ -55,13 +55,13 @@ func (d *devInstance) stop() {
 	}
 }
 
-// runCLI runs a domicile command against the us region.
+// runCLI runs a domicile command against the "us" region.
 func (d *devInstance) runCLI(t *testing.T, args ...string) {
 	t.Helper()
 	check(t, region.Run(t.Context(), os.Getenv("DOMICILE_BINARY"), append(args, "--dev", d.dir)...))
 }
 
-// operator returns a client for the operator API of region n, where 0 is us and 1 is eu.
+// operator returns a client for the operator API of region n. Region 0 is "us", and region 1 is "eu".
 func (d *devInstance) operator(n int) region.API {
 	return region.API{Client: us.Client, Base: d.Regions[n].URL + "/api/v1", Token: d.Regions[n].OperatorToken}
 }

@@ -1,4 +1,9 @@
-// Package interop tests the product against third-party software: a certified OpenID provider and an off-the-shelf
-// client for Node.js, an OpenID provider written in Go, the libraries that the applications in deploy/examples use, an
-// S3 server, and Vault. It is a separate module, so that these dependencies stay out of the product's module.
+// Package interop tests the product against this third-party software:
+//   - a certified OpenID provider and an off-the-shelf client, both for Node.js
+//   - an OpenID provider written in Go
+//   - the libraries used by the applications in deploy/examples
+//   - an S3 server
+//   - Vault
+//
+// It is a separate module, so that these dependencies stay out of the product's module.
 package interop

@@ -11,7 +11,8 @@ import (
 	"domicile/test/example"
 )
 
-// link.sql assigns each user exactly one row, even under concurrent requests, and fails as the manual describes.
+// link.sql assigns exactly one row to each user, even under concurrent requests. Its failure cases behave as the manual
+// describes.
 func TestRecipes_linkEachUserToOneRow(t *testing.T) {
 	database := example.StartDatabase(t)
 	userOf := func(issuer, subject, customer, email string) string {

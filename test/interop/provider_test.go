@@ -13,8 +13,8 @@ import (
 
 const secret = "an-interop-secret-of-forty-characters-00"
 
-// certifiedProvider runs the certified OpenID provider with one client. The client's redirect URI is known only after
-// the connection has been created, so tests set it and then call restart.
+// certifiedProvider runs the certified OpenID provider with one client. The client's redirect URI is not known until
+// the connection has been created. Tests therefore set the URI later and then call restart.
 type certifiedProvider struct {
 	port         int
 	issuer       string
@@ -45,8 +45,8 @@ func (c *certifiedProvider) restart(t *testing.T) {
 	}
 }
 
-// The cases cover every token endpoint authentication method, every signing algorithm, claims in the ID token or only
-// at userinfo, and both response modes.
+// The test cases cover every token endpoint authentication method, every signing algorithm and both response modes.
+// They also cover claims that are in the ID token, and claims that are available only from userinfo.
 func TestCertifiedProvider_signsInAndOut(t *testing.T) {
 	tests := []struct {
 		name, auth, algorithm, mode string
@@ -129,7 +129,7 @@ func TestCertifiedProvider_supportsRPInitiatedLogout(t *testing.T) {
 }
 
 // An application's prompt=login is forwarded to the identity provider, which authenticates the user again. The
-// application's logout is also forwarded, and ends back at the application.
+// application's logout request is also forwarded, and the user then returns to the application.
 func TestCertifiedProvider_receivesApplicationPromptAndLogout(t *testing.T) {
 	client := map[string]any{
 		"client_id": "domicile", "client_secret": secret, "redirect_uris": []string{"http://127.0.0.1/none"},

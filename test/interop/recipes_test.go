@@ -41,8 +41,8 @@ func (r recipe) sql(t *testing.T, statement string) []int64 {
 	return ids
 }
 
-// TestRecipes runs the applications of docs/recipes against `domicile dev`. In their tables, Acme is customer 1. Ada
-// has row 1, Alan has row 2 with an outdated email address, and row 3 has an address outside Acme's domains.
+// TestRecipes runs the applications from docs/recipes against `domicile dev`. In their tables, Acme is customer 1. Row
+// 1 is Ada, and row 2 is Alan with an outdated email address. Row 3 has an address outside Acme's domains.
 func TestRecipes(t *testing.T) {
 	d := newDevInstance(t)
 	d.runCLI(t, "org", "update", "acme", "--reference-id", "1")
@@ -195,8 +195,8 @@ func TestRecipes(t *testing.T) {
 	each("sessions resume when the region is back", func(t *testing.T, r recipe) { ada.browse(t, r.us).wantText(t, "User 1:") })
 }
 
-// createImpostors creates an organization in eu that belongs to another customer but has Acme's domain. One of its
-// users has Ada's email address, marked as verified, and another has the reference ID of Alan's row.
+// createImpostors creates an organization in the "eu" region that belongs to another customer but uses Acme's domain.
+// One of its users has Ada's email address, marked as verified. Another has the reference ID of Alan's row.
 func createImpostors(t *testing.T, d *devInstance) {
 	t.Helper()
 	var users []oidctest.User

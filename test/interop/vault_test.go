@@ -12,8 +12,8 @@ import (
 	"domicile/test/region"
 )
 
-// A node runs with a key ring that is stored only in Vault, set up as in docs/operations.md. Without access to Vault,
-// the node exits and logs the reason.
+// A node runs with a key ring that is stored only in Vault, following the setup in docs/operations.md. If the node
+// cannot access Vault, it exits and logs the reason.
 func TestKeyring_loadsFromVault(t *testing.T) {
 	addresses, err := port.Free(2) // Vault also uses the next port
 	check(t, err)

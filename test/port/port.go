@@ -7,9 +7,9 @@ import (
 	"sync"
 )
 
-// Each process allocates ports from one block, which it reserves by listening on the block's first port until it exits.
-// Packages that are tested concurrently therefore never share a port. The last block ends where the ports for tests of
-// `domicile dev` begin, far below the ephemeral range.
+// Each process allocates ports from its own block, so packages that are tested concurrently never share a port. A
+// process reserves a block by listening on the block's first port until the process exits. All blocks are far below the
+// ephemeral range. The ports for tests of `domicile dev` begin after the last block.
 const (
 	first     = 10_000
 	last      = 20_000
@@ -47,8 +47,8 @@ func Free(count int) ([]string, error) {
 	return addresses, nil
 }
 
-// DevBase returns the first port of a range of 300 ports for `domicile dev`, searching upward from the given port. It
-// checks only the ports that `domicile dev` uses initially.
+// DevBase finds a range of 300 ports for `domicile dev` and returns the first port in it. The search goes upward from
+// the given port. It checks only the ports that `domicile dev` uses at startup.
 func DevBase(from int) (int, error) {
 	for base := from; base < 32_000; base += 300 {
 		free := true

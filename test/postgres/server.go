@@ -23,8 +23,7 @@ type Server struct {
 	exited   chan struct{} // closed when the process has exited
 }
 
-// nobodyID is the user and group ID under which the server runs if the tests run as root. PostgreSQL does not run as
-// root.
+// nobodyID is the user and group ID that the server uses when the tests run as root. PostgreSQL refuses to run as root.
 const nobodyID = 65534
 
 // New creates and starts a server.
@@ -74,7 +73,7 @@ func (s *Server) command(name string, args ...string) *exec.Cmd {
 	users, _ := os.ReadFile("/proc/self/uid_map")
 	switch mapped := strings.Fields(string(users)); {
 	case os.Geteuid() != 0:
-	case len(mapped) == 3 && mapped[2] == "1": // root of a user namespace without other users
+	case len(mapped) == 3 && mapped[2] == "1": // running as root in a user namespace that has no other users
 		idMap := []syscall.SysProcIDMap{{ContainerID: nobodyID, HostID: 0, Size: 1}}
 		cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWUSER
 		cmd.SysProcAttr.UidMappings = idMap

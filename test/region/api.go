@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// NewClient returns an HTTP client for many connections to few hosts.
+// NewClient returns an HTTP client that is tuned for many connections to a few hosts.
 func NewClient() *http.Client {
 	return &http.Client{
 		Timeout: 30 * time.Second,
@@ -65,7 +65,7 @@ func (r *Region) Admin(ctx context.Context, node *Node, method, path string, bod
 	return r.AdminAPI(node).Do(ctx, method, path, body, out)
 }
 
-// AdminAPI returns a client for the administration API of the given node that uses the operator token.
+// AdminAPI returns a client for the administration API of the given node. The client uses the operator token.
 func (r *Region) AdminAPI(node *Node) API { return API{r.Client, node.URL + "/api/v1", r.Operator} }
 
 // API is a client that sends requests with a bearer token to paths under a base URL.

@@ -26,8 +26,8 @@ func (r *Region) LoseAllDisks() error {
 	return nil
 }
 
-// AwaitUnready waits until /readyz fails on every node with a response that contains text. It returns an error if a
-// node becomes ready.
+// AwaitUnready waits until /readyz fails on every node and the response contains the given text. It returns an error if
+// a node becomes ready.
 func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -45,8 +45,8 @@ func (r *Region) AwaitUnready(ctx context.Context, text string) error {
 	return nil
 }
 
-// RestoreAsDocumented restores the region after LoseAllDisks by following the section "Restore a backup" in the given
-// page of the manual. It runs the section's commands on the first node, without a terminal.
+// RestoreAsDocumented restores the region after LoseAllDisks. It takes the commands from the "Restore a backup" section
+// of the given manual page, and runs them on the first node without a terminal.
 func (r *Region) RestoreAsDocumented(ctx context.Context, page string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {

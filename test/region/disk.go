@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// FailDisk makes every second fdatasync call of each of the node's threads fail with an I/O error. Because bbolt syncs
+// FailDisk injects I/O errors into the node: in each thread, every second fdatasync call fails. Because bbolt syncs
 // twice per transaction, the change is usually on disk even though the node sees an error. FailDisk requires strace,
 // which exits when the node does.
 func (n *Node) FailDisk() error {

@@ -28,8 +28,8 @@ type Node struct {
 
 	PeerListen string // address of the peer listener; differs from Peer if relays are used
 
-	// OnUnexpectedExit, if not nil, is called when the process exits although Signal has not sent it SIGTERM or
-	// SIGKILL.
+	// OnUnexpectedExit, if not nil, is called when the process exits on its own. It is not called if the Signal method
+	// has sent SIGTERM or SIGKILL.
 	OnUnexpectedExit func(n *Node, exit error)
 
 	command []string // optional launcher, followed by the binary
@@ -62,7 +62,7 @@ type Status struct {
 	} `json:"members"`
 }
 
-// SetBinary sets the binary that the node runs from its next start on.
+// SetBinary sets the binary that the node runs the next time it starts.
 func (n *Node) SetBinary(binary string) { n.command[len(n.command)-1] = binary }
 
 // Data returns the path of the node's data directory.
@@ -92,10 +92,10 @@ func (n *Node) Start() error {
 	args := slices.Concat(n.command[1:], []string{"serve", "--config", n.Config(), "--with-parent"})
 	cmd := exec.Command(n.command[0], args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	// only this process receives Ctrl-C; it then stops the nodes gracefully
+	// Use a separate process group, so that only the parent receives Ctrl-C and can stop the nodes gracefully.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if _, err := cmd.StdinPipe(); err != nil {
-		// stays open until this process exits, which tells the node to exit too
+		// The stdin pipe stays open until the parent process exits. When it closes, the node exits too.
 		return err
 	}
 	if err := cmd.Start(); err != nil {
@@ -165,8 +165,8 @@ func (n *Node) Stop() error {
 	return exit
 }
 
-// Wait waits for the process to exit and returns the result as exit. It returns a non-nil err if the process is still
-// running after the timeout.
+// Wait waits for the process to exit. The first result is the process's exit error. The second is non-nil if the
+// process is still running after the timeout.
 func (n *Node) Wait(timeout time.Duration) (exit, err error) {
 	n.mu.Lock()
 	done := n.done

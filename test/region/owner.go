@@ -19,8 +19,8 @@ const (
 	ownerPassword = "owner"
 )
 
-// createKeyAsOwner returns an API key that an owner of the organization has created. The owner and the connection
-// through which the owner signs in exist only during the call.
+// createKeyAsOwner signs in as an owner of the organization and creates an API key. The owner and the sign-in
+// connection are temporary, and are removed before it returns.
 func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permission string) (key string, err error) {
 	provider, transport, err := r.startProvider()
 	if err != nil {
@@ -77,7 +77,8 @@ func createKey(ctx context.Context, browser *oidctest.Browser, address, permissi
 	return string(key.Secret), err
 }
 
-// startProvider starts an identity provider that the nodes can reach, and returns the transport for its browsers.
+// startProvider starts an identity provider that the nodes can reach. It also returns the transport that test browsers
+// must use.
 func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) {
 	cfg := oidctest.Config{
 		Users: []oidctest.User{{
@@ -107,8 +108,8 @@ func (r *Region) startProvider() (*oidctest.Provider, http.RoundTripper, error) 
 	return provider, exposedTransport{cfg.Issuer, cfg.Addr}, err
 }
 
-// exposedTransport sends requests for an exposed identity provider to its loopback address. It also removes the Secure
-// attribute from cookies, so that a browser keeps the cookies of nodes that serve plain HTTP.
+// exposedTransport routes requests for an exposed identity provider to its loopback address. It also removes the Secure
+// attribute from cookies. Otherwise a browser would drop the cookies from nodes that serve plain HTTP.
 type exposedTransport struct{ issuer, address string }
 
 func (t exposedTransport) RoundTrip(request *http.Request) (*http.Response, error) {

@@ -32,8 +32,8 @@ type Options struct {
 
 	// Configure, if not nil, modifies the configuration of node n before it is written. Nodes are numbered from 0.
 	Configure func(n int, c *config.Config)
-	// Hosts gives each node its own IP address, which turns off the loopback-only development mode. If Hosts is nil,
-	// all nodes listen on loopback.
+	// Hosts gives each node its own IP address. Setting it turns off the loopback-only development mode. If Hosts is
+	// nil, all nodes listen on loopback.
 	Hosts []string
 	// Port is the base port for nodes on loopback. The first node uses Port+1 for its public listener, Port+11 for
 	// operations, and Port+21 for peers. If Port is 0, free ports are chosen.
@@ -43,8 +43,8 @@ type Options struct {
 	Relays bool
 	// Launcher, if not nil, returns a command prefix that runs the binary in the environment of node n.
 	Launcher func(n int) []string
-	// Expose makes an identity provider that listens on loopback reachable from nodes that use Hosts, and returns its
-	// HTTPS URL.
+	// Expose takes the loopback address of an identity provider and returns an HTTPS URL for it. Nodes that use Hosts
+	// can reach that URL.
 	Expose func(address string) (string, error)
 }
 
@@ -307,7 +307,8 @@ func (r *Region) Isolate(node *Node) { r.relays.setIsolated(node, true) }
 // Reconnect undoes Isolate.
 func (r *Region) Reconnect(node *Node) { r.relays.setIsolated(node, false) }
 
-// ChangePeerPorts assigns a new peer port to every node and rewrites the configuration files. No node may be running.
+// ChangePeerPorts assigns a new peer port to every node and rewrites the configuration files. All nodes must be
+// stopped.
 func (r *Region) ChangePeerPorts() error {
 	for _, node := range r.Nodes {
 		host, text, err := net.SplitHostPort(node.Peer)

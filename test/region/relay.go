@@ -24,7 +24,7 @@ type relays struct {
 
 	mu       sync.Mutex
 	isolated map[*Node]bool        // guarded by mu, as are the fields below
-	changed  chan struct{}         // closed and replaced when isolated changes
+	changed  chan struct{}         // closed and replaced whenever the isolated map changes
 	open     map[net.Conn]struct{} // nil once closed
 }
 
@@ -111,7 +111,8 @@ func (r *relays) waitConnected(a, b *Node) bool {
 	}
 }
 
-// track registers a connection so that close can close it. It returns false if the relays are already closed.
+// track registers a connection so that it is closed together with the relays. It returns false if the relays are
+// already closed.
 func (r *relays) track(conn net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -144,7 +145,7 @@ func (r *relays) serve(listener net.Listener, to *Node) {
 	}
 }
 
-// relay forwards a connection to a node, waiting first until neither end is isolated.
+// relay waits until neither end of a connection is isolated, and then forwards the connection to a node.
 func (r *relays) relay(conn net.Conn, to *Node) {
 	from := r.dialingNode(conn)
 	if from == nil || !r.waitConnected(from, to) {

@@ -24,8 +24,8 @@ var displayModes = []struct {
 	{"-german", chromedp.EmulateViewport(1200, 800), "light", "de"},
 }
 
-// capture saves screenshots of the current page in every display mode, or only in the first unless allModes is set. If
-// axe-core is configured, it also checks the page's accessibility in each mode.
+// capture saves screenshots of the current page. It uses every display mode if allModes is set, and only the first mode
+// otherwise. If axe-core is configured, it also checks the page's accessibility in each mode.
 func (s *screenshotter) capture(browser context.Context, name string) error {
 	for i, mode := range displayModes {
 		if i > 0 && !s.allModes {

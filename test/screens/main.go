@@ -165,11 +165,12 @@ func screenshotName(path string) string {
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
 
-// listPages names the page that links to the detail pages of a kind, if that is not their parent path.
+// listPages maps a kind of detail page to the list page that links to it. An entry is needed only if the list page is
+// not at the parent path.
 var listPages = map[string]string{"connect": "sign-in", "requests": "sign-in"}
 
-// goTo opens a page. For a detail page, it follows the first matching link on the list page, or stays on the list page
-// if there is none.
+// goTo opens a page. To open a detail page, it follows the first matching link on the list page. If there is no such
+// link, it stays on the list page.
 func goTo(browser context.Context, home, path string) error {
 	parent, isDetail := strings.CutSuffix(path, "/:id")
 	kind := parent[strings.LastIndexByte(parent, '/')+1:]

@@ -3,11 +3,11 @@
 // run fails if any user, group or membership is lost, duplicated or altered, or if a node derives the wrong teams from
 // the groups.
 //
-// The simulated identity provider talks directly to one node, without a load balancer, so it sees every kind of
+// The simulated identity provider talks directly to one node, without a load balancer. It therefore sees every kind of
 // failure: connections that break during a request, a node that is down while it restarts, and elections while its own
 // node stays up.
 //
-// The leader is killed when the write load is highest: once a third of the users are provisioned, and once a third of
-// the groups have their members. If a dialect has no groups, or writes them before the first killed node is back, the
-// second kill happens one cycle later.
+// The leader is killed when the write load is highest. The first kill happens after a third of the users are
+// provisioned, and the second after a third of the groups have their members. The second kill is postponed by one cycle
+// if the dialect has no groups, or if it writes them before the first killed node has restarted.
 package main

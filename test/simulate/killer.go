@@ -31,8 +31,8 @@ type killer struct {
 
 func newKiller(r *region.Region, planned int) *killer { return &killer{region: r, planned: planned} }
 
-// progressFunc returns a progress callback that kills the leader a third of the way through each phase that writes
-// users or memberships, until all planned kills are done.
+// progressFunc returns a progress callback that kills the leader until the planned number of kills is reached. Each
+// kill happens a third of the way through a phase that writes users or memberships.
 func (k *killer) progressFunc(ctx context.Context) func(simulate.Progress) {
 	killedIn := make(map[string]bool)
 	return func(p simulate.Progress) {

@@ -98,8 +98,8 @@ func TestSimulate_everyDialect(t *testing.T) {
 	}
 }
 
-// The network loses responses after the server has done the work, and returns throttling and gateway errors. The
-// identity provider recovers in its usual way, and nothing is lost or duplicated.
+// The network loses responses after the server has processed the request. It also returns throttling and gateway
+// errors. The identity provider recovers in its usual way, and nothing is lost or duplicated.
 func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {

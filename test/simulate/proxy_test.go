@@ -89,7 +89,7 @@ func send(client *http.Client, address string, original *http.Request, method st
 // unreliableNetwork simulates a bad network in front of a correct server. Every fifth request is processed but its
 // response is lost. Some other requests are dropped or get an error status.
 func unreliableNetwork() interceptor {
-	const reliableRequests = 12 // let the connection test pass, or the identity provider would not start
+	const reliableRequests = 12 // let the connection test pass; otherwise the identity provider would not start
 	var n atomic.Int64
 	return func(x *exchange) reply {
 		switch i := n.Add(1); {
@@ -228,7 +228,7 @@ func failAlways(match func(*exchange) bool) interceptor {
 	}
 }
 
-// alterUserLists alters unfiltered pages of the user list that have more than one entry.
+// alterUserLists modifies pages of the user list. It affects only unfiltered pages with more than one entry.
 func alterUserLists(alter func([]any) []any) interceptor {
 	return func(x *exchange) reply {
 		resp := x.forward("", "")

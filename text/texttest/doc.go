@@ -1,3 +1,3 @@
-// Package texttest provides example inputs for each kind of text, with their expected results, for all tests of text
-// input.
+// Package texttest provides example inputs and expected results for each kind of text. They are shared by all tests of
+// text input.
 package texttest

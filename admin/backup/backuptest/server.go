@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// The name of the bucket and the access key that the server accepts.
+// The bucket name and access key that the server accepts.
 const (
 	Bucket    = "backups"
 	AccessKey = "made-up-access-key"
@@ -36,7 +36,7 @@ type Options struct {
 // Server is a fake S3 server.
 type Server struct {
 	*httptest.Server
-	// Denied makes every request fail with AccessDenied while it is set.
+	// While Denied is true, every request fails with AccessDenied.
 	Denied atomic.Bool
 
 	options Options

@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/directory"
 )
 
-// These lists hold the spellings of booleans in databases and localized spreadsheets, and the account states of common
-// services. All entries are in the form that normalizeKeyword returns.
+// These lists hold the ways in which databases and localized spreadsheets spell booleans, and the account states that
+// common services use. All entries are normalized as by normalizeKeyword.
 var (
 	yesWords = strings.Fields("true t yes y 1 wahr ja vrai oui verdadero sí waar vero verdadeiro sim sant sand prawda")
 	noWords  = strings.Fields("false f no n 0 falsch nein faux non falso onwaar nee não falskt falsk nej fałsz")
@@ -39,7 +39,7 @@ func normalizeKeyword(cell string) string {
 var separators = strings.NewReplacer(" ", "", "_", "", "-", "")
 
 var (
-	// zeroTime matches the values that MySQL, Go, .NET and Unix use for an unset time.
+	// zeroTime matches the values that represent an unset time in MySQL, Go, .NET and Unix.
 	zeroTime = regexp.MustCompile(`^(0000-00-00|0001-01-01|1970-01-01|0?1[./]0?1[./](0001|1970)|00[./]00[./]0000)` +
 		`([ T]0?0:00(:00(\.0+)?)?| 12:00:00 AM)?( ?(Z|UTC|\+00(:?00)?)){0,2}$`)
 	// timePattern matches a date with an optional time, a Unix timestamp, or a spreadsheet's serial date.
@@ -69,7 +69,7 @@ func parseFlag(cell string) (set, ok bool) {
 	return set, set
 }
 
-// isSet reports whether any column of the field, which is "disabled" or "deleted", is set.
+// isSet reports whether any of the field's columns is true. The field must be "disabled" or "deleted".
 func (r *row) isSet(field string) (bool, error) {
 	found := false
 	for cell := range r.values(field) {
@@ -102,8 +102,8 @@ func (r *row) isRestricted() bool {
 	return deleted || inactive
 }
 
-// parseUnverified returns whether the row marks the email address as unverified, or nil if the row has no such
-// information.
+// parseUnverified reports whether the row marks the email address as unverified. It returns nil if the row does not
+// say.
 func (r *row) parseUnverified(address string) (*bool, error) {
 	listed := func(field string) bool {
 		return slices.ContainsFunc(parseList(r.get(field)), func(other string) bool {
@@ -131,16 +131,16 @@ var (
 		`^last|token|trial|timezone|province|attempts`)
 	// negatedHeader matches headers such as account_non_locked.
 	negatedHeader = regexp.MustCompile(`(non|not|un)(locked|blocked|expired|disabled|suspended|banned|deleted)`)
-	// denyHeader matches the headers of columns that deny access when set.
+	// denyHeader matches the headers of columns in which a true value denies access.
 	denyHeader = regexp.MustCompile(`disabl|deactiv|inactiv|suspen|block|locked|lockout|banned|^(is)?ban$|frozen|delet|remov|discard|archiv|terminat|` +
 		`revok|denied|deprovision|offboard|expir|until|validto|leftat|leaver|leavedate|enddate|exitdate|unverif|unconfirm|sperr|deaktiv|inaktiv|gelöscht|austritt`)
-	// allowHeader matches the headers of columns that deny access unless set.
+	// allowHeader matches the headers of columns in which a true value is required for access.
 	allowHeader = regexp.MustCompile(`activ(e|ated)|enabled|status|approved|allowed|verif|confirm|(can|allow|may)(login|logon|signin)|hasaccess|aktiv|actif|activo|` +
 		`(account|user|member|lifecycle|login)state|estado|statut`)
 )
 
-// restrictionMatcher returns a function that reports whether a value in the unmapped column with this header may
-// restrict the account.
+// restrictionMatcher returns a predicate for an unmapped column with the given header. The predicate reports whether a
+// cell's value may restrict the account.
 func restrictionMatcher(header string) func(cell string) bool {
 	switch header = normalizeHeader(header); {
 	case unrelatedHeader.MatchString(header):

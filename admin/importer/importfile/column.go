@@ -12,8 +12,8 @@ import (
 	"domicile/text"
 )
 
-// fallbackHeaders maps fields to headers that other services export. A fallback is used only if the table has none of
-// the field's standard headers.
+// fallbackHeaders maps fields to the headers used in other services' exports. A fallback is used only if the table has
+// none of the field's standard headers.
 var fallbackHeaders = map[string]string{
 	"email":       "primaryemailaddress emailaddressrequired",
 	"given_name":  "firstnamerequired",
@@ -25,7 +25,7 @@ var fallbackHeaders = map[string]string{
 // it.
 var stateFields = []string{"active", "disabled", "deleted", "email_verified"}
 
-// SetColumn applies the flag --column NAME=HEADER. If header is empty, the field or column called name is skipped.
+// SetColumn applies the flag --column NAME=HEADER. If HEADER is empty, the field or column NAME is skipped.
 func (o *Options) SetColumn(name, header string) error {
 	field, err := text.ParseChoice(name, Fields())
 	if o.Columns == nil {
@@ -59,7 +59,7 @@ func (o *Options) columnMappings() (all []columnMapping) {
 	return append(all, o.extraColumns...)
 }
 
-// fieldForHeader returns the field that has the normalized header among its standard headers, or "".
+// fieldForHeader returns the field for a normalized header, or "" if it is not a standard header.
 func fieldForHeader(header string) string {
 	for field, aliases := range fieldAliases {
 		if header == normalizeHeader(field) || slices.Contains(strings.Fields(aliases), header) {
@@ -69,14 +69,15 @@ func fieldForHeader(header string) string {
 	return ""
 }
 
-// skipsColumn reports whether the options exclude the column with the normalized header, either by header or by field.
+// skipsColumn reports whether the options exclude a column, either by its header or by its field. The header must be
+// normalized.
 func (o *Options) skipsColumn(normalized string) bool {
 	header, chosen := o.Columns[fieldForHeader(normalized)]
 	return chosen && header == "" || slices.Contains(o.skipped, normalized)
 }
 
-// mapColumns returns the column indexes for each field in a header row. A column that the options map explicitly is not
-// used for any other field.
+// mapColumns parses a header row and returns the column indexes for each field. An explicitly mapped column is not used
+// for any other field.
 func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error) {
 	columns = make(map[string][]int)
 	mappings := p.options.columnMappings()
@@ -115,7 +116,7 @@ func (p *Plan) mapColumns(header []string) (columns map[string][]int, err error)
 	return columns, err
 }
 
-// checkMappedColumns returns an error if a column that the options map explicitly is not in any table.
+// checkMappedColumns returns an error if an explicitly mapped column is not in any table.
 func (p *Plan) checkMappedColumns() error {
 	for _, c := range p.options.columnMappings() {
 		if !p.headers[normalizeHeader(c.header)] {
@@ -165,8 +166,8 @@ type columnStats struct {
 	firstRestriction string // line and value of the first cell that may restrict an account
 }
 
-// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It returns an error
-// for each ignored column that may restrict accounts.
+// scanColumns reads all rows once to find the columns whose values are escaped with an apostrophe. It also returns an
+// error for each unmapped column that may restrict accounts.
 func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 	columns := make([]columnStats, len(t.header))
 	t.escaped = make([]bool, len(t.header))
@@ -193,8 +194,8 @@ func (p *Plan) scanColumns(t *table, r *csv.Reader) error {
 		}
 	}
 	var errs []error
-	// Auth0 escapes every string. A single name such as 't Hooft does not imply escaping unless an email address or ID
-	// is escaped too.
+	// Auth0 prefixes every string with an apostrophe. However, a name such as 't Hooft also starts with one. A column
+	// with a single value therefore counts as escaped only if the email or ID column is escaped too.
 	escaped := func(i int) bool { return columns[i].first != "" && !columns[i].hasUnescaped }
 	allEscaped := slices.ContainsFunc(slices.Concat(t.columns["email"], t.columns["id"]), escaped)
 	for i, c := range columns {

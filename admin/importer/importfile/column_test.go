@@ -26,8 +26,8 @@ func importOutcome(options Options, table string) string {
 	return "active"
 }
 
-// checkOutcomes checks the outcome of each case. A case has the form "headers=cells" and is appended to a table that
-// has an email column.
+// checkOutcomes checks the outcome of each case. A case has the form "headers=cells". Its columns are appended to a
+// table that has an email column.
 func checkOutcomes(t *testing.T, options Options, want map[string][]string) {
 	t.Helper()
 	for outcome, cases := range want {
@@ -166,7 +166,7 @@ func TestParseList_acceptsArrays(t *testing.T) {
 	})
 }
 
-// FuzzList checks that names survive PostgreSQL's quoting, and that no cell yields an empty name.
+// FuzzList checks that names are parsed correctly after PostgreSQL quoting, and that no cell yields an empty name.
 func FuzzList(f *testing.F) {
 	for _, seed := range []string{`a"b`, `{a,\`, "NULL", `["a",null]`} {
 		f.Add(seed)

@@ -132,7 +132,7 @@ type realmImport struct {
 	memberships map[string][]orgMembership                     // by user name
 	accounts    map[*Organization]map[string]api.ImportAccount // by identity provider alias; Subject is empty
 	groups      map[string]realmGroup                          // realm groups by path; Name is the team name
-	// realm groups with a member who belongs only to that organization
+	// A realm group is attributed to an organization if one of the group's members belongs only to that organization.
 	attributed map[orgGroup]bool
 	brokered   map[string]bool // aliases of identity providers other than social providers
 }
@@ -306,8 +306,8 @@ func (r *realmImport) addOrganization(org *realmOrganization) *Organization {
 	return o
 }
 
-// addUser adds a user to each of their organizations. The user keeps their ID in the first organization and becomes a
-// separate user in each of the others.
+// addUser adds a user to each of their organizations. In the first organization, the user keeps their ID. In each
+// additional one, a separate user is created.
 func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
 	pro := profile{
 		givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled,
@@ -378,8 +378,9 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	}
 }
 
-// addAccounts adds the user's accounts at the organization's identity providers. A user who depends on a provider that
-// is not imported must wait for its connection, because signing in with an emailed code would bypass that provider.
+// addAccounts adds the user's accounts at the organization's identity providers. If the user depends on a provider that
+// is not imported, the user cannot sign in until a connection to that provider exists. Signing in with an emailed code
+// would bypass the provider.
 func (r *realmImport) addAccounts(person *api.ImportPerson, user *realmUser, o *Organization) {
 	brokered := false
 	for _, identity := range user.FederatedIdentities {
@@ -409,7 +410,7 @@ func (r *realmImport) teamMemberships(source Source, user *realmUser, o *Organiz
 	return memberships
 }
 
-// isCustomRole reports whether a role is not one of Keycloak's default roles.
+// isCustomRole reports whether a role is a custom role rather than one of Keycloak's default roles.
 func isCustomRole(role string) bool {
 	return !strings.HasPrefix(role, "default-roles-") && role != "offline_access" && role != "uma_authorization"
 }

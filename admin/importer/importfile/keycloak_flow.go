@@ -24,8 +24,8 @@ const createUserStep = "idp-create-user-if-unique"
 // passiveSteps are the authenticators that never reject a new user.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
-// admissionRestriction returns the reason why Keycloak may have rejected some new users of an identity provider. It
-// returns "" if the export shows that Keycloak admitted all of them.
+// admissionRestriction returns the reason why Keycloak may have rejected some new users from an identity provider. It
+// returns "" if the export shows that Keycloak admitted all new users.
 func (r *realm) admissionRestriction(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
 	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
@@ -40,7 +40,7 @@ func (r *realm) admissionRestriction(p *realmProvider) string {
 }
 
 // simulateFlow traces the path of a new user through a flow. It reports whether the flow creates the user, and whether
-// every user passes all of its steps.
+// all users are certain to pass every step.
 func (r *realm) simulateFlow(alias string, seen map[string]bool) (creates, passes bool) {
 	i := slices.IndexFunc(r.AuthenticationFlows, func(f realmFlow) bool { return f.Alias == alias })
 	if i < 0 || seen[alias] {

@@ -24,15 +24,15 @@ type realmProvider struct {
 	Config                         map[string]any
 }
 
-// realmProviderLink links an identity provider to an organization. The organization refers to the provider, and since
-// Keycloak 26.8 the provider also refers to the organization.
+// realmProviderLink links an identity provider to an organization. Links appear in the organization and, since Keycloak
+// 26.8, also in the provider.
 type realmProviderLink struct {
 	Alias, OrganizationID string
 	AutoMembership        *bool
 	OrganizationLinks     []realmProviderLink
 }
 
-// providerOwner is the organization in which an identity provider becomes a connection.
+// providerOwner is the organization into which an identity provider is imported as a connection.
 type providerOwner struct {
 	target *Organization      // nil if the provider belongs to no organization
 	org    *realmOrganization // zero value for the organization given by --organization
@@ -49,8 +49,8 @@ func (org *realmOrganization) providerLinks() []realmProviderLink {
 	return links
 }
 
-// hasManualMembership reports whether Keycloak was configured not to add the provider's new users to the organization
-// automatically.
+// hasManualMembership reports whether the provider's new users had to be added to the organization manually in
+// Keycloak.
 func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 	links := slices.Clone(p.OrganizationLinks)
 	for _, link := range org.IdentityProviders {
@@ -63,8 +63,8 @@ func (org *realmOrganization) hasManualMembership(p *realmProvider) bool {
 	})
 }
 
-// domainsOf returns the organization's domains that are routed to the identity provider. If there are none, it returns
-// the organization's domains that are in the provider's Google hostedDomain setting.
+// domainsOf returns the organization's domains that are routed to the identity provider. If there are none, it falls
+// back to the domains that both the organization and the provider's hostedDomain setting (for Google) list.
 func (org *realmOrganization) domainsOf(p *realmProvider) []string {
 	var routed, hosted []string
 	for _, domain := range org.Domains {
@@ -129,7 +129,7 @@ func (p *realmProvider) secret() api.Secret {
 	return api.Secret(secret)
 }
 
-// socialProviders are the Keycloak provider types at which anyone can create an account.
+// socialProviders lists the Keycloak provider types that let anyone create an account.
 var socialProviders = strings.Fields("apple bitbucket facebook github gitlab google instagram linkedin linkedin-openid-connect microsoft paypal stackoverflow twitter")
 
 // allowsJustInTime reports whether Keycloak added every new user of the identity provider to the organization. If not,

@@ -29,8 +29,8 @@ func parseList(cell string) (names []string) {
 	return names
 }
 
-// splitCell splits a cell at the separators that are outside quotation marks. Commas are separators only if the cell
-// contains no other separator.
+// splitCell splits a cell at separators, ignoring those inside quotation marks. Commas count as separators only if the
+// cell contains no other separator.
 func splitCell(cell string) (elements []string) {
 	separators, quoted := ",", false
 	if strings.ContainsAny(cell, ";|\n") {

@@ -19,12 +19,12 @@ type Part struct {
 	bytes     int
 }
 
-// Size limits for a part. They are well below the API's limits, because a part may exceed them by one row.
+// Size limits for a part. A part may exceed these limits by one row, so they are well below the API's limits.
 const (
 	maxPartPeople     = 500
 	maxPartSteps      = 1500 // rows and memberships
 	maxPartBytes      = 400 << 10
-	maxRowMemberships = 200 // a row with more memberships is sent several times
+	maxRowMemberships = 200 // a row with more memberships is split into several rows
 	rowOverheadBytes  = 200 // estimated size of a row without its resource
 )
 
@@ -80,7 +80,8 @@ func (o *Organization) newPart() *Part {
 	return &Part{ImportPart: api.ImportPart{Organization: o.ImportOrganization}, org: o, teamIndex: make(map[int]int)}
 }
 
-// addTeam adds the organization's team i to the part if necessary, and returns its index in the part.
+// addTeam adds the team at index i of the organization to the part, unless it was already added. It returns the team's
+// index in the part.
 func (p *Part) addTeam(i int) int {
 	index, ok := p.teamIndex[i]
 	if !ok {

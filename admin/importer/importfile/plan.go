@@ -24,11 +24,11 @@ type File struct {
 // Options are the settings that do not come from the files.
 type Options struct {
 	Organization        string            // organization for rows that do not specify one
-	CreateOrganizations bool              // create missing organizations that table rows refer to
+	CreateOrganizations bool              // create organizations that appear in table rows but do not exist
 	Columns             map[string]string // custom header by field; an empty header skips the field
 	Realm               string            // realm to import if the export has several
-	SCIMReferences      bool              // the IDs in SCIM lists are the SaaS application's own, and become reference IDs
-	SCIM                api.ImportSCIM    // default SCIM path for all organizations, and the token for Organization
+	SCIMReferences      bool              // the IDs in SCIM lists come from the SaaS application and are imported as reference IDs
+	SCIM                api.ImportSCIM    // the path is the default for all organizations; the token applies only to Options.Organization
 	TrustEmails         bool              // treat all email addresses as verified, regardless of the files
 	LDAPUsers           bool              // import Keycloak's copies of users from LDAP or another user storage
 
@@ -47,7 +47,7 @@ type Plan struct {
 	headers map[string]bool // normalized headers of all tables
 }
 
-// Source is the location of an item in the files, and its name there.
+// Source holds an item's location and name in the import files.
 type Source struct {
 	Where string `json:"where"`
 	What  string `json:"what"`
@@ -56,7 +56,8 @@ type Source struct {
 // Finding describes something that is not imported, and why.
 type Finding struct {
 	Source
-	// true if the whole row was rejected; false for part of a row, or data that is never imported
+	// Refused is true if the whole row was rejected. It is false if only part of a row was skipped, or if this kind of
+	// data is never imported.
 	Refused bool   `json:"refused"`
 	Why     string `json:"why"`
 }
@@ -95,11 +96,11 @@ type Person struct {
 	inactive bool
 }
 
-// matchKey is a value that identifies two rows as the same team or person.
+// matchKey identifies a team or person. Rows with the same key describe the same team or person.
 type matchKey struct{ field, value string }
 
-// Read parses files in any supported format, which it detects from their content. It returns an error if a file cannot
-// be imported at all. Problems with individual rows are reported in Plan.Findings.
+// Read parses files in any supported format. It detects each file's format from the content. It returns an error if a
+// file cannot be imported at all. Problems with individual rows are reported in Plan.Findings.
 func Read(files []File, options Options) (*Plan, error) {
 	p := &Plan{
 		options: options, known: make(map[string]*Organization), slugs: make(map[string]bool), headers: make(map[string]bool),
@@ -189,8 +190,8 @@ func (o *Organization) isKnownAs(name string) bool {
 		o.New != nil && name == directory.Fold(o.New.Name)
 }
 
-// checkOrganization rejects a row whose organization name and organization ID belong to two different organizations in
-// earlier rows.
+// checkOrganization rejects a row if earlier rows used its organization name and its organization ID for two different
+// organizations.
 func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	byID, byName := p.known["id "+named.ReferenceID], p.known["name "+directory.Fold(named.KnownAs)]
 	if named.ReferenceID != "" && byID != nil && byName != nil && !byID.isKnownAs(named.KnownAs) &&
@@ -200,9 +201,9 @@ func (p *Plan) checkOrganization(named api.ImportOrganization) error {
 	return nil
 }
 
-// findOrAddOrganization returns the named organization, adding it to the plan if no earlier row referred to it. A known
-// ID with a different name is added as a separate entry, so that the server checks that both identify the same
-// organization.
+// findOrAddOrganization returns the named organization, and adds it to the plan if no earlier row referred to it. If
+// the ID is known but the name differs, a separate entry is added. The server then checks that the ID and the name
+// identify the same organization.
 func (p *Plan) findOrAddOrganization(where string, named api.ImportOrganization) *Organization {
 	byID, byName := "id "+named.ReferenceID, "name "+directory.Fold(named.KnownAs)
 	if o := p.known[byID]; o != nil && named.ReferenceID != "" && o.isKnownAs(named.KnownAs) {
@@ -275,7 +276,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 	}
 	keys := matchKeys(next.ReferenceID, next.SCIMID, next.name)
 	if next.isUnverified() && next.name != "" {
-		// An unverified address must not match another row, unless neither row has an ID.
+		// Rows are matched by an unverified address only if neither row has an ID.
 		keys = keys[:len(keys)-1]
 		if len(keys) == 0 {
 			keys = []matchKey{{"unverified name", next.name}}
@@ -358,8 +359,8 @@ func (p *Person) deactivate() {
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
 
-// rejectUnverifiedDuplicates removes each person whose unverified email address is also used by another person. A
-// verified address takes precedence regardless of row order.
+// rejectUnverifiedDuplicates removes each person whose email address is unverified and is also used by another person.
+// A verified address takes precedence regardless of row order.
 func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	holders := make(map[string]*Person)
 	for _, person := range o.People {
@@ -377,7 +378,7 @@ func (p *Plan) rejectUnverifiedDuplicates(o *Organization) {
 	})
 }
 
-// addTeam adds a team, or merges the row into the matching team from an earlier row, and returns the team's index. Only
+// addTeam adds a team and returns its index. If an earlier row describes the same team, the rows are merged. Only
 // groups from the identity provider may share a name.
 func (o *Organization) addTeam(next *Team) (int, error) {
 	if len(next.Resource) > maxResourceBytes {

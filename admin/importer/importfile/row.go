@@ -36,8 +36,8 @@ var spreadsheetError = regexp.MustCompile(`^(#(N/[ADB]|NV|GETTING_DATA)|#[¡¿]?
 // typeName matches the type names that PowerShell and JavaScript print instead of a list or object.
 var typeName = regexp.MustCompile(`^(System\.(\w+\[\]|Collections\..*)|Microsoft\.[\w.]+Collection|\[object Object\](,\[object Object\])*)$`)
 
-// checkCells rejects a row that has a formula error or a type name in a mapped column. Otherwise, all such rows would
-// be merged into one user or team.
+// checkCells rejects a row that has a formula error or a type name in a mapped column. Otherwise, rows with the same
+// error text would be merged into one user or team.
 func (r *row) checkCells() error {
 	var problems []string
 	for field := range r.columns {
@@ -59,8 +59,8 @@ func (r *row) checkCells() error {
 	return nil
 }
 
-// checkIDs rejects invalid IDs, and IDs that a spreadsheet has reformatted and that could therefore match another
-// user's row.
+// checkIDs rejects invalid IDs. It also rejects IDs that a spreadsheet has reformatted, because they could match
+// another user's row.
 func (r *row) checkIDs() error {
 	for _, field := range []string{
 		"id", "scim_id", "external_id", "subject", "team_id", "team_scim_id", "organization_id", "organization",

@@ -14,15 +14,16 @@ import (
 	"domicile/internal/api"
 )
 
-// scimLists collects the users and groups from SCIM ListResponses (RFC 7644 §3.4.2), which may be read in any order.
+// scimLists collects the users and groups from SCIM ListResponses (RFC 7644 §3.4.2). The responses may be read in any
+// order.
 type scimLists struct {
 	users, groups []*scimResource
 	unreadable    []Finding
 	totals        map[bool]int // totalResults for groups (true) and users (false), from lists that contain only one kind
 }
 
-// scimResource is a SCIM user or group. The attributes that identify it or link it to other resources are parsed, and
-// its importable attributes are kept as raw JSON.
+// scimResource is a SCIM user or group. Only its identifying attributes and its links to other resources are parsed.
+// The attributes to import are kept as raw JSON.
 type scimResource struct {
 	ID          scimID
 	UserName    string
@@ -43,7 +44,7 @@ type scimLink struct {
 	Ref   string `json:"$ref"`
 }
 
-// scimID is a resource ID. It is a string, but some services send a JSON number.
+// scimID is a resource ID. SCIM defines IDs as strings, but some services send JSON numbers.
 type scimID string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -99,9 +100,9 @@ func (l *scimLists) read(name string, position int, document json.RawMessage) er
 var coreAttributes = strings.Fields("schemas id externalId meta userName name displayName nickName profileUrl title userType preferredLanguage " +
 	"locale timezone active password emails phoneNumbers ims photos addresses groups entitlements roles x509Certificates members")
 
-// isResource reports whether a document outside a ListResponse is a SCIM user or group. Users from other APIs also have
-// an ID and a name, so the document must declare a SCIM schema or contain only SCIM attributes in their standard
-// spelling.
+// isResource reports whether a document outside a ListResponse is a SCIM user or group. An ID and a name are not
+// enough, because users from other APIs have those too. The document must declare a SCIM schema, or contain only SCIM
+// attributes in their standard spelling.
 func isResource(document json.RawMessage) bool {
 	var attributes map[string]json.RawMessage
 	if json.Unmarshal(document, &attributes) != nil {
@@ -118,8 +119,8 @@ func isResource(document json.RawMessage) bool {
 	return true
 }
 
-// checkState rejects an active user with a non-SCIM state attribute, such as "enabled": false, because the import would
-// drop that attribute.
+// checkState rejects an active user who has a non-SCIM state attribute, such as "enabled": false. The import would drop
+// that attribute and leave the user active.
 func checkState(attributes map[string]json.RawMessage) error {
 	if string(attributes["active"]) == "false" {
 		return nil
@@ -211,8 +212,8 @@ func (l *scimLists) checkComplete(kind string, resources []*scimResource, total 
 	return nil
 }
 
-// addMembers reads memberships from both groups and users, because services may omit either side. A member that is not
-// in any list may exist from an earlier import.
+// addMembers reads memberships from both groups and users, because a service may list them on only one side. Members
+// that are not in any list are kept, because an earlier import may have created them.
 func (l *scimLists) addMembers(o *Organization) {
 	group := func(where string, id scimID) int {
 		index, _ := o.addTeam(newTeam(where, "", api.ImportTeam{SCIMID: string(id)})) // a team with only an ID cannot conflict

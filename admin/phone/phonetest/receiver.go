@@ -13,8 +13,9 @@ import (
 	"domicile/admin/phone"
 )
 
-// Receiver returns a handler that calls handle for each message with a valid Standard Webhooks signature that is at
-// most five minutes old. The secret must come from seal.RandomText, and handle must be safe for concurrent use.
+// Receiver returns an HTTP handler that verifies each message and passes it to the given function. A message must have
+// a valid Standard Webhooks signature that is at most five minutes old. The secret must come from seal.RandomText, and
+// the function must be safe for concurrent use.
 func Receiver(secret string, handle func(phone.Message)) http.Handler {
 	key, _ := base64.RawURLEncoding.DecodeString(secret)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -23,7 +23,7 @@ import (
 // maxEnvelope is the maximum length of an archive line in bytes. It matches the API's limit.
 const maxEnvelope = 1 << 20
 
-// readArchive calls handle for each part of an archive, prints progress, and returns the archive's index.
+// readArchive calls the handler for each part of an archive, prints progress, and returns the archive's index.
 func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelope) error) (index api.Envelope, err error) {
 	counter, lastProgress := &countingReader{Reader: in}, time.Now()
 	lines := bufio.NewScanner(counter)
@@ -65,7 +65,7 @@ func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOr
 	return c.download(ctx, http.MethodPost, path, order)
 }
 
-// uploadArchive uploads the parts of an archive that the cluster does not have yet, and returns the archive's index.
+// uploadArchive uploads an archive, skipping the parts that the cluster already has. It returns the archive's index.
 func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envelope, error) {
 	uploads, ctx := errgroup.WithContext(cmd.Context())
 	uploads.SetLimit(maxConcurrentUploads)

@@ -106,7 +106,8 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// downloadBackup writes a backup of the region to w. If ring is not nil, it verifies the backup while downloading it.
+// downloadBackup writes a backup of the region to w. If a key ring is given, the backup is verified during the
+// download.
 func (c *client) downloadBackup(
 	ctx context.Context, w io.Writer, ring *seal.Keyring,
 ) (size int64, summary *storage.BackupSummary, err error) {
@@ -120,7 +121,7 @@ func (c *client) downloadBackup(
 	if ring != nil {
 		verified, err := storage.VerifyBackup(bufio.NewReader(copied), ring)
 		if err != nil {
-			_, _ = io.Copy(io.Discard, body) // the node starts no other backup until this one has been read
+			_, _ = io.Copy(io.Discard, body) // Read to the end, because the node cannot start another backup until then.
 			return 0, nil, err
 		}
 		summary = &verified

@@ -27,7 +27,7 @@ import (
 	"domicile/test/port"
 )
 
-// stoppedNode is the configuration of a node that is not running, with a backup directory.
+// stoppedNode holds the configuration and the backup directory of a node that is not running.
 type stoppedNode struct {
 	t        *testing.T
 	dir      string
@@ -67,7 +67,7 @@ func (n *stoppedNode) must(err error) {
 
 func (n *stoppedNode) path(name string) string { return filepath.Join(n.dir, name) }
 
-// writeBackup writes a backup of a new ledger at the level of v0.11, after applying the given number of changes.
+// writeBackup creates a ledger at the level that v0.11 uses, applies the given number of changes, and writes a backup.
 func (n *stoppedNode) writeBackup(name string, changes int) {
 	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.EighthLevel)
 	for i := range changes {
@@ -80,8 +80,8 @@ func (n *stoppedNode) writeBackup(name string, changes int) {
 	}))
 }
 
-// expect runs a command with the node's configuration. It checks the exit status, and that the output and error message
-// together match pattern.
+// expect runs a command with the node's configuration. It checks the exit status, and matches the combined output and
+// error message against pattern.
 func (n *stoppedNode) expect(code int, pattern string, args ...string) {
 	n.t.Helper()
 	out, errMsg, got := (&shell{t: n.t}).runRaw("", append(args, "--config", n.path("domicile.yaml"))...)
@@ -134,8 +134,8 @@ func TestBackupLocation_rejectsInvalidUsageAndCorruptBackups(t *testing.T) {
 	}
 }
 
-// withBackups returns a newShell option that gives the region a backup directory. open is used as the backup store's
-// Open function.
+// withBackups returns a newShell option that gives the region a backup directory. The open argument becomes the backup
+// store's Open function.
 func withBackups(dir string, open func(io.Reader) (io.Reader, error)) func(*services.Parts) {
 	return func(p *services.Parts) {
 		p.Backups = &backup.Store{
@@ -159,7 +159,7 @@ func TestOrgRestore_doesNotWaitForAFailedLocation(t *testing.T) {
 	}
 }
 
-// watchWriter is a writer that calls onMatch whenever a write contains text.
+// watchWriter is a writer that calls onMatch whenever a write contains the expected text.
 type watchWriter struct {
 	text    string
 	onMatch func()
@@ -172,7 +172,7 @@ func (w watchWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runAndWatch runs a command, and calls onMatch when the command prints text to standard error.
+// runAndWatch runs a command, and calls onMatch when the given text appears on standard error.
 func (s *shell) runAndWatch(ctx context.Context, address, text string, onMatch func(), args ...string) error {
 	root := New("test")
 	root.SetErr(watchWriter{text, onMatch})

@@ -29,7 +29,7 @@ import (
 	"domicile/text"
 )
 
-// target holds the flags that select the region whose administration API a command calls, and the output format.
+// target holds the flags that select a region's administration API and the output format.
 type target struct {
 	url       string
 	tokenFile string
@@ -185,7 +185,7 @@ func errorStatus(err error) int {
 	return 0
 }
 
-// formatFieldError prefixes detail with the field name, unless detail already starts with it.
+// formatFieldError prefixes an error message with the field name, unless the message already starts with that name.
 func formatFieldError(field, detail string) string {
 	if field == "" || strings.HasPrefix(detail, field) {
 		return detail
@@ -204,8 +204,8 @@ func (c *client) enableBulkMode() {
 // bulkConcurrency is the number of concurrent requests in a bulk job.
 const bulkConcurrency = 8
 
-// runConcurrently calls run for each index from 0 to n-1, with up to bulkConcurrency calls in parallel, and returns the
-// first error.
+// runConcurrently calls a function for each index from 0 to n-1, with up to bulkConcurrency calls in parallel. It
+// returns the first error.
 func runConcurrently(ctx context.Context, n int, run func(ctx context.Context, i int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(bulkConcurrency)
@@ -215,8 +215,8 @@ func runConcurrently(ctx context.Context, n int, run func(ctx context.Context, i
 	return group.Wait()
 }
 
-// withRetry calls send, and retries for as long as the region responds with Retry-After and the client's retry limits
-// allow.
+// withRetry sends a request and retries it whenever the region responds with Retry-After, up to the client's retry
+// limits.
 func (c *client) withRetry(ctx context.Context, send func() error) error {
 	start := time.Now()
 	for deadline := start.Add(c.retryTimeout); ; {
@@ -235,8 +235,8 @@ func (c *client) withRetry(ctx context.Context, send func() error) error {
 	}
 }
 
-// call sends in as JSON and decodes the response into out. Both may be nil. Error responses of the API are returned as
-// *apiError.
+// call sends a JSON request and decodes the JSON response. The in and out arguments may be nil. API error responses are
+// returned as *apiError.
 func (c *client) call(ctx context.Context, method, path string, in, out any) error {
 	return c.withRetry(ctx, func() error { return c.callOnce(ctx, method, path, in, out) })
 }
@@ -293,7 +293,7 @@ func (c *client) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	return c.download(ctx, http.MethodGet, path, nil)
 }
 
-// download is like open, but for any method and request body.
+// download is like open, but accepts any HTTP method and a request body.
 func (c *client) download(ctx context.Context, method, path string, in any) (body io.ReadCloser, err error) {
 	err = c.withRetry(ctx, func() error {
 		body, err = c.downloadOnce(ctx, method, path, in)

@@ -91,8 +91,8 @@ func (s *shell) run(args ...string) string {
 	return out
 }
 
-// expectError runs a command against the test region. It checks the exit status, and that the error message contains
-// part.
+// expectError runs a command against the test region. It checks that the command exits with the given code and that the
+// error message contains the given substring.
 func (s *shell) expectError(code int, part string, args ...string) {
 	s.t.Helper()
 	out, errMsg, got := s.runRaw("", append(args, "--url", s.url, "--token-file", s.tokenFile)...)

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// destructiveVerbs lists the names of subcommands that remove something. These commands ask for confirmation on a
-// terminal, and otherwise require --yes.
+// destructiveVerbs lists the names of subcommands that remove something. On a terminal, these commands ask for
+// confirmation. Without a terminal, they require --yes.
 var destructiveVerbs = []string{
 	"delete", "drop-previous-secret", "end", "erase", "finish", "keep", "remove", "rename", "revoke", "take-role", "unfreeze",
 }

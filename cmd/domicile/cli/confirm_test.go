@@ -17,7 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newTerminal opens a pseudo-terminal. What the test writes to user, the command reads from command.
+// newTerminal opens a pseudo-terminal and returns both ends. The test writes to the user end, and the command under
+// test reads from the command end.
 func newTerminal(t *testing.T) (user, command *os.File) {
 	t.Helper()
 	user, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -40,8 +41,8 @@ func newTerminal(t *testing.T) (user, command *os.File) {
 	return user, command
 }
 
-// runInteractive runs a command on a terminal, types reply when the prompt appears, and returns the command's output
-// and error.
+// runInteractive runs a command on a terminal and types the given reply when the prompt appears. It returns the
+// command's output and error.
 func (s *shell) runInteractive(reply string, args ...string) (string, error) {
 	s.t.Helper()
 	user, command := newTerminal(s.t)
@@ -92,8 +93,8 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 	}
 }
 
-// Without a terminal, commands that were released without a confirmation still run, and the others require --yes. The
-// null device does not count as a terminal.
+// Without a terminal, a destructive command requires --yes. Commands that did not ask for confirmation in earlier
+// releases are exempt. The null device does not count as a terminal.
 func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")

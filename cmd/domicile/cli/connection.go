@@ -40,7 +40,8 @@ func newConnectionCommand() *cobra.Command {
 		newActionCommand(t, "delete", do.DeleteConnection, "", "Deleted connection %s."))
 }
 
-// readSecret reads a secret from a file, or from stdin if file is "-". It returns an empty secret if file is empty.
+// readSecret reads a secret from a file, or from stdin if the file name is "-". If the file name is empty, it returns
+// an empty secret.
 func readSecret(file string, stdin io.Reader) (seal.Secret, error) {
 	switch file {
 	case "":

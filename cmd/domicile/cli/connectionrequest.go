@@ -68,8 +68,8 @@ func newConnectionRequestCreateCommand(res resource[api.ConnectionRequest]) *cob
 	return cmd
 }
 
-// withoutSecretExpiry clears the secret's expiration date in r. It is for updates that keep the client secret, whose
-// expiration date is already stored.
+// withoutSecretExpiry returns the registration without the secret's expiration date. Use it for updates that keep the
+// client secret, because that secret's expiration date is already stored.
 func withoutSecretExpiry(r api.Registration) api.Registration {
 	r.SecretExpires = nil
 	return r
@@ -116,7 +116,7 @@ func newConnectionRequestEditCommand(res resource[api.ConnectionRequest]) *cobra
 	return cmd
 }
 
-// toRequestEdit converts a connection request to the body of an update that changes nothing.
+// toRequestEdit returns an update body that is prefilled with the current values of a connection request.
 func toRequestEdit(r *api.ConnectionRequest) api.ConnectionRequestEdit {
 	edit := api.ConnectionRequestEdit{Version: r.Version, RequestFields: api.RequestFields{
 		Registration:  withoutSecretExpiry(r.Registration),
@@ -173,8 +173,8 @@ func newConnectionRequestReviewCommand[In any](
 	return cmd
 }
 
-// requestChangeRows returns table rows for the changes that activating the request would make, and for the identity
-// provider's response.
+// requestChangeRows returns table rows that show what activating the request would change, and how the identity
+// provider responded.
 func requestChangeRows(r *api.ConnectionRequest) [][]string {
 	rows := [][]string{scopesRow(&r.Registration)}
 	for _, c := range r.Changes {

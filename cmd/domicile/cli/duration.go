@@ -36,7 +36,7 @@ func (d *durationValue) String() string {
 // Type implements pflag.Value.
 func (d *durationValue) Type() string { return "duration" }
 
-// expiryValue is a flag value for a time in the future. It accepts a duration from now, a timestamp, or a date, which
+// expiryValue is a flag value for a time in the future. It accepts a duration from now, a timestamp, or a date. A date
 // means the end of that day.
 type expiryValue struct {
 	time.Time

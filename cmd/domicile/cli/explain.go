@@ -64,7 +64,7 @@ func describeFilteredGroup(group *api.GroupWithoutTeam) string {
 		formerName, group.Filter)
 }
 
-// formatReasons returns a description of each reason why a user has a role.
+// formatReasons describes each of the reasons why a user has a role.
 func formatReasons(reasons []api.Reason) []string {
 	lines := make([]string, len(reasons))
 	for i, r := range reasons {

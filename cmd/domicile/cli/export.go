@@ -20,7 +20,7 @@ import (
 	"domicile/internal/api"
 )
 
-// skippedInExport maps the IDs of the read operations that have no file in an organization export to the reason why.
+// skippedInExport lists the read operations that an organization export omits. It maps each operation ID to the reason.
 var skippedInExport = map[string]string{
 	api.Do.ExportAudit.ID:        "the entries are in audit.json",
 	api.Do.GetUser.ID:            "the data is in users.json",
@@ -52,14 +52,14 @@ const (
 	csvOfLog      = "returns the same log entries as CSV"
 )
 
-// detailOperations maps the ID of a list operation to the operation that returns the details that the list omits.
+// detailOperations maps the ID of a list operation to the operation that fetches the details of one row.
 var detailOperations = map[string]api.Spec{
 	api.Do.ListUsers.ID: api.Do.GetUserAccess.Spec, api.Do.ListTeams.ID: api.Do.ListTeamMembers.Spec,
 	api.Do.ListLosses.ID: api.Do.GetLoss.Spec, api.Do.ListSyncLog.ID: api.Do.GetSyncRow.Spec,
 }
 
-// exportFileName returns the name of the export file for an operation, which is derived from its API path. It returns
-// "" if the operation is not exported.
+// exportFileName derives the name of an export file from the API path of an operation. It returns "" if the operation
+// is not exported.
 func exportFileName(o api.Spec) string {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	if !inOrganization || o.Method != http.MethodGet || strings.Contains(subpath, ":") || skippedInExport[o.ID] != "" {
@@ -123,7 +123,7 @@ type exportedFile struct {
 	Rows     *int   `json:"rows,omitempty"` // nil if the file is not a list
 }
 
-// summary returns one line with the export's directory and the number of rows in each list that is not empty.
+// summary returns a line that shows the export directory and the number of rows in each non-empty list.
 func (i *exportIndex) summary(dir string) string {
 	var counts []string
 	for _, file := range i.Files {
@@ -190,8 +190,8 @@ func (e *exporter) run(ctx context.Context) (err error) {
 	return e.writeJSON("index.json", e.index)
 }
 
-// operationPath returns the URL path of an operation, given the API path of an organization and the ID of a resource in
-// it.
+// operationPath returns the URL path of an operation. organization is the API path of an organization, and id
+// identifies a resource in that organization.
 func operationPath(organization string, o api.Spec, id string) string {
 	_, path, _ := strings.Cut(o.Endpoint(strings.TrimPrefix(organization, api.OrganizationsPath+"/"), url.PathEscape(id)), " ")
 	return path
@@ -215,7 +215,7 @@ func (e *exporter) writeJSON(name string, value any) error {
 	return printJSON(w, value)
 }
 
-// writeList streams the rows of a list to a file, adding to each row the details that the list omits.
+// writeList streams the rows of a list to a file. It adds any details that the list omits to each row.
 func (e *exporter) writeList(ctx context.Context, file exportedFile, o api.Spec, all iter.Seq2[[]orderedObject, error]) error {
 	out, err := e.dir.create(file.Name)
 	if err != nil {
@@ -278,8 +278,8 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 	return row.merge(details)
 }
 
-// fetchDetails returns the details of a row, or an empty object if the resource has been deleted since it was listed.
-// The details end with a list, which may have further pages.
+// fetchDetails returns the details of a row, or an empty object if the resource was deleted after it was listed. The
+// last field of the details is a list, which may be paginated.
 func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page string) (rest orderedObject, err error) {
 	if list.ID == api.Do.ListGroups.ID {
 		return rest.merge(e.membersPage(id, page))

@@ -22,8 +22,8 @@ import (
 	"domicile/internal/api"
 )
 
-// newShellWithCustomer returns a shell with an organization that has resources of every kind and more users than fit on
-// one page. It also returns the organization's secrets.
+// newShellWithCustomer returns a shell with one organization, and that organization's secrets. The organization has
+// resources of every kind, and more users than fit on one page.
 func newShellWithCustomer(t *testing.T, changes ...func(*services.Parts)) (s *shell, secrets []string) {
 	s = newShell(t, changes...)
 	s.run("org", "create", "acme", "--name", `Müller/"Söhne" <GmbH> & Co`, "--domain", "acme.example", "--root-email",
@@ -199,8 +199,8 @@ func TestOrgExport(t *testing.T) {
 	}
 }
 
-// An owner can export without the operator, using the organization's ID and one of its API keys that has all read
-// permissions.
+// An owner can export without the operator's help. The owner needs only the organization's ID and an organization API
+// key with all read permissions.
 func TestOrgExport_byOwner(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
@@ -212,8 +212,8 @@ func TestOrgExport_byOwner(t *testing.T) {
 	s.run("org", "export", org.ID, "--out", filepath.Join(t.TempDir(), "acme"))
 }
 
-// Every operation that reads data of an organization must be part of the export, or have a documented reason why it is
-// not. No exported response type may contain a secret.
+// Every operation that reads an organization's data must either be part of the export, or have a documented reason for
+// being omitted. The response types in the export must not contain secrets.
 func TestOrgExport_coversEveryReadOperation(t *testing.T) {
 	embedded, rows := make(map[string]bool), make(map[reflect.Type]bool)
 	for _, op := range detailOperations {

@@ -9,8 +9,8 @@ import (
 	"domicile/internal/api"
 )
 
-// memberships holds the groups and teams of each user, and the members of each group. The API's lists omit them, and
-// one request per user would take too long for 100,000 users.
+// memberships holds the groups and teams of each user, and the members of each group. The API omits these from its
+// lists, and fetching them with one request per user would take too long for 100,000 users.
 type memberships struct {
 	users  map[string]*userMemberships
 	groups map[string]*groupWithMembers
@@ -45,7 +45,7 @@ type memberRef struct {
 	DisplayName string `json:"display_name,omitempty"`
 }
 
-// fetchMemberships reads all memberships of an organization from the snapshot of its event feed.
+// fetchMemberships reads all of an organization's memberships from an event feed snapshot.
 func (c *client) fetchMemberships(ctx context.Context, organization string) (memberships, error) {
 	m := memberships{make(map[string]*userMemberships), make(map[string]*groupWithMembers)}
 	body, err := c.open(ctx, operationPath(organization, api.Do.GetSnapshot.Spec, ""))
@@ -53,7 +53,7 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 		return m, err
 	}
 	defer body.Close()
-	teams := make(map[string]*api.UserInTeam) // one value per team and role, shared by all such members
+	teams := make(map[string]*api.UserInTeam) // members with the same team and role share one value
 	for events := json.NewDecoder(body); ; {
 		var event api.Event
 		if err := events.Decode(&event); err != nil {
@@ -84,7 +84,7 @@ func (c *client) fetchMemberships(ctx context.Context, organization string) (mem
 	}
 }
 
-// addMember adds the user or group with the ID member to group.
+// addMember adds a member to a group. member is the ID of a user or of another group.
 func (m *memberships) addMember(group *groupWithMembers, member string) {
 	if user, ok := m.users[member]; ok {
 		user.Groups = append(user.Groups, &group.memberRef)

@@ -64,7 +64,7 @@ func newUserExportCommand(t *target) *cobra.Command {
 type personalData struct {
 	exportOrigin
 	User api.UserWithGroups `json:"user"`
-	// the user with all attributes; empty if no identity provider provisioned the user
+	// SCIM is the user with all attributes. It is empty unless an identity provider provisioned the user.
 	SCIM        json.RawMessage     `json:"scim,omitempty"`
 	Attributes  []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
 	Access      *api.UserAccess     `json:"access,omitempty"`
@@ -165,9 +165,9 @@ func (c *client) fetchPersonalData(ctx context.Context, organization, id string)
 	return data, nil
 }
 
-// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID, and also by user name and
-// email address to find rows that have no user ID. The search also matches similar names, so rows that inspect does not
-// attribute to the user are dropped.
+// fetchUserLogRows returns the log rows about a user, newest first. It searches by user ID. Some rows have no user ID,
+// so it also searches by user name and email address. Searches match similar names too, so a row is kept only if the
+// inspect function confirms the match.
 func fetchUserLogRows[T any](
 	ctx context.Context, c *client, path, field string, user *api.UserWithGroups,
 	inspect func(*T) (id string, at time.Time, matches bool),

@@ -70,7 +70,7 @@ func TestUserExport(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file has the mode %s", info.Mode())
 	}
-	for _, o := range api.Specs() { // every operation that reads or filters by a user must have been called
+	for _, o := range api.Specs() { // the export must call every operation that reads a user or filters by user
 		query := false
 		for _, field := range api.FieldsOf(o.In, nil) {
 			query = query || field.Path == "user"
@@ -79,7 +79,7 @@ func TestUserExport(t *testing.T) {
 			!query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
 			continue
 		}
-		if o.ID == api.Do.ExplainUserAccess.ID { // covered by the user's access in the export
+		if o.ID == api.Do.ExplainUserAccess.ID { // the export's access field has the same data
 			continue
 		}
 		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok ||

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/api"
 )
 
-// fieldLabel returns the label tag of a field, or else a label derived from the field's JSON name.
+// fieldLabel returns a field's label tag. If there is no such tag, it derives a label from the field's JSON name.
 func fieldLabel(f *api.Field) string {
 	name := f.Path[strings.LastIndex(f.Path, ".")+1:]
 	return cmp.Or(f.Tag.Get("label"), strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " "))
@@ -28,7 +28,7 @@ func expandAll(reflect.StructField) bool { return true }
 // label is displayed as a single value.
 func expandUnlabeled(f reflect.StructField) bool { return f.Tag.Get("label") == "" }
 
-// fieldFlags holds the flags that the struct tags of an API type define.
+// fieldFlags holds the flags defined by an API type's struct tags.
 type fieldFlags []fieldFlag
 
 type fieldFlag struct {
@@ -37,7 +37,7 @@ type fieldFlag struct {
 	read func(*cobra.Command) (any, error)
 }
 
-// addFieldFlags adds a flag to cmd for each field of the request type that has a flag tag.
+// addFieldFlags adds a flag to cmd for each request field that has a "flag" struct tag.
 func addFieldFlags(cmd *cobra.Command, requestType reflect.Type) fieldFlags {
 	if change, ok := reflect.Zero(requestType).Interface().(patch); ok {
 		requestType = reflect.TypeOf(change.ZeroValue())
@@ -173,7 +173,7 @@ func (ff fieldFlags) applyTo(cmd *cobra.Command, body map[string]any) error {
 	return nil
 }
 
-// query returns the values of the flags that were set as query parameters.
+// query returns URL query parameters with the values of the flags that were set.
 func (ff fieldFlags) query(cmd *cobra.Command) (url.Values, error) {
 	query := make(url.Values)
 	values, err := ff.body(cmd)

@@ -13,8 +13,8 @@ import (
 	"domicile/internal/newfile"
 )
 
-// writeOutput calls write with the file at path, or with standard output if path is "-". It returns the writer that the
-// command should use for its messages, which is standard error if the data goes to standard output.
+// writeOutput calls write with the file at path, or with standard output if path is "-". It returns the writer for the
+// command's messages. If the data goes to standard output, messages go to standard error.
 func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (messages io.Writer, err error) {
 	if path == "-" || isSameFile(path, cmd.OutOrStdout()) {
 		return cmd.ErrOrStderr(), write(cmd.OutOrStdout())
@@ -22,7 +22,8 @@ func writeOutput(cmd *cobra.Command, path string, write func(io.Writer) error) (
 	return cmd.OutOrStdout(), WriteFile(cmd.Context(), path, write)
 }
 
-// isSameFile reports whether path refers to the same file as an open stream, as /dev/stdout does for standard output.
+// isSameFile reports whether path and an open stream refer to the same file. For example, /dev/stdout is the same file
+// as standard output.
 func isSameFile(path string, stream any) bool {
 	file, ok := stream.(*os.File)
 	if !ok {
@@ -78,8 +79,8 @@ func WriteBytes(ctx context.Context, path string, content []byte) error {
 	})
 }
 
-// writeSpecialFile writes to an existing special file. Opening a pipe blocks until the pipe has a reader, so the wait
-// can be canceled through ctx.
+// writeSpecialFile writes to an existing special file. Opening a pipe blocks until the pipe has a reader. Canceling ctx
+// ends that wait.
 func writeSpecialFile(ctx context.Context, path string, write func(io.Writer) error) error {
 	type openResult struct {
 		file *os.File
@@ -112,8 +113,8 @@ type outputFile struct {
 	path string
 }
 
-// writeOutputDir calls write to fill a new or empty directory. On failure it removes all files that were written, and
-// also the directory if it was newly created.
+// writeOutputDir calls write to fill a new or empty directory. On failure, it removes the files that were written. It
+// also removes the directory, unless the directory existed before.
 func writeOutputDir(path string, write func(*outputDir) error) (err error) {
 	mkdirErr := os.Mkdir(path, 0o700)
 	if mkdirErr != nil && !errors.Is(mkdirErr, os.ErrExist) {

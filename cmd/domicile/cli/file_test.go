@@ -15,7 +15,7 @@ import (
 )
 
 // runSplitOutput runs a command against the region and returns its standard output and standard error separately.
-// Standard output is a real file, whose name replaces "STDOUT" in args.
+// Standard output is a real file. The placeholder "STDOUT" in args is replaced with the file's name.
 func (s *shell) runSplitOutput(args ...string) (stdout, stderr string) {
 	s.t.Helper()
 	file, err := os.Create(filepath.Join(s.t.TempDir(), "out"))
@@ -55,7 +55,7 @@ func TestBackupCreate_writesOnlyBackupToStdout(t *testing.T) {
 	}
 }
 
-// WriteFile writes to a pipe and through a symbolic link without replacing either.
+// WriteFile must not replace a pipe or a symbolic link that it writes to.
 func TestWriteFile_keepsPipesAndSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	pipe := filepath.Join(dir, "pipe")

@@ -20,8 +20,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-// realmTest is a fixture with the organization acme and an identity provider that has accounts for Ann and for a
-// stranger.
+// realmTest is a fixture with the organization acme and an identity provider. The identity provider has accounts for
+// Ann and for a stranger.
 type realmTest struct {
 	*shell
 	provider *oidctest.Provider
@@ -299,7 +299,7 @@ func TestImport_newSCIMIDDoesNotReactivateUser(t *testing.T) {
 	provider.call(201, "POST", "/Users", `{"userName":"ann","emails":[{"value":"ann@acme.example"}]}`)
 	provider.call(204, "DELETE", "/Users/"+s.getUser("acme", "ann").ID, "")
 	provider.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@acme.example"}]}`)
-	s.run("token", "revoke", "acme", token.ID) // Without a used token, the import accepts SCIM users again.
+	s.run("token", "revoke", "acme", token.ID) // The import accepts SCIM users only if no current token has been used.
 	report := s.runImport(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
 1,ann,,true
 2,lee,ann@acme.example,true

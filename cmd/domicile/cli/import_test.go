@@ -185,7 +185,7 @@ func TestImport_resumesAfterFailure(t *testing.T) {
 	}
 }
 
-// Another request takes an email address after the import is drafted and before its commands are applied.
+// A concurrent request claims an email address after the import has prepared its commands, but before they are applied.
 func TestImport_handlesConcurrentInvite(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
@@ -202,8 +202,8 @@ func TestImport_handlesConcurrentInvite(t *testing.T) {
 	}
 }
 
-// RoundTrip sends requests for the region's public address to its test server. Other requests are sent unchanged, but
-// only to the loopback address.
+// RoundTrip redirects requests for the region's public address to the test server. Other requests are sent unchanged,
+// but only if they go to the loopback address.
 func (s *shell) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r = r.Clone(r.Context()); r.URL.Host == "us.example.com" {
 		server, _ := url.Parse(s.url)
@@ -303,7 +303,7 @@ func TestImport_keycloak(t *testing.T) {
 		t.Fatalf("Ann is not signed in: %d at %v", page.StatusCode, trail)
 	}
 
-	// The identity provider provisions the users later. It takes over its own users, but not guests.
+	// Later, the identity provider provisions the users. It takes over its own users, but not the guests.
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")
 	idp := identityProvider{s, token.SCIMBase, string(token.Token)}

@@ -16,14 +16,14 @@ var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provid
 
 const upgradeHint = "import again after all nodes of the region have been upgraded to this release"
 
-// isNewFieldError reports whether err means that a v0.13 node rejected an import field that it does not know.
+// isNewFieldError reports whether err comes from a v0.13 node that rejected an unknown import field.
 func isNewFieldError(err error) bool {
 	apiErr, ok := errors.AsType[*apiError](err)
 	return ok && apiErr.Status == http.StatusBadRequest && newImportField.MatchString(apiErr.Field)
 }
 
-// postCompatible sends a part without the fields that v0.13 rejects. It rejects rows that would grant more access if
-// those fields were omitted.
+// postCompatible sends a part of the import without the fields that v0.13 does not support. If omitting those fields
+// would make a row grant more access, the row is rejected instead.
 func (r *importRun) postCompatible(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
 		part.Organization.IgnoreNames = false
@@ -63,8 +63,8 @@ func upgradeReason(person api.ImportPerson) string {
 	return ""
 }
 
-// checkNameMatch returns a reason to reject the organization if the region would match it by name, or if the caller
-// lacks the permission to check that. Otherwise the reason is empty.
+// checkNameMatch checks whether the region would match org to an existing organization by name alone. If so, or if the
+// caller lacks the permission to check, it returns a reason to reject org. Otherwise it returns "".
 func (r *importRun) checkNameMatch(org api.ImportOrganization) (reason string, err error) {
 	out, err := r.post(api.ImportPart{DryRun: true, Organization: org})
 	if err != nil || out.Organization.Outcome == api.ImportCreated || out.Organization.Outcome == api.ImportRefused {

@@ -60,8 +60,8 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	return errors.Join(r.print(t), cmp.Or(runErr, r.rejectionError()))
 }
 
-// send sends one part of the import. If the API rejects a request that has no teams or users as invalid, send reports
-// that as the outcome of the request's single row instead of as an error.
+// send sends one part of the import. A request without teams or users consists of a single row. If the API rejects such
+// a request as invalid, send returns a rejected outcome for that row instead of an error.
 func (r *importRun) send(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = r.DryRun
 	if out, err = r.post(part); isNewFieldError(err) {
@@ -124,8 +124,8 @@ func (r *importRun) importOrganization(o *importfile.Organization) error {
 	return err
 }
 
-// importConnection sends a connection in a separate request, because the region contacts the identity provider to
-// create it. If the connection is rejected, the accounts linked to it are not imported either.
+// importConnection sends a connection in a separate request, because creating a connection makes the region contact the
+// identity provider. If the connection is rejected, its linked accounts are not imported either.
 func (r *importRun) importConnection(o *importfile.Organization, c *importfile.Connection) error {
 	out, err := r.send(api.ImportPart{Organization: o.ImportOrganization, Connections: []api.NewConnection{c.NewConnection}})
 	if err != nil {

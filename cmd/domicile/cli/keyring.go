@@ -89,7 +89,8 @@ func (t *target) printKeyringStatus(cmd *cobra.Command, o api.Operation[api.None
 	return t.print(cmd.OutOrStdout(), ring, tbl)
 }
 
-// removeKey returns ring without the given key. It fails unless the region confirms that the key is no longer needed.
+// removeKey returns a keyring without the given key. It fails unless the region confirms that the key is no longer
+// needed.
 func (t *target) removeKey(cmd *cobra.Command, ring *seal.Keyring, id string) (*seal.Keyring, error) {
 	next, err := ring.WithoutKey(id)
 	if err != nil {

@@ -30,7 +30,7 @@ func addServiceAccountFlag(cmd *cobra.Command, account *string) {
 }
 
 // newKubernetesClient returns a client that uses the service account in accountDir. Outside a pod, it returns a usage
-// error with the message notInPod.
+// error, with notInPod as the message.
 func newKubernetesClient(accountDir, notInPod string) (*kubernetesClient, error) {
 	host := os.Getenv("KUBERNETES_SERVICE_HOST")
 	port := os.Getenv("KUBERNETES_SERVICE_PORT")

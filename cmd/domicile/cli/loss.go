@@ -58,7 +58,8 @@ func lostAccessTable(users []api.LossOfUser) table {
 	return tbl
 }
 
-// describeLostAccess describes one item that a user lost, and adds its current state if it is no longer lost.
+// describeLostAccess describes one item that a user lost. If the item is no longer lost, the description includes its
+// current state.
 func describeLostAccess(item *api.LostThing) string {
 	desc := "account"
 	switch item.What {
@@ -110,8 +111,8 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// parseTimeFlag parses the value of --since or --until, which is a date or a time as printed in tables. It returns the
-// first or last instant of the period, or nil if the value is empty.
+// parseTimeFlag parses the value of --since or --until, which is a date, or a time as printed in tables. For --since,
+// it returns the start of that day or second. For --until, it returns the end. It returns nil if the value is empty.
 func parseTimeFlag(flag, value string, normalize func(string) (string, error)) (*time.Time, error) {
 	normalized, err := normalize(value)
 	if err != nil {

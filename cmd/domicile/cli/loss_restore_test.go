@@ -12,8 +12,7 @@ import (
 	"domicile/text"
 )
 
-// When a group is renamed and its members lose their team, the commands explain why and can restore some of the
-// memberships.
+// A group is renamed, and its members lose their team. The commands explain why, and can restore selected memberships.
 func TestLoss_explainsAndRestoresAfterGroupRename(t *testing.T) {
 	s := newShellWithGroups(t, "site-a")
 	var org api.Organization
@@ -96,7 +95,8 @@ func TestMappingTakeOver_replacesDeletedGroup(t *testing.T) {
 	}
 }
 
-// Users edit the group name in an exported file, so the old ID next to the name must not silently take precedence.
+// A user may edit a group name in an exported file and forget the ID next to it. The old ID must not silently take
+// precedence.
 func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	s := newShellWithGroups(t, "Interns", "Admins")
 	s.run("mapping", "apply", "acme",
@@ -112,8 +112,7 @@ func TestMappingApply_rejectsMismatchedNameAndID(t *testing.T) {
 	}
 }
 
-// The flags --since and --until accept the same formats as in other commands: a date, or a time as it is printed in
-// tables.
+// The --since and --until flags accept a date, or a time as printed in tables, as they do in other commands.
 func TestLossRestore_parsesSinceAndUntil(t *testing.T) {
 	for input, want := range map[string][2]string{
 		"2030-01-31 12:00:03Z":      {"2030-01-31T12:00:03Z", "2030-01-31T12:00:03.999999Z"},

@@ -24,8 +24,8 @@ func newMappingCommand() *cobra.Command {
 		newMappingWaitCommand(t, "activate", "Preview the effect of the group mappings, then activate them", false))
 }
 
-// mappingsTable returns a table of the group mappings of the active mode. To see the mappings of the other mode, use
-// "mapping export".
+// mappingsTable returns a table of the group mappings for the active mode only. The "mapping export" command shows both
+// modes.
 func mappingsTable(a *api.Access) table {
 	mode := a.Mode
 	if a.Waiting {
@@ -140,7 +140,7 @@ func newMappingApplyCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// applyFlags holds the flags that confirm a change of group mappings in advance.
+// applyFlags holds the flags that confirm a group mapping change without a prompt.
 type applyFlags struct {
 	yes     bool
 	confirm string
@@ -155,8 +155,8 @@ func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	return flags
 }
 
-// newMappingWaitCommand returns the "mapping wait" or "mapping activate" command. These commands hold back and then
-// apply the group mappings when an identity provider is first connected.
+// newMappingWaitCommand returns the "mapping wait" or "mapping activate" command. Both are used when an identity
+// provider is first connected: "wait" holds back the group mappings, and "activate" applies them.
 func newMappingWaitCommand(t *target, verb, short string, waiting bool) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " ORGANIZATION", Short: short, Args: ValidateArgs(cobra.ExactArgs(1))}
 	flags := addApplyFlags(cmd)
@@ -217,8 +217,8 @@ func newMappingUndoCommand(t *target) *cobra.Command {
 }
 
 // previewMappings returns the effect that the given mappings would have: all counts, and the first page of affected
-// users. If convert is set, it uses a first preview to find the users to convert, adds them to mappings, and previews
-// again.
+// users. If convert is true, a first preview finds the users to convert. Their IDs are added to the mappings, which are
+// then previewed again.
 func (t *target) previewMappings(
 	cmd *cobra.Command, organization string, mappings map[string]any, convert bool,
 ) (api.AccessPreview, error) {

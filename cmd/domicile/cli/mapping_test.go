@@ -39,8 +39,8 @@ func (s *shell) createGroup(organization, name string) {
 	})
 }
 
-// Mapping files are accepted in the encodings that editors use. Errors identify the file or the invalid name in it, and
-// are reported before anything changes.
+// Mapping files may use any of the encodings that editors produce. An error names the file or the invalid entry, and is
+// reported before anything changes.
 func TestMapping_files(t *testing.T) {
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
 	s := newShellWithGroups(t, `Küche & "Bar"`)
@@ -142,8 +142,8 @@ func TestMapping_failsOnStalePreviewWithoutPrompt(t *testing.T) {
 	}
 }
 
-// With --convert, existing users who were not provisioned are converted to SCIM users along with the change, and the
-// preview shows the access that they gain.
+// With --convert, applying the mappings also converts existing unprovisioned users to SCIM users. The preview shows the
+// access that those users gain.
 func TestMapping_convertsExistingUsers(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")

@@ -62,7 +62,7 @@ func newMemberScaleCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// scaler adjusts a region's membership to match the number of pods that its StatefulSet is about to have.
+// scaler adjusts a region's membership to match the new size of its StatefulSet, before the StatefulSet is scaled.
 type scaler struct {
 	region *client
 	set    *statefulSet
@@ -122,9 +122,9 @@ func (s *scaler) runOnce(ctx context.Context) error {
 
 const membersPath = api.Base + "/members"
 
-// moveLeadership transfers leadership to a remaining node if the leader is about to be removed. Otherwise the leader
-// could hand over to the next node to be removed, and the resulting second election would fail requests on the node
-// that was already removed.
+// moveLeadership transfers leadership to a remaining node if the leader is about to be removed. Otherwise the new
+// leader might be the next node to be removed. That would cause a second election, during which requests would fail on
+// the node that was removed first.
 func (s *scaler) moveLeadership(ctx context.Context, members []api.Member) error {
 	leader := slices.IndexFunc(members, func(m api.Member) bool { return m.Leader })
 	if leader < 0 {
@@ -150,9 +150,9 @@ func (s *scaler) nodesToRemove() (nodes []string) {
 	return nodes
 }
 
-// removeNodes removes the nodes that will have no pod. It selects nodes only by ordinal, never because they are
-// unreachable. It continues after a rejected removal, because removing a dead node may allow that removal to succeed on
-// the next attempt.
+// removeNodes removes the nodes that will have no pod after scaling. It selects nodes by ordinal only, never because
+// they are unreachable. If one removal is rejected, it continues with the other nodes. Once a dead node has been
+// removed, the rejected removal may succeed on the next attempt.
 func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs error) {
 	for _, node := range s.nodesToRemove() {
 		if !slices.ContainsFunc(members, func(m api.Member) bool { return m.Node == node }) {
@@ -167,7 +167,7 @@ func (s *scaler) removeNodes(ctx context.Context, members []api.Member) (errs er
 	return errs
 }
 
-// allowRejoin allows removed nodes whose pods will return to join again. It deletes each node's old volume first,
+// allowRejoin lets removed nodes rejoin if scaling will recreate their pods. It deletes each node's old volume first,
 // because the list of removed nodes is the only record that the volume is stale.
 func (s *scaler) allowRejoin(ctx context.Context, from int, removed []api.RemovedMember) error {
 	for ordinal := from; ordinal < s.to; ordinal++ {

@@ -159,7 +159,7 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	return source, markPermanent(err)
 }
 
-// markPermanent wraps an API error that retrying cannot fix, so that the mirror stops instead of retrying. It returns
+// markPermanent marks an API error as permanent if retrying cannot fix it, which makes the mirror stop. It returns
 // other errors unchanged.
 func markPermanent(err error) error {
 	if status := errorStatus(err); status/100 == 4 && status != http.StatusRequestTimeout &&

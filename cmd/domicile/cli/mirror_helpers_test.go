@@ -106,7 +106,7 @@ func (f *mirrorFixture) wantMirrorError(part string, args ...string) {
 	f.expectError(1, part, append([]string{"mirror", "--once", "--to-file", f.urlFile}, args...)...)
 }
 
-// wantMatchesRegion checks that all tables equal those created from a fresh snapshot.
+// wantMatchesRegion checks that all tables match a fresh snapshot of the region.
 func (f *mirrorFixture) wantMatchesRegion() {
 	f.t.Helper()
 	f.catchUp("--schema", "fresh")
@@ -120,8 +120,8 @@ func (f *mirrorFixture) wantMatchesRegion() {
 	f.mustQuery("DROP SCHEMA fresh CASCADE")
 }
 
-// startMirror runs a mirror in the background. It returns a function that stops the mirror and returns its error, and a
-// channel that is closed when the mirror exits.
+// startMirror runs a mirror in the background. The returned function stops the mirror and returns its error. The
+// returned channel is closed when the mirror exits.
 func (f *mirrorFixture) startMirror(address string) (stop func() error, ended <-chan struct{}) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	done := make(chan struct{})
@@ -171,7 +171,7 @@ func (f *mirrorFixture) createUsers(names ...string) (ids []directory.ResourceID
 	return ids
 }
 
-// expireEvents advances the clock until the events that the mirror has not read expire.
+// expireEvents advances the clock until the mirror's unread events expire.
 func (f *mirrorFixture) expireEvents() {
 	f.ledger.Advance(31 * 24 * time.Hour)
 	f.run("org", "update", "acme", "--name", "Acme "+f.ledger.Now().Format(time.DateOnly))

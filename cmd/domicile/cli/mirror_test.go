@@ -142,8 +142,8 @@ func testMirrorAttributes(f *mirrorFixture) {
 	f.wantRows(attributes+" GROUP BY 1", "{}")
 }
 
-// The application's own views and foreign keys on the mirrored tables survive a new snapshot, and do not block the
-// mirror.
+// An application may define views and foreign keys on the mirrored tables. They survive a new snapshot and do not block
+// the mirror.
 func testMirrorForeignKeys(f *mirrorFixture) {
 	f.createUsers("ada", "alan", "grace", "linus", "rosa")
 	f.setReferenceID("alan", "42")
@@ -184,7 +184,7 @@ func testMirrorForeignKeys(f *mirrorFixture) {
 	f.wantRows(countAcmeRows, "0")
 }
 
-// Readers never see a partial snapshot, or a partial change whose events span several pages.
+// Readers never see part of a snapshot. They never see part of a change either, even if its events span several pages.
 func testMirrorAtomicUpdates(f *mirrorFixture) {
 	var names []string
 	for i := range 1100 {
@@ -393,7 +393,7 @@ func testMirrorStatus(f *mirrorFixture) {
 	f.catchUp()
 	f.mustQuery("UPDATE domicile.mirror SET as_of = now() - interval '1 hour'")
 	f.expectError(1, "may be up to 1h0m", status...)
-	f.catchUpFromEvents() // without events
+	f.catchUpFromEvents() // there are no new events
 	var state mirror.State
 	if f.runJSON(&state, status...); state.Region != "us" || state.Position == "" || state.Behind > 600 {
 		f.t.Errorf("the status is %+v", state)

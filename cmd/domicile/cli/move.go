@@ -14,8 +14,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// newMoveCommand returns the commands for the individual steps of a move. They are used by owners, and when no single
-// machine can reach both clusters.
+// newMoveCommand returns the commands for the individual steps of a move. Owners use these commands. They are also
+// needed if no single machine can reach both clusters.
 func newMoveCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.MoveStatus]{target: t, table: moveTable}
@@ -34,7 +34,8 @@ func newMoveCommand() *cobra.Command {
 	)
 }
 
-// newMoveStepCommand returns the command for a step that reads its request from a file written on the other cluster.
+// newMoveStepCommand returns the command for one step of a move. The command reads its request from a file that the
+// other cluster produced.
 func newMoveStepCommand[In any](
 	res resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string,
 ) *cobra.Command {

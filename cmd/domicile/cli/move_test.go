@@ -24,8 +24,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// newOtherCluster returns a shell for a second cluster in the region with the given index, 0 or 1. The cluster has the
-// role that newShellWithCustomer uses.
+// newOtherCluster returns a shell for a second cluster. region is the index of the cluster's region, 0 or 1. The
+// cluster defines the custom role that newShellWithCustomer uses.
 func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts)) *shell {
 	var ledger *fsmtest.Ledger
 	s := newShell(t, func(p *services.Parts) {
@@ -62,7 +62,7 @@ func (s *shell) consentToMove(region string) string {
 	return acme.ID
 }
 
-// exportFiles exports acme and returns the contents of each file by name, except for the files in without.
+// exportFiles exports acme and returns the contents of the files by name. The named files are omitted.
 func (s *shell) exportFiles(without ...string) map[string]string {
 	dir, files := s.t.TempDir(), make(map[string]string)
 	s.run("org", "export", "acme", "--out", dir)
@@ -75,7 +75,7 @@ func (s *shell) exportFiles(without ...string) map[string]string {
 	return files
 }
 
-// wantSameFiles compares two exports, skipping text that matches the regular expression ignored.
+// wantSameFiles compares two exports. It skips any text that matches the given regular expression.
 func wantSameFiles(t *testing.T, got, want map[string]string, ignored string) {
 	t.Helper()
 	lines := func(text string) []string {
@@ -121,7 +121,7 @@ func TestOrgMove(t *testing.T) {
 	one.expectError(1, "ask an owner to consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
 	id := one.consentToMove("us")
 	before := one.exportFiles("index", "audit", "move", "roles") // these files depend on the region
-	var left atomic.Int32                                        // requests until one fails
+	var left atomic.Int32                                        // number of requests left before one fails
 	failNth := func(w http.ResponseWriter, _ *http.Request) bool {
 		fails := left.Add(-1) == 0
 		if fails {
@@ -206,8 +206,8 @@ func TestOrgCopy(t *testing.T) {
 	}
 }
 
-// First everything that an owner can delete is deleted, and then the whole organization. Each time, the documented
-// commands restore the data.
+// The test first deletes everything that an owner can delete, and later the whole organization. After each deletion,
+// the documented commands must restore the data.
 func TestOrgRestore_everything(t *testing.T) {
 	location := t.TempDir()
 	s, _ := newShellWithCustomer(t, func(p *services.Parts) {

@@ -63,8 +63,8 @@ func (o orderedObject) without(names ...string) orderedObject {
 	return slices.DeleteFunc(slices.Clone(o), func(m objectMember) bool { return slices.Contains(names, m.name) })
 }
 
-// merge returns a copy of the object with the members of value appended. They replace existing members of the same
-// name.
+// merge returns a copy of the object with the members of the given value appended. An appended member replaces an
+// existing member of the same name.
 func (o orderedObject) merge(value any) (orderedObject, error) {
 	data, err := json.Marshal(value)
 	if err != nil {

@@ -75,8 +75,7 @@ func newCommandGroup(use, short string, t *target, children ...*cobra.Command) *
 	return cmd
 }
 
-// table is the human-readable form of a response. It has either rows with column headers or, if headers is nil, a list
-// of names and values.
+// table is the human-readable form of a response. If headers is nil, each row is a name and a value.
 type table struct {
 	headers   []string
 	rows      [][]string
@@ -137,7 +136,7 @@ func sanitize(text string) string {
 	return b.String()
 }
 
-// needsEscape reports whether r is a control or formatting character that affects the display instead of being printed.
+// needsEscape reports whether r is a non-printing control or formatting character that affects the display.
 func needsEscape(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
 	return unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) && r != nonJoiner && r != joiner
@@ -187,8 +186,8 @@ func printJSON(w io.Writer, value any) error {
 	return err
 }
 
-// htmlUnescaper undoes the JSON encoder's HTML escaping. It replaces an escaped backslash with itself, so that the text
-// after it is not mistaken for an escape sequence.
+// htmlUnescaper undoes the JSON encoder's HTML escaping. The first pair replaces an escaped backslash with itself, so
+// that the text after the backslash is not mistaken for an escape sequence.
 var htmlUnescaper = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
 
 // marshalReadable encodes value as indented JSON that is safe to print. Every line after the first starts with prefix.
@@ -202,7 +201,7 @@ func marshalReadable(value any, prefix string) ([]byte, error) {
 	return indented.Bytes(), err
 }
 
-// sanitizeJSON escapes the same characters as sanitize in a JSON document, without changing the document's value.
+// sanitizeJSON is like sanitize, but for a JSON document. The document still decodes to the same value.
 func sanitizeJSON(data []byte) []byte {
 	var out []byte
 	for _, r := range string(data) {

@@ -10,8 +10,8 @@ import (
 // progressInterval is the time between two progress messages.
 const progressInterval = 2 * time.Second
 
-// showProgress prints the result of status periodically until stop is called. It prints nothing if stop is called
-// within the first interval.
+// showProgress periodically calls the status function and prints the result, until stop is called. It prints nothing if
+// stop is called within the first interval.
 func showProgress(w io.Writer, status func() string) (stop func()) {
 	done := make(chan struct{})
 	var printer sync.WaitGroup

@@ -60,9 +60,9 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// mergeRecovery adds the result of one restore request to the total of the earlier requests. Every response repeats the
-// steps that cannot be applied, so those are dropped from the total. The exception is the steps for names that a
-// deleted organization could not get back, which are reported only once.
+// mergeRecovery adds the result of one restore request to the running total. Every response repeats the steps that
+// cannot be applied, so the earlier copies of those steps are dropped. One kind is reported only once and is therefore
+// kept: the steps for names that a deleted organization could not reclaim.
 func mergeRecovery(total, result api.Recovered) api.Recovered {
 	earlier := slices.DeleteFunc(total.Steps, func(s api.RecoveryStep) bool {
 		return s.Outcome != "done" && (s.Part != "settings" || s.Change != "returns")
@@ -71,7 +71,7 @@ func mergeRecovery(total, result api.Recovered) api.Recovered {
 	for _, step := range earlier {
 		seen[step.ID] = true
 	}
-	// an --also ID that an earlier request already handled
+	// Drop the steps for --also IDs that an earlier request already handled.
 	later := slices.DeleteFunc(result.Steps, func(s api.RecoveryStep) bool { return s.Part == "" && seen[s.ID] })
 	result.Steps = append(earlier, later...)
 	result.Done = total.Done + result.Done
@@ -94,8 +94,8 @@ func undoCommand(organization string, r *api.Recovered) string {
 // responds with Retry-After.
 const backupRetryTimeout = 10 * time.Minute
 
-// enableBackupRetries makes the client retry while the region is busy with a backup, but not when the backup location
-// has failed.
+// enableBackupRetries makes the client retry while the region is busy with a backup. The client does not retry if the
+// backup location has failed.
 func (c *client) enableBackupRetries() {
 	c.retryTimeout = backupRetryTimeout
 	c.maxRetryAfter = api.BackupLocationRetry
@@ -119,7 +119,7 @@ func sendRecovery(
 	return result, err
 }
 
-// confirmRecovery prints the plan and asks for confirmation, unless yes is set.
+// confirmRecovery prints the plan and asks for confirmation, unless --yes was given.
 func confirmRecovery(cmd *cobra.Command, t *target, plan *api.Recovered, yes bool) error {
 	switch {
 	case yes:
@@ -166,7 +166,7 @@ func checkRecoveryComplete(r *api.Recovered) error {
 }
 
 // recoveryTable returns a table with one row for each field that a step changes. doneLabel is the outcome shown for
-// steps that were applied, or would be.
+// steps that were applied, or that would be applied in a preview.
 func recoveryTable(r *api.Recovered, doneLabel string) table {
 	tbl := table{
 		headers:   []string{"PART", "CHANGE", "NAME", "ID", "OUTCOME", "FIELD", "CURRENT", "NEW"},

@@ -14,8 +14,8 @@ import (
 
 const backupName = "us-20261222T200000Z.backup"
 
-// newRestorableShell returns a shell with backups enabled, the ID of its organization acme, and a function that creates
-// a backup named backupName.
+// newRestorableShell returns a shell with backups enabled, and the ID of its organization acme. The returned function
+// creates a backup named backupName.
 func newRestorableShell(t *testing.T) (*shell, directory.OrganizationID, func()) {
 	dir := t.TempDir()
 	s := newShell(t, withBackups(dir, func(r io.Reader) (io.Reader, error) { return r, nil }))

@@ -20,9 +20,9 @@ func argPlaceholder(kind string) string {
 	}[kind], strings.ToUpper(kind)+"-ID")
 }
 
-// resolvePath returns an API client and the URL path of an operation. args are the names or IDs for its path
-// parameters. If the operation exists for both organizations and the region, omitting the organization selects the
-// region.
+// resolvePath returns an API client and the URL path of an operation. args holds the names or IDs for the path
+// parameters. Some operations exist for both organizations and the region. For those, omitting the organization selects
+// the region.
 func (t *target) resolvePath(cmd *cobra.Command, o api.Spec, args []string) (c *client, path string, err error) {
 	subpath, inOrganization := strings.CutPrefix(o.Path, api.OrganizationsPath+"/:id")
 	subpath = strings.TrimPrefix(subpath, api.Base)
@@ -70,8 +70,8 @@ func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPa
 	return name, nil
 }
 
-// send runs an operation. in is either a request body or a url.Values query. If out is not nil, the response is decoded
-// into it.
+// send runs an operation. The in argument is either a request body or a url.Values query. The response is decoded into
+// out, unless out is nil.
 func (t *target) send(cmd *cobra.Command, o api.Spec, args []string, in, out any) error {
 	c, path, err := t.resolvePath(cmd, o, args)
 	if err != nil {

@@ -24,8 +24,8 @@ type resource[T any] struct {
 }
 
 // newOperationCommand returns the command for an API operation. The command's arguments are the operation's path
-// parameters, and its flags come from the struct tags of the request type. The values of both are passed to run. If
-// short is empty, the operation's summary is used.
+// parameters, and its flags come from the struct tags of the request type. The run function receives the arguments and
+// the flag values. If short is empty, the operation's summary is used as the help text.
 func newOperationCommand(
 	verb string, o api.Spec, short string, run func(cmd *cobra.Command, args []string, in any) error,
 ) *cobra.Command {
@@ -78,8 +78,8 @@ func newListCommand[In, Out, T any](res resource[T], verb string, o api.Operatio
 	})
 }
 
-// newActionCommand returns a command that runs an operation and prints message. A %s in message is replaced with the
-// command's last argument.
+// newActionCommand returns a command that runs an operation and prints the given message. A %s in the message is
+// replaced with the command's last argument.
 func newActionCommand[In, Out any](t *target, verb string, o api.Operation[In, Out], short, message string) *cobra.Command {
 	return newOperationCommand(verb, o.Spec, short, func(cmd *cobra.Command, args []string, in any) error {
 		return t.sendAndReport(cmd, o.Spec, args, in, "%s",
@@ -109,7 +109,7 @@ func (res *resource[T]) print(cmd *cobra.Command, item *T) error {
 	return res.target.print(cmd.OutOrStdout(), item, t)
 }
 
-// list prints the resources that match a query. If limit is positive, it prints at most limit resources.
+// list prints the resources that match a query. A positive limit caps the number of resources.
 func (res *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, query url.Values, limit int) error {
 	c, path, err := res.target.resolvePath(cmd, o, args)
 	if err != nil {
@@ -122,8 +122,7 @@ func (res *resource[T]) list(cmd *cobra.Command, o api.Spec, args []string, quer
 	return res.target.print(cmd.OutOrStdout(), all, listTable(all, res.columns, res.computed, res.emptyText))
 }
 
-// listFieldName returns the JSON name of the field that holds the items of a list response, which is the first slice
-// field.
+// listFieldName returns the JSON name of the first slice field in a list response. That field holds the items.
 func listFieldName(response reflect.Type) string {
 	for _, field := range api.FieldsOf(response, nil) {
 		if field.Type.Kind() == reflect.Slice {

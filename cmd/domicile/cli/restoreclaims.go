@@ -61,8 +61,8 @@ func (g *claimGuard) check(ctx context.Context) error {
 	return nil
 }
 
-// claimExists reports whether a volume claim exists. It retries errors until ctx is done, because the Job's permissions
-// are new and take some time to apply.
+// claimExists reports whether a volume claim exists. It retries on errors until ctx is done, because the Job's
+// permissions were just granted and may not have taken effect yet.
 func claimExists(ctx context.Context, k *kubernetesClient, name string) (bool, error) {
 	var lastErr error
 	for {

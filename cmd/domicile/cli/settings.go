@@ -33,7 +33,8 @@ func parsePlan(text string) (api.Plan, error) {
 	return p, nil
 }
 
-// settingsRows returns table rows for the plans, in the format of parsePlan, and for the SCIM rate limit.
+// settingsRows returns table rows for the plans and the SCIM rate limit. Plans are shown in the format that parsePlan
+// accepts.
 func settingsRows(s *api.Settings) [][]string {
 	var plans []string
 	for _, p := range s.Plans {

@@ -73,8 +73,8 @@ func newSessionEndCommand(t *target) *cobra.Command {
 	return cmd
 }
 
-// endSession ends the session whose ID is name. If there is no such session, it ends the only session of the user with
-// that name.
+// endSession ends one session. name is either a session ID, or the name of a user who has exactly one session. The ID
+// is tried first.
 func (t *target) endSession(cmd *cobra.Command, organization, name string) error {
 	_, err := callOperation(t, cmd, api.Do.EndSession, []string{organization, name}, nil)
 	if errorStatus(err) == http.StatusNotFound {
@@ -103,8 +103,8 @@ func (t *target) endSession(cmd *cobra.Command, organization, name string) error
 	return t.PrintResult(cmd.OutOrStdout(), "Session %s has ended.", name)
 }
 
-// listUserSessions returns the sessions of the named user. If there is no such user, it returns the sessions with that
-// email address, which covers the root user and break-glass accounts.
+// listUserSessions returns the sessions of the named user. If there is no such user, it treats the name as an email
+// address and returns the sessions with that address. This covers the root user and break-glass accounts.
 func (c *client) listUserSessions(ctx context.Context, path, name string) ([]api.PersonSession, error) {
 	query := make(url.Values)
 	id, err := c.resolveUser(ctx, path, name, currentUsers)

@@ -163,7 +163,8 @@ func listDialects(w io.Writer, out *Output) error {
 	return out.print(w, entries, s)
 }
 
-// wrapText splits text at white space into lines of at most width bytes. A longer word gets a line of its own.
+// wrapText splits text at white space into lines of at most width bytes. A word that exceeds the width gets its own
+// line.
 func wrapText(text string, width int) []string {
 	lines := []string{""}
 	for _, word := range strings.Fields(text) {
@@ -221,8 +222,8 @@ func formatShortDuration(d time.Duration) string {
 	return d.Round(unit).String()
 }
 
-// printVerdict prints the differences and the overall result below the table. It prints nothing for JSON output, where
-// the report already contains both.
+// printVerdict prints the differences and the overall result below the table. With JSON output it prints nothing,
+// because the report already contains both.
 func (f *simulateFlags) printVerdict(w io.Writer, r *simulate.Report) error {
 	if f.output.IsJSON() {
 		return nil

@@ -32,23 +32,23 @@ func (s *statefulSet) dataClaimPath(ordinal int) string {
 	return s.claimPath("data-" + s.nodeName(ordinal))
 }
 
-// replicas returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. That happens because
-// some tools also run upgrade hooks during installation.
+// replicas returns the StatefulSet's replica count, or 0 if the StatefulSet does not exist yet. It can be missing
+// because some tools also run upgrade hooks during installation.
 func (s *statefulSet) replicas(ctx context.Context) (int, error) {
 	var set struct{ Spec struct{ Replicas int } }
 	_, err := s.call(ctx, http.MethodGet, "/apis/apps/v1/namespaces/"+s.namespace+"/statefulsets/"+s.name, nil, &set)
 	return set.Spec.Replicas, err
 }
 
-// sizeAnnotation records the number of nodes, so that it is known while the region is stopped. It is stored on the
-// first node's volume claim, so it lasts as long as the data does.
+// sizeAnnotation records the number of nodes, so that the number is known while the region is stopped. The annotation
+// is stored on the first node's volume claim, so it lasts as long as the data does.
 type sizeAnnotation struct {
 	Metadata struct {
 		Annotations struct {
 			Nodes int `json:"domicile/nodes,string"`
-			// Policy prevents Helm from deleting the claim. A Helm revision that restores a backup includes the claim
-			// in its manifest. After a failed rollback to such a revision, Helm considers the claim its own, even if
-			// the StatefulSet has replaced the claim since.
+			// Policy prevents Helm from deleting the claim. When a Helm revision restores a backup, its manifest
+			// includes the claim. If a rollback to that revision fails, Helm assumes that it owns the claim, even if
+			// the StatefulSet has since replaced the claim.
 			Policy string `json:"helm.sh/resource-policy"`
 		} `json:"annotations"`
 	} `json:"metadata"`
@@ -69,8 +69,8 @@ func (s *statefulSet) loadSize(ctx context.Context) (int, error) {
 	return claim.Metadata.Annotations.Nodes, err
 }
 
-// deleteVolume deletes a node's volume claim, and returns an error for as long as the claim still exists. Kubernetes
-// keeps the claim until the old pod has stopped.
+// deleteVolume deletes a node's volume claim. It returns an error until the claim no longer exists. Kubernetes keeps
+// the claim until the old pod has stopped.
 func (s *statefulSet) deleteVolume(ctx context.Context, ordinal int) error {
 	found, err := s.call(ctx, http.MethodDelete, s.dataClaimPath(ordinal), nil, new(struct{}))
 	if err == nil && found {

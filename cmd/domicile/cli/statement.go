@@ -110,8 +110,8 @@ func newVerifyCommand(short string, run func(cmd *cobra.Command, ca, file string
 	return cmd
 }
 
-// readStatement reads a file that a node has signed, and verifies it against the CA file ca. caFlag is the name of the
-// flag that sets ca, for use in error messages.
+// readStatement reads a file that a node has signed, and verifies it against the given CA file. caFlag is the name of
+// the flag that specifies the CA file, for use in error messages.
 func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statement, err error) {
 	authorities, err := seal.LoadAuthorities(ca)
 	if err != nil {
@@ -143,8 +143,8 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	return s, fmt.Errorf("%s: %w", file, err)
 }
 
-// describeFirstChange returns a suffix for an error message that uses the hash chains to locate the first change in an
-// audit log export. It returns "" if data is not such an export.
+// describeFirstChange uses the hash chains to locate the first modification in an audit log export. It returns the
+// location as a suffix for an error message, or "" if data is not an audit log export.
 func describeFirstChange(data []byte) string {
 	switch _, err := auditfile.Verify(data); {
 	case errors.Is(err, auditfile.ErrNotAnExport):

@@ -9,8 +9,8 @@ import (
 	"domicile/text"
 )
 
-// stringsValue is a flag value for a string or a list of strings, which it normalizes in the same way as the API.
-// Invalid input is kept as typed, so that the API can reject it and report the reason together with all other errors.
+// stringsValue is a flag value that holds a string or a list of strings. It normalizes input in the same way as the
+// API. Invalid input is passed on unchanged, so that the API can report it together with all other errors.
 type stringsValue struct {
 	values   *[]string
 	isList   bool

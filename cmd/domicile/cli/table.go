@@ -12,8 +12,8 @@ import (
 	"domicile/internal/api"
 )
 
-// listTable formats a list as a table. columns is a comma-separated list in which each entry is a header followed by
-// the JSON path of a field of T. An entry with only a header takes its cells from computed.
+// listTable formats a list as a table. The columns argument is a comma-separated list. Each entry is a header, followed
+// by the JSON path of a field of T. If an entry has no path, its cells come from the computed map.
 func listTable[T any](rows []T, columns string, computed map[string]func(*T) string, emptyText string) table {
 	t := table{emptyText: emptyText}
 	fields := api.FieldsOf(reflect.TypeFor[T](), expandAll)
@@ -68,7 +68,7 @@ func detailTable(v any) table {
 	return t
 }
 
-// moveToTop moves the rows with the given labels to the top of the table, in the order of labels.
+// moveToTop moves the rows with the given labels to the top of the table, in the given order.
 func (t *table) moveToTop(labels []string) {
 	rank := func(row []string) int {
 		if i := slices.Index(labels, row[0]); i >= 0 {

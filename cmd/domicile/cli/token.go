@@ -17,7 +17,7 @@ func newTokenCommand() *cobra.Command {
 		newActionCommand(t, "revoke", do.RevokeScimToken, "Revoke a SCIM token", "Token %s is revoked."))
 }
 
-// withDefaultName makes "SCIM" the default for the --name flag of a command that creates a SCIM credential.
+// withDefaultName sets the default of the --name flag to "SCIM". It is used for commands that create a SCIM credential.
 func withDefaultName(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.Flag("name").DefValue = "SCIM"

@@ -38,7 +38,7 @@ func newOrgCopyCommand(t *target) *cobra.Command {
 	})
 }
 
-// newTransferCommand completes cmd with the flags that select a destination cluster, and with a RunE function that
+// newTransferCommand adds the flags that select a destination cluster to cmd. It also sets RunE to a function that
 // connects to both clusters and calls run.
 func newTransferCommand(t *target, run func(*orgTransfer, context.Context) error, cmd *cobra.Command) *cobra.Command {
 	o, dst := &orgTransfer{target: t, cmd: cmd}, new(target)

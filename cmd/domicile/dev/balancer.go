@@ -17,8 +17,8 @@ import (
 	"domicile/test/region"
 )
 
-// maxReplay is the size in bytes of the largest request body that is buffered so that the request can be retried on
-// another node.
+// maxReplay is the maximum size of a buffered request body, in bytes. A body is buffered so that the request can be
+// retried on another node.
 const maxReplay = 16 << 20
 
 // balancer distributes requests round-robin over the ready nodes of a region. It retries on the next node if it cannot

@@ -18,7 +18,8 @@ import (
 	"domicile/test/region"
 )
 
-// controlSocket returns the path of the socket on which a running dev command accepts commands from other terminals.
+// controlSocket returns the path of the control socket, through which other terminals send requests to a running dev
+// command.
 func controlSocket(dir string) string { return filepath.Join(dir, "control.sock") }
 
 // maxSocketPath is the kernel's limit for the path of a socket, without the trailing zero byte.
@@ -113,7 +114,7 @@ func (in *installation) controlHandler() http.Handler {
 	return mux
 }
 
-// allowRejoin lets a removed node join its region again if its data directory is empty, as an operator would with
+// allowRejoin lets a removed node rejoin its region if the node's data directory is empty. It is the equivalent of
 // "member allow".
 func (in *installation) allowRejoin(ctx context.Context, node *region.Node) {
 	if files, err := os.ReadDir(node.Data()); err != nil || len(files) > 0 {

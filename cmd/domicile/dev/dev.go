@@ -24,7 +24,7 @@ import (
 type Options struct {
 	Dir        string    // directory for all data and configuration
 	Fresh      bool      // whether to delete Dir first
-	BasePort   int       // region us uses offsets 0-99, eu 100-199, and the IdP, mail and DNS servers 200 and up
+	BasePort   int       // first port; offsets 0-99 are for region us, 100-199 for eu, and 200 and up for the IdP, mail and DNS servers
 	Executable string    // path of the domicile binary
 	Out        io.Writer // receives the summary table and later messages
 	Manifest   io.Writer // if not nil, receives the manifest as JSON, and no table is printed
@@ -171,7 +171,7 @@ func (in *installation) start(ctx context.Context) error {
 	return in.saveManifest()
 }
 
-// secretFile returns the path of the file with the secret that all clients of the demo identity provider share.
+// secretFile returns the path of the client secret file. All clients of the demo identity provider share that secret.
 func (in *installation) secretFile() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
 // startProvider starts the demo identity provider. It has one client per region, plus a spare client and spare accounts
@@ -242,7 +242,7 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout) error 
 	return nil
 }
 
-// admin returns an operator API client for the i-th region that connects through the region's load balancer.
+// admin returns an operator API client for the i-th region. The client connects through the region's load balancer.
 func (in *installation) admin(i int) region.API {
 	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
@@ -266,8 +266,8 @@ func (in *installation) onNodeExit(node *region.Node, err error) {
 	in.fail(in.saveManifest())
 }
 
-// saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so that a
-// failed start keeps the previous file, whose contents, such as tokens, cannot be recovered.
+// saveManifest writes dev.json with the current process IDs. It does nothing until startup is complete, so a failed
+// start leaves the previous file intact. That file holds data that cannot be recovered, such as tokens.
 func (in *installation) saveManifest() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()

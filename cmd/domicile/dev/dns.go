@@ -11,8 +11,8 @@ import (
 	"domicile/test/region"
 )
 
-// dnsAddr returns the address of the demo DNS server, the only one that the nodes use to verify domains. "domicile dev
-// dns" sets its records.
+// dnsAddr returns the address of the demo DNS server. The nodes use only this server to verify domains. The "domicile
+// dev dns" command sets its records.
 func (o *Options) dnsAddr() string { return region.Loopback(o.BasePort + 230) }
 
 func (in *installation) startDNS() error {
@@ -46,8 +46,8 @@ func (in *installation) handlePutDNS(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// Publish sets the only TXT record of name in the DNS server of the dev command that is running in dir. If text is
-// empty, it removes the record.
+// Publish makes text the only TXT record of a domain name, or removes the record if text is empty. It updates the DNS
+// server of the dev command that is running in dir.
 func Publish(ctx context.Context, dir, name, text string) error {
 	return sendControlRequest(ctx, dir, http.MethodPut, "dns", name, text)
 }

@@ -71,8 +71,8 @@ type IdPManifest struct {
 	Spare  SpareManifest   `json:"spare"`
 }
 
-// SpareManifest describes a client of the demo identity provider that no organization uses yet, and the email domain of
-// the accounts that have no user yet.
+// SpareManifest describes the unused parts of the demo identity provider: a client that belongs to no organization, and
+// an email domain whose accounts have no users yet.
 type SpareManifest struct {
 	ClientID     string `json:"client_id"`
 	ClientSecret string `json:"client_secret"`

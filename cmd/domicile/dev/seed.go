@@ -34,8 +34,7 @@ var demos = map[string]demo{
 	}},
 }
 
-// spare holds accounts in an unverified domain. Together with spareClient, they are for trying out a connection
-// request.
+// spare holds accounts in an unverified domain. Use them with spareClient to try out a connection request.
 var spare = demo{domain: "hopper.example", people: []person{{"grace", "Grace Brewster", nil}}}
 
 const spareClient = "spare"

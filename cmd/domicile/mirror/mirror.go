@@ -50,7 +50,7 @@ type Mirror struct {
 
 	source           api.EventSource
 	state            State
-	syncedAttributes []string  // the source's attributes when the tables last matched it; nil if they never did
+	syncedAttributes []string  // the source's attributes as of the last sync; nil before the first sync
 	failingSince     time.Time // zero if the last attempt succeeded
 	following        bool      // whether the feed has responded since the last failure
 	missed           string    // position from which the feed cannot resume
@@ -92,8 +92,8 @@ func (m *Mirror) Run(ctx context.Context) error {
 	}
 }
 
-// follow runs steps until one fails. It identifies the source first, because after a failure a different cluster may be
-// serving the same address.
+// follow calls step until it fails. It identifies the source first, because a different cluster may be serving the same
+// address after a failure.
 func (m *Mirror) follow(ctx context.Context) error {
 	if err := m.resolveSource(ctx); err != nil {
 		return err
@@ -119,8 +119,8 @@ func (m *Mirror) resolveSource(ctx context.Context) (err error) {
 	}
 	id := ""
 	if m.Of != "" {
-		// Check the stored ID first, because the name of a deleted organization no longer resolves, or resolves to a
-		// different organization.
+		// Check the stored ID first. If the organization was deleted, its name is unknown or belongs to a different
+		// organization.
 		if m.state.Organization != "" {
 			m.source, err = m.Feed.Source(ctx, m.state.Organization)
 			if _, permanent := errors.AsType[PermanentError](err); !permanent && (err != nil || m.source.Gone) {
@@ -153,7 +153,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 	case m.state.version < len(migrations):
 		return false, m.loadSnapshot(ctx, "the schema was created by an older release")
 	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes):
-		// otherwise two mirrors would keep replacing each other's snapshot
+		// Stop here, or the two mirrors would keep replacing each other's snapshot.
 		return false, permanentErrorf("another mirror whose API key has different attributes has taken over schema %s",
 			m.Database.schema)
 	case !same:
@@ -203,8 +203,8 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 // maxChangeEvents limits how many events of a single change are applied in one transaction.
 const maxChangeEvents = 200_000
 
-// readEvents returns the next events, stopping at the end of a change, so that a user who switches teams never appears
-// in both teams or in neither. All events of one change have the same timestamp.
+// readEvents returns the next events. It never splits the events of one change, which all have the same timestamp. This
+// ensures that a user who switches teams always appears in exactly one of the two teams.
 func (m *Mirror) readEvents(ctx context.Context, wait time.Duration) (api.Events, error) {
 	all := api.Events{Next: m.state.Position}
 	for {

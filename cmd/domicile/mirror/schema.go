@@ -10,8 +10,8 @@ import (
 	"domicile/internal/api"
 )
 
-// migrations[i] upgrades the schema from version i to version i+1. A released migration must never change. A snapshot
-// is loaded in the same transaction as the migrations, and fills any tables and columns that they add.
+// migrations[i] upgrades the schema from version i to version i+1. A released migration must never change. The
+// transaction that runs the migrations also loads a snapshot, which fills any new tables and columns.
 //
 // The tables have no foreign keys and no unique constraint on reference IDs. The region enforces those rules, and
 // loading a snapshot may violate them temporarily.
@@ -147,8 +147,8 @@ func (t *transaction) migrate(ctx context.Context, from int) error {
 	return t.run(ctx, `UPDATE domicile.mirror_version SET version = $1`, len(migrations))
 }
 
-// saveSource stores the source of the tables and the feed position, and marks the tables as current as of the start of
-// the transaction.
+// saveSource stores the source and the feed position. It also records that the tables were up to date when the
+// transaction started.
 func (t *transaction) saveSource(ctx context.Context, source *api.EventSource, position string) error {
 	return t.run(ctx, `INSERT INTO domicile.mirror VALUES (true, $1, $2, $3, $4, $5, now()) ON CONFLICT (one)
 		DO UPDATE SET attributes = excluded.attributes, position = excluded.position, as_of = excluded.as_of`,

@@ -75,8 +75,8 @@ type staging struct {
 
 func stagingTableName(t *table) string { return "snapshot_" + t.name }
 
-// replace makes the tables match the rows that fill stages. It creates and migrates the tables in the same transaction,
-// so that readers never see them empty.
+// replace calls the fill function to stage rows, and then updates the tables to match those rows. It creates and
+// migrates the tables in the same transaction, so that readers never see empty tables.
 func (s *staging) replace(
 	ctx context.Context, version int, source *api.EventSource, fill func() (position string, err error),
 ) error {
@@ -109,7 +109,7 @@ func (s *staging) replace(
 				joinColumns(t.key, "s.? = t.?", " AND "))))
 	}
 	for _, t := range tables {
-		// ON CONFLICT alone would lock every row.
+		// Skip unchanged rows with EXCEPT, because ON CONFLICT alone would lock every row.
 		columns := joinColumns(t.columns(), "?", ", ")
 		merge = append(merge,
 			t.upsertSQL(fmt.Sprintf("SELECT %[1]s FROM pg_temp.%[2]s EXCEPT SELECT %[1]s FROM domicile.%[3]s", columns,

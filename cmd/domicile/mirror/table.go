@@ -14,7 +14,8 @@ type table struct {
 	key    []string
 	values []string
 	row    func(*api.Event) []any // returns the key and value columns; nil if one event produces several rows
-	// if a foreign key blocks a deletion, clear the row instead; the last of values must be "deleted"
+	// softDelete clears a row instead of deleting it if a foreign key blocks the deletion. The last value column must
+	// then be "deleted".
 	softDelete bool
 }
 
@@ -108,9 +109,11 @@ func (t *table) upsertRowSQL() string {
 	return t.upsertSQL("VALUES (" + strings.Join(arguments, ", ") + ")")
 }
 
-// deleteSQL returns a statement that deletes the rows that match condition, in which the table has the alias t. If an
-// application's foreign key references a row, an error would stop the mirror and block later deactivations. In tables
-// with softDelete, such a row is marked as deleted instead, and keeps only its key.
+// deleteSQL returns a statement that deletes the rows that match a condition. The condition refers to the table by the
+// alias t.
+//
+// An application's foreign key may reference one of the rows. Failing in that case would stop the mirror and block
+// later deactivations. So if softDelete is set, such a row is marked as deleted instead, and keeps only its key.
 func (t *table) deleteSQL(condition string) string {
 	all := fmt.Sprintf("DELETE FROM domicile.%s t WHERE %s", t.name, condition)
 	if !t.softDelete {

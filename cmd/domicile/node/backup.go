@@ -22,7 +22,7 @@ type backups struct {
 	onDataVolume atomic.Bool
 }
 
-// bootstrapInterval is how often a node that is waiting to bootstrap lists the backup location.
+// bootstrapInterval is how often a node lists the backup location while waiting to bootstrap.
 const bootstrapInterval = 2 * time.Second
 
 func newBackups(cfg config.Config, k keys, logger *slog.Logger) (*backups, error) {

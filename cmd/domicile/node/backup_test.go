@@ -111,8 +111,8 @@ func TestDeploy_unitCanWriteDocumentedBackupPath(t *testing.T) {
 	}
 }
 
-// NFS compares numeric user IDs. As long as the package lets each machine choose the ID, the manual must explain how to
-// set a fixed one.
+// NFS compares numeric user IDs, but the installation package lets each machine choose its own ID for the user. While
+// that is so, the manual must explain how to set a fixed ID.
 func TestDeploy_manualExplainsFixedUserIDForNFS(t *testing.T) {
 	user := regexp.MustCompile(`(?m)^u (\w+) - `).FindSubmatch(readFile(t, "../../../deploy/package/domicile.sysusers"))
 	advice := regexp.MustCompile("(?m)^.*NFS.*`useradd .*--uid \\d+ .* (\\w+)`").FindSubmatch(readFile(t,

@@ -10,14 +10,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// certificateWarningPeriod is how long before the public certificate expires the node starts to warn.
+// certificateWarningPeriod is how far in advance the node warns that the public certificate will expire.
 const certificateWarningPeriod = 14 * 24 * time.Hour
 
 // certificateProblem describes a problem with the public certificate, or returns "" if there is none. The description
-// counts in days, so it changes daily.
+// includes a number of days, so it changes daily.
 //
-// A node keeps running with an expired certificate, because it still works behind a proxy that does not verify the
-// certificate, and because otherwise all nodes would stop at once.
+// A node keeps running with an expired certificate. Otherwise all nodes would stop at once, even though they still work
+// behind a proxy that does not verify the certificate.
 func (l *liveSettings) certificateProblem(now time.Time) string {
 	pair := l.certificate.Load()
 	if pair == nil {

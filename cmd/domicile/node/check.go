@@ -28,9 +28,9 @@ type CheckResult struct {
 	Warnings []string
 }
 
-// Check assembles a node from a configuration file as Serve does, but only probes the disk and the network, and leaves
-// no files behind. It is not an error if a running node holds the ports or the lock of the data directory, because
-// nodes are checked before they are restarted.
+// Check assembles a node from a configuration file as Serve does. It only probes the disk and the network, and leaves
+// no files behind. Nodes are checked before they are restarted, so it is not an error if a running node holds the ports
+// or the data directory's lock.
 func Check(ctx context.Context, file string) (CheckResult, error) {
 	cfg, err := config.Load(file)
 	if err != nil {
@@ -72,8 +72,8 @@ type allowList struct {
 	networks []netip.Prefix
 }
 
-// checkAllowLists returns a message for each network in an allow_private list that remains blocked anyway. A node still
-// starts with such a list, for compatibility with earlier releases.
+// checkAllowLists returns a message for each network that is listed in allow_private but is always blocked. For
+// compatibility with earlier releases, such an entry does not prevent a node from starting.
 func checkAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"idp.allow_private", cfg.IdP.AllowPrivate}, allowList{
 		"applications.allow_private", cfg.Applications.AllowPrivate,
@@ -81,8 +81,9 @@ func checkAllowLists(cfg config.Config) []string {
 		allowList{"phone.allow_private", cfg.Phone.AllowPrivate})
 }
 
-// checkServiceAllowLists is like checkAllowLists, but for the lists that Check only warns about. Earlier releases
-// accepted such entries, and since the check runs before every start, an error would stop existing nodes from starting.
+// checkServiceAllowLists is like checkAllowLists, but covers the lists for which Check reports warnings instead of
+// errors. Earlier releases accepted blocked networks in these lists. The check runs before every start, so an error
+// would stop existing nodes from starting.
 func checkServiceAllowLists(cfg config.Config) []string {
 	return findBlockedNetworks(cfg, allowList{"backup.s3.allow_private", cfg.Backup.S3.AllowPrivate}, allowList{
 		"mail.oauth.allow_private", cfg.Mail.OAuth.AllowPrivate,
@@ -130,8 +131,8 @@ func checkWritable(directory string) error {
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }
 
-// checkCanJoin returns an error if the node would wait forever to join a cluster: it has no data, knows no other node,
-// and is not configured to bootstrap a region alone.
+// checkCanJoin returns an error if the node would wait forever to join a cluster. That happens if the node has no data,
+// knows no other node, and is not configured to bootstrap a region alone.
 func checkCanJoin(cfg config.Config) error {
 	if peers := cfg.Peer; hasData(cfg) || peers.BootstrapExpect == 1 || len(peerAddresses(peers)) > 1 {
 		return nil
@@ -180,7 +181,7 @@ func (n *node) warnings(now time.Time) []string {
 }
 
 // serviceWarnings returns problems with the backup location and with the mail server's token endpoint. An outage of
-// either must not prevent a node from starting, so they are checked concurrently and with a timeout.
+// either service must not prevent a node from starting, so both are checked concurrently and with a timeout.
 func (n *node) serviceWarnings(ctx context.Context) []string {
 	var location, volume, mail string
 	var checks sync.WaitGroup

@@ -35,7 +35,7 @@ func CheckConfig(ctx context.Context, file string) error {
 	return n.close()
 }
 
-// useThrowawayKeys generates the files that a node requires in dir and points cfg to them. It clears the paths of
+// useThrowawayKeys writes the files that a node requires to dir, and updates cfg to use them. It clears the paths of
 // optional files.
 func useThrowawayKeys(cfg *config.Config, dir string) error {
 	ca, caKey, err := seal.NewAuthority(cfg.Region, time.Now())

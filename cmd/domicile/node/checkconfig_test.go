@@ -9,7 +9,7 @@ import (
 	"domicile/cmd/domicile/node/config"
 )
 
-// missingFiles is a configuration in which every key that takes a file refers to one that does not exist.
+// missingFiles is a configuration in which none of the referenced files exist.
 const missingFiles = `region: us
 regions: [{id: us, url: "https://127.0.0.1"}]
 data_dir: /missing/data

@@ -32,7 +32,7 @@ func writeFile(t *testing.T, name string, content []byte) {
 	}
 }
 
-// writeRegionKeys writes the CA, the key ring and the certificate of node us-1 for a new region us into dir.
+// writeRegionKeys writes the keys for a new region "us" to dir: the CA, the key ring, and a certificate for node us-1.
 func writeRegionKeys(t *testing.T, dir string) {
 	t.Helper()
 	ca, caKey, err := seal.NewAuthority("us", time.Now())
@@ -62,8 +62,8 @@ func exportedMetrics(t *testing.T) map[string][]string {
 	return metricLabels(n.registry)
 }
 
-// metricLabels returns the labels of each metric in registry. It uses descriptors, which exist before the first sample,
-// and parses their string form, because they expose their name and labels in no other way.
+// metricLabels returns the labels of each metric in the registry. It uses descriptors, because they exist before the
+// first sample does. A descriptor exposes its name and labels only through its string form, so that string is parsed.
 func metricLabels(registry *prometheus.Registry) map[string][]string {
 	descriptions := make(chan *prometheus.Desc)
 	go func() {

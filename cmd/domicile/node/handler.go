@@ -92,8 +92,8 @@ func newServices(
 	return all, handler, err
 }
 
-// applicationEgressConfig returns the HTTP client configuration for calls to the operator's applications. No incoming
-// request waits for a logout call, so only the job's timeout applies.
+// applicationEgressConfig returns the HTTP client configuration for calls to the operator's applications. Logout calls
+// run in a background job and do not block any request, so only the job's timeout applies.
 func applicationEgressConfig(cfg config.Config, agent string) egress.Config {
 	return egress.Config{
 		AllowPrivate:  cfg.Applications.AllowPrivate,

@@ -15,12 +15,13 @@ import (
 const (
 	// keyringInterval is how often the key ring file is read.
 	keyringInterval = 2 * time.Second
-	// maxKeyringInterval caps the backoff after a key ring is rejected. Each attempt may query every node and read the
-	// backups.
+	// maxKeyringInterval caps the backoff after a key ring is rejected. The backoff is needed because each attempt may
+	// query every node and read the backups.
 	maxKeyringInterval = time.Minute
 )
 
-// keyringReloads passes reload requests to watchKeyring, and the last error back to the rest of the node.
+// keyringReloads passes reload requests to watchKeyring, and makes the last reload error available to the rest of the
+// node.
 type keyringReloads struct {
 	requests chan struct{} // buffered, with capacity 1
 	lastErr  atomic.Value  // string; the error of the last reload, or "" if it succeeded
@@ -43,9 +44,9 @@ func (r *keyringReloads) lastError() string {
 	return msg
 }
 
-// watchKeyring reloads the key ring until ctx is canceled. A key ring file is polled. A key ring command may cost money
-// or need a fresh credential, so it runs only on request, and is repeated only while the region is not ready for the
-// new key ring.
+// watchKeyring reloads the key ring until ctx is canceled. A key ring file is polled. A key ring command runs only on
+// request, because it may cost money or need a fresh credential. The command is retried only while the region is not
+// ready for the new key ring.
 func (n *node) watchKeyring(ctx context.Context) {
 	reloads, fromFile := n.keys.reloads, len(n.cfg.KeyringCommand) == 0
 	interval, retrying := keyringInterval, false
@@ -97,8 +98,8 @@ func (n *node) reportKeyring(err error, loaded, requested bool) {
 	}
 }
 
-// replaceKeyring switches the node to the key ring next, unless that could leave this node or its peers unable to
-// decrypt data. Adding keys is always safe.
+// replaceKeyring switches the node to a new key ring, unless that could leave this node or its peers unable to decrypt
+// data. Adding keys is always safe.
 func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	ring, nextIDs := n.keys.keyring, next.IDs()
 	dropped := slices.DeleteFunc(ring.IDs(), func(id string) bool { return slices.Contains(nextIDs, id) })
@@ -119,8 +120,8 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 		}
 	}
 	ring.Replace(next)
-	// Re-encrypt the file of call counts now. It is otherwise written only every few minutes, and its key might be
-	// dropped before then.
+	// Re-encrypt the saved call counts now. They are normally written only every few minutes, and the old key might be
+	// removed before the next write.
 	if err := n.saveCalls(); err != nil {
 		n.logger.Warn("failed to save outbound call counts", "error", err)
 	}
@@ -152,9 +153,9 @@ func checkDropped(usage api.Keyring, dropped []string) error {
 	return nil
 }
 
-// checkActivation returns an error if another node might be unable to decrypt data that this node encrypts with key. If
-// another node already uses the key as its active key, it returns nil: rejecting the key would protect nothing, and
-// could prevent this node from decrypting that node's data.
+// checkActivation returns an error if another node might not have the given key, and so could not decrypt this node's
+// data. It returns nil if the key is already active on another node. Rejecting the key would then protect nothing, and
+// could prevent this node from decrypting the other node's data.
 func checkActivation(nodes []api.NodeReport, self, key string) error {
 	var lacking, unreachable []string
 	for _, node := range nodes {

@@ -126,8 +126,8 @@ func (f keyPairFiles) load() (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// reloadCertificate reads the public certificate from its files again. If they are not a valid pair, for example
-// because only one has been replaced so far, it keeps the current certificate.
+// reloadCertificate reads the certificate and key files again. It keeps the current certificate if the files are not a
+// valid pair, for example because only one of them has been replaced so far.
 func (l *liveSettings) reloadCertificate() {
 	files := l.certificateFiles.Load()
 	if files == nil || l.certificate.Load() == nil {

@@ -18,8 +18,8 @@ func newMemoryGauge() prometheus.Collector {
 	}, func() float64 { return memoryLimit(os.ReadFile) })
 }
 
-// memoryLimit returns the lowest of the machine's total memory and the limits of this process's cgroup and its
-// ancestors, in bytes. It returns 0 if none is known.
+// memoryLimit returns the memory available to this process in bytes, or 0 if that is unknown. The result is the minimum
+// of the machine's total memory, the limit of the process's cgroup, and the limits of the parent cgroups.
 func memoryLimit(read func(string) ([]byte, error)) float64 {
 	limit := math.Inf(1)
 	if text, err := read("/proc/meminfo"); err == nil {

@@ -139,8 +139,9 @@ func TestDashboard_panelsDoNotOverlap(t *testing.T) {
 	}
 }
 
-// Every query is run against the series of a single node, labeled as the Prometheus Operator would. In the region "us",
-// the node belongs to cluster b. In the region "old", it runs a release that does not report its cluster.
+// Every query is run against the series of a single node, with the labels that the Prometheus Operator would add. In
+// the region "us", the node belongs to cluster b. In the region "old", the node runs a release that does not report its
+// cluster.
 func TestDashboard_showsOnlyTheSelectedCluster(t *testing.T) {
 	type object = map[string]any
 	series := []object{{"series": `domicile_cluster_info{region="us", instance="n", cluster_id="b"}`, "values": "1x5"}}

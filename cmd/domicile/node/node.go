@@ -46,7 +46,7 @@ type node struct {
 	ops    *telemetry.Ops
 }
 
-// assemble builds a node without opening listeners or the data directory, which is enough to find all errors in the
+// assemble builds a node without opening its listeners or data directory. This is enough to find all errors in the
 // configuration itself. The caller must close the node.
 func assemble(ctx context.Context, cfg config.Config, export telemetry.Settings) (_ *node, err error) {
 	n := &node{cfg: cfg, latest: cfg, active: newSettings(cfg)}
@@ -150,8 +150,8 @@ func (n *node) open(ctx context.Context) error {
 	return nil
 }
 
-// ready returns an error if the cluster is not ready. If existing backups prevent the region from bootstrapping, it
-// returns that more specific error.
+// ready returns an error if the cluster is not ready. If the region cannot bootstrap because backups already exist, the
+// error says so.
 func (n *node) ready() error {
 	if err := n.cluster.Ready(); err != nil {
 		return cmp.Or(n.backups.bootstrap.Err(), err)
@@ -162,7 +162,7 @@ func (n *node) ready() error {
 // status is the response body of /status.
 type status struct {
 	Version string `json:"version"`
-	Build   string `json:"build"` // Git commit of the binary; "commit" is a position in the log
+	Build   string `json:"build"` // Git commit of the binary; the JSON name "commit" is already used for a log position
 	cluster.Status
 	PublicCertificate *time.Time `json:"public_certificate_expires,omitempty"` // omitted for plain HTTP
 }
@@ -198,9 +198,9 @@ func currentDigest(node *cluster.Node) ledgerDigest {
 	return ledgerDigest{seq, digest}
 }
 
-// GOGC values. The heap consists of many long-lived records and requests allocate little, so the garbage collector can
-// run half as often as by default. It runs even less often during startup, because loading the ledger creates almost no
-// garbage.
+// GOGC values. The heap consists of many long-lived records, and requests allocate little. The garbage collector can
+// therefore run at half its default frequency. It runs even less often during startup, because loading the ledger
+// creates almost no garbage.
 const (
 	servingGCPercent = 200
 	startupGCPercent = 500
@@ -228,16 +228,15 @@ func listen(cfg config.Config, tlsConfig *tls.Config) (net.Listener, error) {
 	return listener, nil
 }
 
-// run serves until ctx is canceled. It then shuts down in an order that clients do not notice:
-//
+// run serves until ctx is canceled. It then shuts down in this order, so that clients do not notice:
 //   - report not ready, and keep serving for the drain delay
 //   - transfer leadership
 //   - let pending requests finish
 //   - stop the cluster node
 //   - stop the operations listener last, so that the shutdown can be monitored
 //
-// Buffered log entries are flushed at the start, when the other nodes are still up even if the whole region is
-// stopping, and again at the end.
+// Buffered log entries are flushed at both the start and the end of the shutdown. At the start, the other nodes are
+// still up, even if the whole region is stopping.
 func (n *node) run(ctx context.Context) error {
 	opsContext, stopOps := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopOps()
@@ -300,8 +299,9 @@ func (n *node) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// flushTimeout is how long a stopping node tries to flush its buffered log entries. It equals the time that one write
-// waits for a leader, but covers all entries together, because the region may be down.
+// flushTimeout is how long a stopping node tries to flush its buffered log entries. It equals the time that a single
+// write waits for a leader. The timeout applies to the whole flush instead of to each entry, because the region may be
+// down.
 const flushTimeout = 5 * time.Second
 
 // flush writes buffered sync log and sign-in log entries to the ledger.

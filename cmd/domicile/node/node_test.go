@@ -329,7 +329,8 @@ func TestCheck_rejectsKeyringThatCannotDecryptData(t *testing.T) {
 	}
 }
 
-// If a node stops before its region has a leader, it flushes its buffered records as soon as a leader is elected.
+// A node begins to shut down before its region has a leader. The node flushes its buffered records as soon as a leader
+// is elected.
 func TestRun_flushesOnShutdown(t *testing.T) {
 	var n *node
 	t.Run("run once", func(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"domicile/mail"
 )
 
-// A restored region is in quiet mode: it sends nothing until an operator confirms that it is the real region. The
-// leader's jobs wait until then (see jobs.Deps.Quiet). This file blocks the outgoing calls that requests trigger in the
-// meantime.
+// A restored region is in quiet mode: it sends nothing until an operator confirms that it is the production region. The
+// leader's jobs wait for that confirmation (see jobs.Deps.Quiet). The code in this file blocks the remaining outgoing
+// calls, which are triggered by incoming requests.
 
 var errQuiet = directory.Errorf(directory.KindConflict, "",
 	"this region was restored and is in quiet mode, so it sends nothing; to confirm that it is the live region, an operator must run: domicile quiet end")

@@ -101,14 +101,14 @@ func (n *node) applyPeerCredentials(fresh config.Config) error {
 	return n.keys.credentials.Refresh()
 }
 
-// reload reads the configuration and the files that it refers to again, and logs the result in one line. It applies the
+// reload rereads the configuration and the files that it refers to, and logs the result in one line. It applies the
 // settings that need no restart. Invalid settings keep their previous values.
 func (n *node) reload(file string) {
 	n.keys.reloads.request()
 	var errs []error
 	fresh, err := config.Load(file)
 	if err != nil {
-		// the files that the last valid configuration refers to may still have changed
+		// Use the last valid configuration, because the files that it refers to may have changed.
 		errs, fresh = append(errs, err), n.latest
 	}
 	n.latest = fresh

@@ -24,8 +24,8 @@ import (
 // destinationsPerPage limits a node report so that it fits in one frame of the peer connection.
 const destinationsPerPage = 1000
 
-// residencyReport returns this node's part of the residency report as JSON. The list of called destinations starts at
-// index from.
+// residencyReport returns this node's part of the residency report as JSON. The from argument is the index of the first
+// called destination to include.
 func (n *node) residencyReport(from int) ([]byte, error) {
 	machine, _ := os.Hostname()              // empty if unknown
 	mounts, _ := os.ReadFile("/proc/mounts") // empty if unknown
@@ -136,8 +136,8 @@ func (n *node) loadCalls() {
 	}
 }
 
-// saveCallsPeriodically saves the outbound call counts a second after a new destination is called, every few minutes,
-// and when ctx is canceled.
+// saveCallsPeriodically saves the outbound call counts every few minutes. It also saves them one second after the first
+// call to a new destination, and when ctx is canceled.
 func (n *node) saveCallsPeriodically(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {

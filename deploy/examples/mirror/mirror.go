@@ -28,7 +28,7 @@ func (m *mirror) apply(event json.RawMessage) {
 	row := strings.Join([]string{e.Organization, e.Type[:dot], e.Group.ID + e.Team.ID + e.Connection.ID, e.User.ID}, "/")
 	switch {
 	case e.Type == "organization.deleted", e.Type == "organization.moved":
-		// a moved organization continues in the new cluster's feed
+		// the events of a moved organization continue in the new cluster's feed
 		maps.DeleteFunc(m.Rows, func(row string, _ json.RawMessage) bool { return strings.HasPrefix(row, e.Organization+"/") })
 	case strings.Contains(".deleted.erased.removed.ended.end", e.Type[dot:]), e.Type == "role.changed" && e.Role == "":
 		delete(m.Rows, row)
@@ -38,7 +38,7 @@ func (m *mirror) apply(event json.RawMessage) {
 	m.Next = e.ID // in a snapshot, only the last line has an ID
 }
 
-// follow applies the next page of the feed, or a snapshot, which has one event per line.
+// follow applies the next page of the feed, or a snapshot. A snapshot has one event per line.
 func (m *mirror) follow() error {
 	path := "/events?wait=30&after=" + m.Next
 	if m.Next == "" {

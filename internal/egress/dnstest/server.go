@@ -36,13 +36,13 @@ type Server struct {
 	wg      sync.WaitGroup
 
 	mu      sync.Mutex
-	records map[string][][]string // strings of each TXT record, by name without the final dot; guarded by mu
+	records map[string][][]string // TXT records, each a list of strings, keyed by name without the final dot; guarded by mu
 	hosts   map[string]*host      // by name without the final dot; guarded by mu
 	mode    Mode                  // guarded by mu
 	queries map[string]int        // number of queries by network; guarded by mu
 }
 
-// host holds the addresses of a name for successive lookups.
+// host holds the addresses that successive lookups of one name return.
 type host struct {
 	answers [][]netip.Addr
 	queries map[dnsmessage.Type]int // number of queries by type, A or AAAA

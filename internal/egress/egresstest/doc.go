@@ -1,3 +1,3 @@
-// Package egresstest prevents tests of the egress guard from connecting to other machines, whatever addresses they use.
-// It has no effect on what the guard rejects.
+// Package egresstest ensures that tests of the egress guard never connect to another machine, no matter which addresses
+// they use. It does not change which addresses the guard rejects.
 package egresstest

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// LoopbackOnly returns a hook for egress.Config.BeforeConnect that allows connections to loopback only. The addresses
-// in public are treated as unreachable. Any other address that passes the guard fails the test.
+// LoopbackOnly returns a hook for egress.Config.BeforeConnect that allows connections to loopback only. Addresses
+// passed in the public argument are treated as unreachable. If the guard allows any other address, the test fails.
 func LoopbackOnly(t testing.TB, public ...string) func(netip.AddrPort) error {
 	return func(target netip.AddrPort) error {
 		if target.Addr().Unmap().IsLoopback() {

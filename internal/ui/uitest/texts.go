@@ -17,8 +17,8 @@ import (
 // or a placeholder.
 var userFacingText = regexp.MustCompile(`^(%[sd] |\{[a-z]+\} |[A-Z][a-z])`)
 
-// CheckTranslated checks that every user-facing string in the non-test files that match pattern is translated into
-// every language.
+// CheckTranslated checks that every user-facing string is translated into every language. It scans the non-test files
+// that match the pattern.
 func CheckTranslated(t *testing.T, pattern string) {
 	t.Helper()
 	found := 0
@@ -58,7 +58,8 @@ func Inspect(t *testing.T, visit func(n ast.Node, pos token.Position) bool, patt
 	}
 }
 
-// CheckTextTranslated checks that text is translated into every language. pos is the position to report on failure.
+// CheckTextTranslated checks that a string is translated into every language. A failure is reported at the given
+// position.
 func CheckTextTranslated(t *testing.T, pos token.Position, text string) {
 	t.Helper()
 	for _, l := range ui.New().Languages()[1:] {

@@ -79,8 +79,8 @@ func (a *Authenticator) Create(options []byte) ([]byte, error) {
 	})
 }
 
-// Get signs the challenge in JSON request options (WebAuthn §5.1.10) with the newest passkey and returns the assertion
-// as JSON.
+// Get takes JSON request options (WebAuthn §5.1.10) and signs their challenge with the newest passkey. It returns the
+// assertion as JSON.
 func (a *Authenticator) Get(options []byte) ([]byte, error) {
 	var opts struct {
 		Challenge string `json:"challenge"`

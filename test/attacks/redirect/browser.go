@@ -10,14 +10,16 @@ import (
 // Opaque is the origin of URLs that have no host-based origin, such as javascript: and data: URLs.
 const Opaque = "null"
 
-// defaultPorts maps the special schemes of the URL standard, which have slashes and a host, to their default ports. The
-// file scheme is also special, but is omitted because its origin is opaque.
+// defaultPorts maps the URL standard's "special" schemes to their default ports. URLs with these schemes have slashes
+// and a host. The file scheme is also special, but is omitted because its origin is opaque.
 var defaultPorts = map[string]string{"http": "80", "https": "443", "ws": "80", "wss": "443", "ftp": "21"}
 
-// Origin returns the origin, "https://host" or "https://host:port", that a browser navigates to when the page at base
-// redirects it to location. The scheme of base must be http or https. Origin returns Opaque if the destination has an
-// opaque origin, and "" if the browser cannot parse the URL and stays on the page. Numeric forms of IPv4 addresses are
-// not normalized.
+// Origin returns the origin that a browser navigates to when it follows a redirect from the base URL to the given
+// location. The base URL must use http or https.
+//
+// The result has the form "https://host" or "https://host:port". It is Opaque if the destination has an opaque origin.
+// It is "" if the browser cannot parse the URL and stays on the page. Numeric forms of IPv4 addresses are not
+// normalized.
 //
 // See https://url.spec.whatwg.org/#url-parsing.
 func Origin(base *url.URL, location string) string {
@@ -40,7 +42,7 @@ func Origin(base *url.URL, location string) string {
 
 func isSlash(c byte) bool { return c == '/' || c == '\\' }
 
-// cutScheme splits a leading "scheme:" off text and returns the scheme in lower case.
+// cutScheme removes a leading "scheme:" from the text and returns the scheme in lower case.
 func cutScheme(text string) (scheme, rest string, ok bool) {
 	scheme, rest, ok = strings.Cut(text, ":")
 	if !ok || scheme == "" {

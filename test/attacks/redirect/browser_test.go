@@ -47,8 +47,8 @@ func TestOrigin(t *testing.T) {
 	}
 }
 
-// TestOrigin_matchesChromium compares Origin with Chromium for every URL in the corpus. Origin may be more cautious and
-// report a foreign origin for a URL that Chromium cannot parse.
+// TestOrigin_matchesChromium compares Origin with Chromium for every URL in the corpus. If Chromium cannot parse a URL,
+// Origin is allowed to be more cautious and report a foreign origin.
 func TestOrigin_matchesChromium(t *testing.T) {
 	path, err := exec.LookPath("chromium")
 	if err != nil {

@@ -28,8 +28,8 @@ var separators = []string{
 	"\\\t/", "//\t", "/\t\t/", "\t/\t/\t",
 }
 
-// absoluteURLs returns absolute URLs with and without slashes after the scheme, and URLs with schemes such as
-// javascript:.
+// absoluteURLs returns absolute URLs, with and without slashes after the scheme. It includes unusual schemes such as
+// "javascript:".
 func absoluteURLs() []string {
 	var all []string
 	for _, scheme := range []string{
@@ -70,7 +70,8 @@ func schemelessURLs() []string {
 		"//"+Evil+"/%2f..", `/\`+Evil+`\..`, "//"+Evil+`\@x`)
 }
 
-// controlCharacterURLs returns URLs with characters that some parsers skip and others treat as the end of the input.
+// controlCharacterURLs returns URLs that contain control characters. Some parsers skip these characters, while others
+// treat them as the end of the input.
 func controlCharacterURLs() []string {
 	var characters []string
 	for c := rune(0); c <= 0x20; c++ {
@@ -159,8 +160,8 @@ func hostAndPortURLs() []string {
 	return all
 }
 
-// dotSegmentURLs returns paths that start with two slashes once their dot segments are removed. An application may pass
-// such a path on as a URL.
+// dotSegmentURLs returns paths that start with two slashes after their dot segments are removed. An application may
+// then use such a path as a URL.
 func dotSegmentURLs() []string {
 	var all []string
 	for _, up := range []string{
@@ -186,7 +187,7 @@ func lookalikeURLs(origin string) []string {
 	} {
 		all = append(all, origin+tail, "//"+host+tail)
 	}
-	return append(all, // include URLs on the server's own host, because the server accepts only paths
+	return append(all, // the server accepts only paths, so it must reject even these URLs on its own host
 		origin, origin+"/", "//"+host, "//"+host+"/a", other+"://"+host+"/", scheme+"://"+host+":444/", scheme+":"+host,
 		scheme+":/"+host, scheme+":a", scheme+":?a", scheme+":#a",
 		origin+"//"+Evil, origin+`\`+Evil, origin+"/../../"+Evil, strings.ToUpper(origin), "//x."+host)

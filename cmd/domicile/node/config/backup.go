@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Backup configures where the leader stores backups, and for how long. It must be the same on every node.
+// Backup configures where the leader stores backups and how long they are kept. It must be the same on every node.
 type Backup struct {
 	// directory that every node mounts, or s3://bucket/prefix; if empty, scheduled backups are disabled
 	To    string        `yaml:"to"`
@@ -19,8 +19,12 @@ type Backup struct {
 	S3    S3            `yaml:"s3,omitempty"` // required if To is a bucket
 }
 
-// Keep is the retention policy. It keeps all backups from the last Hours hours, and one backup for each of the last
-// Days days and Weeks weeks. If all fields are zero, the default is 48 hours, 30 days and 12 weeks.
+// Keep is the retention policy. It keeps:
+//   - every backup from the number of hours given by Hours
+//   - one backup per day for the number of days given by Days
+//   - one backup per week for the number of weeks given by Weeks
+//
+// If all fields are zero, the default is 48 hours, 30 days and 12 weeks.
 type Keep struct {
 	Hours int `yaml:"hours"`
 	Days  int `yaml:"days"`

@@ -29,8 +29,8 @@ import (
 // Secrets are given as paths of files that only the service's user can read. The comment on each field states its unit
 // and the meaning of its zero value. deploy/domicile.yaml is a commented example with the same fields.
 type Config struct {
-	// Variables lists the environment variables that strings in this file may refer to, as in ${NODE}. If it is empty,
-	// nothing is substituted.
+	// Variables lists the environment variables that the configuration file may refer to, as in ${NODE}. If the list is
+	// empty, nothing is substituted.
 	Variables []string `yaml:"variables,omitempty"`
 	// Region is the ID of the region that this node serves. It is required, and must match the region in the node's
 	// certificate.
@@ -88,14 +88,14 @@ type Config struct {
 	Traces Traces `yaml:"traces"`
 	// Metrics configures a collector that receives metrics, in addition to /metrics.
 	Metrics Metrics `yaml:"metrics,omitempty"`
-	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name, unless this
-	// file sets them.
+	// OTelVariables lets OTEL_* environment variables set the collectors, the sampler and the service name. Settings in
+	// the configuration file take precedence.
 	OTelVariables bool `yaml:"otel_variables,omitempty"`
 	// DrainDelay is how long a stopping node keeps serving after it reports not ready, so that load balancers have time
 	// to notice. It defaults to 5s.
 	DrainDelay time.Duration `yaml:"drain_delay"`
-	// Dev relaxes checks for local development, such as by allowing cookies over plain HTTP and identity providers on
-	// loopback. It must not be used in production. In dev mode, Listen and OpsListen must be loopback addresses.
+	// Dev relaxes checks for local development. For example, it allows cookies over plain HTTP, and identity providers
+	// on loopback. It must not be used in production. In dev mode, Listen and OpsListen must be loopback addresses.
 	Dev bool `yaml:"dev"`
 }
 
@@ -127,7 +127,7 @@ type IdP struct {
 // DNS configures the resolvers that are used to verify domains. All of them are queried, and their responses must
 // agree.
 type DNS struct {
-	Servers []string `yaml:"servers"` // host:port, at most 8; if empty, the system's resolvers are used and count as one
+	Servers []string `yaml:"servers"` // up to 8 host:port addresses; if empty, the system's resolvers are used as a single resolver
 }
 
 const maxDNSServers = 8
@@ -168,8 +168,7 @@ type Mail struct {
 
 const maxOperators = 20
 
-// MailOAuth configures the OAuth client credentials that are used instead of a password to authenticate to the mail
-// server.
+// MailOAuth configures OAuth client credentials for the mail server. They are used instead of a password.
 type MailOAuth struct {
 	TokenURL         string `yaml:"token_url"`          // HTTPS URL; if empty, OAuth is not used
 	ClientID         string `yaml:"client_id"`          // required if TokenURL is set
@@ -197,7 +196,7 @@ func (b *Brand) Choices() ui.BrandSettings {
 // same on every node.
 type Phone struct {
 	Webhook string `yaml:"webhook"` // HTTPS URL; if empty, no codes are sent
-	// path of the base64 secret that signs requests; required if Webhook is set
+	// path of the base64-encoded secret for signing requests; required if Webhook is set
 	SecretFile   string         `yaml:"secret_file"`
 	AllowPrivate []netip.Prefix `yaml:"allow_private"` // private networks of the service; none by default
 }
@@ -232,8 +231,8 @@ type Traces struct {
 	// fraction of successful requests to sample, 0 to 1 (default 0.01); errors are always sampled
 	Sample *float64 `yaml:"sample"`
 	File   string   `yaml:"file"` // optional file to which spans are appended as JSON lines, for development
-	// TrustForwarded continues the traces of all requests from trusted proxies. The proxies must then replace any
-	// traceparent header that their clients send.
+	// TrustForwarded makes the node continue the trace of every request from a trusted proxy. The proxies must then
+	// replace any traceparent header that their clients send.
 	TrustForwarded bool `yaml:"trust_forwarded,omitempty"`
 }
 

@@ -1,5 +1,5 @@
-// Package services creates all services of a node on top of a ledger, which can be the node's real ledger or an
-// in-memory one in a test.
+// Package services creates all of a node's services on top of a ledger. That is either the node's real ledger or, in
+// tests, an in-memory one.
 //
 // The package never opens files or listeners, and does not start anything.
 package services

@@ -218,7 +218,8 @@ func (s *Services) newHTTPDeps(
 	}
 }
 
-// newSessionResolver returns the function with which the OpenID provider for applications looks up the signed-in user.
+// newSessionResolver returns a function that looks up the signed-in user. The region's OpenID provider uses it to serve
+// applications.
 func newSessionResolver(signIn *oidc.Service) func(context.Context, string) (apps.Principal, error) {
 	return func(ctx context.Context, cookie string) (apps.Principal, error) {
 		who, err := signIn.Resolve(ctx, cookie)
