@@ -27,7 +27,7 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 	}
 	if view.QuietSince() != 0 {
 		return api.Download{}, directory.Errorf(directory.KindConflict, "",
-			"cannot create a backup in quiet mode, because the region may be a drill; run domicile quiet end first")
+			"cannot create a backup in quiet mode, because the region may have been restored only as a drill; run domicile quiet end first")
 	}
 	// Listing has a short timeout, so an unreachable location fails within seconds.
 	if _, err := recovery.List(ctx, s.deps.Backups); err != nil {

@@ -158,7 +158,7 @@ func (s *Service) importConnection(ctx context.Context, call api.Call, in api.Ne
 	if len(domains) == 0 && len(in.Domains) > 0 && in.JustInTime {
 		// Without domains, the connection would admit users from any domain.
 		in.JustInTime = false
-		row.Notes = append(row.Notes, "just_in_time is off: none of the connection's domains was imported")
+		row.Notes = append(row.Notes, "just_in_time is off because none of the connection's domains were imported")
 	}
 	in.Domains = domains
 	created, err := s.connections.Put(ctx, call, in)
@@ -211,10 +211,10 @@ func (s *Service) importEndpoint(ctx context.Context, call api.Call, in *api.Imp
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
-			"this token was imported before and has been revoked; import without it and give the identity provider a new one (domicile token create)")
+			"this token was imported before and has been revoked; retry the import without the token, then give the identity provider a new one (domicile token create)")
 	case directory.KindConflict:
 		return directory.Errorf(directory.KindConflict, "token_sha256",
-			"another organization already uses this token; each organization needs its own")
+			"another organization already uses this token; each organization needs its own token")
 	}
 	return err
 }

@@ -66,7 +66,7 @@ func (s *Service) transferLeader(ctx context.Context, _ api.Call, in api.LeaderT
 		return api.None{}, s.deps.Operator.HandOver(ctx, "")
 	}
 	if *in.To == "" {
-		return api.None{}, directory.Errorf(directory.KindInvalid, "to", "to must be the ID or name of a node")
+		return api.None{}, directory.Errorf(directory.KindInvalid, "to", "the \"to\" field must be the ID or name of a node")
 	}
 	return api.None{}, s.deps.Operator.HandOver(ctx, *in.To)
 }

@@ -261,7 +261,7 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 			return directory.Errorf(directory.KindConflict, "", "the root user cannot be deleted")
 		case isManagedByIdP(o, u.Source):
 			return directory.Errorf(directory.KindConflict, "",
-				"this user is managed by the organization's identity provider; delete the user there, or convert it to an invited user first")
+				"this user is managed by the organization's identity provider; delete the user there, or first convert the user to an invited user")
 		}
 		if err := s.access.CheckNotLastOwner(o, call, id); err != nil {
 			return err

@@ -15,7 +15,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	case u.Source == directory.SourceRoot:
 		return directory.Errorf(directory.KindConflict, "active", "the root user cannot be activated or deactivated")
 	case emailChanged:
-		return directory.Errorf(directory.KindInvalid, "active", "change active and email in separate requests")
+		return directory.Errorf(directory.KindInvalid, "active", "cannot change active and email in the same request; send separate requests")
 	case u.Active:
 		return s.access.CheckNotLastOwner(o, call, u.ID)
 	}
@@ -23,7 +23,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	for other := range o.UsersByEmail(u.Email()) {
 		if !other.Active && isManagedByIdP(o, other.Source) {
 			return directory.Errorf(directory.KindConflict, "active",
-				"the identity provider deactivated %s, who has the same email address; reactivate the user there",
+				"the identity provider deactivated %s, who has the same email address; reactivate that user at the identity provider",
 				other.UserName)
 		}
 	}

@@ -225,6 +225,6 @@ func (n *Node) exclusionError() error {
 	if exclusion == nil {
 		return nil
 	}
-	return fmt.Errorf("%w (%s); to replace it, stop it, move its data directory aside for inspection, and start it again",
+	return fmt.Errorf("%w (%s); to replace this node: stop it, move its data directory aside for inspection, and start the node again",
 		errExcluded, exclusion.Reason)
 }

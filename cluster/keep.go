@@ -149,7 +149,7 @@ func (n *Node) demoteNext(ctx context.Context, s subject, catchUpDeadline time.T
 		return nil
 	case agreement.Outvoted:
 		return directory.Errorf(directory.KindConflict, "",
-			"a majority of the voters now has data that differs from that of %s", n.identity.Node)
+			"a majority of the voters now has different data than %s", n.identity.Node)
 	}
 	members := n.participants(ctx)
 	if ctx.Err() != nil { // The voters did not respond because the request has ended.

@@ -48,7 +48,7 @@ func newMetrics(n *Node) *metrics {
 		forwardedIn:      counter("forwarded_in_total", "Writes received from other nodes."),
 		forwardedOut:     counter("forwarded_out_total", "Writes forwarded to the leader, including retries."),
 		readIndexSeconds: histogram("read_index_seconds", "Time to confirm a read.", seconds),
-		readsShared:      counter("reads_shared_total", "Reads that shared a confirmation with another one."),
+		readsShared:      counter("reads_shared_total", "Reads that shared a confirmation with another read."),
 		leaderChanges:    counter("leader_changes_total", "Leader changes seen by this node."),
 		crashTakeovers: counter("crash_takeovers_total",
 			"Elections that this node started because the leader's process had exited."),
@@ -71,7 +71,7 @@ func (n *Node) gauges() []prometheus.Collector {
 	divergence := func(state directory.Divergence) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "domicile_cluster_divergence", ConstLabels: prometheus.Labels{"state": string(state)},
-			Help: "1 while this node's data differs from that of other nodes, and either it is excluded or no version has a majority.",
+			Help: "1 if this node's data has diverged from other nodes: the node is excluded, or no version of the data has a majority.",
 		}, func() float64 { return boolToFloat(n.divergence.state() == state) })
 	}
 	return []prometheus.Collector{
@@ -79,7 +79,7 @@ func (n *Node) gauges() []prometheus.Collector {
 		divergence(directory.DivergenceDisputed),
 		divergence(directory.DivergenceMismatched),
 		gauge("compared_timestamp_seconds",
-			"When all nodes in service last had the same full state, or 0 if that has not happened since this node started.", func() float64 {
+			"Last time that all nodes in service had the same full state, or 0 if that has not happened since this node started.", func() float64 {
 				return float64(max(0, n.comparisons.status().lastMatch.Unix()))
 			}),
 		gauge("is_leader", "1 while this node is the leader.", func() float64 {
@@ -122,7 +122,7 @@ func (n *Node) gauges() []prometheus.Collector {
 			return float64(n.batcher.pending.Load())
 		}),
 		gauge("last_confirmed_seconds",
-			"Time since a leader last confirmed this node's state. More than a year means never.", func() float64 {
+			"Time since a leader last confirmed this node's state. A value above one year means that it was never confirmed.", func() float64 {
 				return n.reads.age().Seconds()
 			}),
 		gauge("voters", "Number of voting nodes.", func() float64 { return float64(n.countServers(raft.Voter)) }),

@@ -131,7 +131,7 @@ func (c Config) checkSeedsHaveNoData(ctx context.Context) error {
 			continue
 		}
 		if hello, err := m.hello(ctx, seed); err == nil && hello.members > 0 {
-			return fmt.Errorf("%s at %s is running and holds data of this region; let this node join it, or stop it and empty its data directory", peer.NodeName(hello.self.ID), seed)
+			return fmt.Errorf("%s at %s is running and holds data of this region; either let this node join that one, or stop that node and empty its data directory", peer.NodeName(hello.self.ID), seed)
 		}
 	}
 	return ctx.Err()

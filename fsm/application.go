@@ -53,7 +53,7 @@ func putSigningKey(tx *txn, p *command.PutSigningKey) (command.Result, *director
 	if p.ID == "" || p.Public == "" || len(p.Private) == 0 ||
 		max(len(p.ID), len(p.Public), len(p.Private)) > directory.MaxSigningKeyText {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "key",
-			"a signing key must have an ID, a public key and a private key of at most %d bytes each",
+			"a signing key must have an ID, a public key and a private key, each at most %d bytes long",
 			directory.MaxSigningKeyText)
 	}
 	keys := tx.state.SigningKeys(p.Use)

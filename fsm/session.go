@@ -173,7 +173,7 @@ func validateSessionSelector(e *command.EndSessions) *directory.Error {
 		return directory.Errorf(directory.KindInvalid, "connection",
 			"a connection is required to select sessions by subject or identity provider session")
 	case e.All == hasFilter:
-		return directory.Errorf(directory.KindInvalid, "", "specify either a session, user or connection, or all sessions")
+		return directory.Errorf(directory.KindInvalid, "", "specify a session, a user or a connection, or else select all sessions")
 	}
 	return nil
 }

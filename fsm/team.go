@@ -64,7 +64,7 @@ func checkTeamNameAvailable(o *state.Organization, team *directory.Team) *direct
 func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.Result, *directory.Error) {
 	if group, fromGroup := teamSourceGroup(o, d.ID); fromGroup {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "",
-			"this team is created from the identity provider group %q; delete that group or exclude it with the group filter", group.DisplayName)
+			"this team comes from the identity provider group %q; delete that group or exclude it with the group filter", group.DisplayName)
 	}
 	team, ok := o.StoredTeam(d.ID)
 	if !ok {

@@ -127,7 +127,7 @@ func touchTokens(tx *txn, tt *command.TouchTokens) (command.Result, *directory.E
 	for i := range tt.Uses {
 		if len(tt.Uses[i].IP) > maxIP {
 			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip",
-				"the IP address must be at most %d characters", maxIP)
+				"the URI or IP address must be at most %d characters", maxIP)
 		}
 	}
 	changed := false

@@ -137,7 +137,7 @@ func (ser *server) handleAppError(c *gin.Context, err error) error {
 		Tone:      ui.ToneTrouble,
 		Heading:   "The application sent an invalid request",
 		Text:      ui.ToSentence(authErr.Detail),
-		Advice:    "Go back to the application and try again. If it happens again, contact its support.",
+		Advice:    "Go back to the application and try again. If the problem persists, contact the application’s support team.",
 		Action:    "Your applications",
 		Link:      "/",
 		Reference: c.Writer.Header().Get("X-Request-Id"),

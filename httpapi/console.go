@@ -245,7 +245,7 @@ func (ser *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 		form := shortHash(c.Request.URL.Path) + shortHash(req.Form.Encode())
 		if ser.lastCreateForm(c) == form {
 			return ser.redirectWithFlash(c, req, page, pages.Result{
-				Text: "This was already created. Its secret cannot be shown again.",
+				Text: "This item was already created. Its secret cannot be shown again.",
 			})
 		}
 		ser.restoreFormSecrets(c, req)

@@ -14,11 +14,11 @@ const pathAddress = "/account/address"
 
 // noticesAddress holds the notices that explain why the root user's email address cannot be changed, keyed by reason.
 var noticesAddress = map[local.Reason]string{
-	local.ReasonForm:           "This email address is not supported. It must have one @, a domain, and only ASCII characters.",
+	local.ReasonForm:           "This email address is not supported. It must contain exactly one @ followed by a domain, and use only ASCII characters.",
 	local.ReasonAddressTaken:   "This address already belongs to someone in your organization, or is a break-glass address. The root account needs its own address.",
 	local.ReasonNoCredentials:  "Add a passkey first. Without one, you would not be able to sign in again.",
-	local.ReasonTooManyChanges: "The address was already changed three times this week. Wait, or ask the operator of the service to change it.",
-	local.ReasonTooManyEmails:  "We have sent five codes in 15 minutes. Check the spam folder of the new address, or try again later.",
+	local.ReasonTooManyChanges: "The address has already been changed three times this week. Try again later, or ask the operator of the service to change it.",
+	local.ReasonTooManyEmails:  "We have already sent five codes in the last 15 minutes. Check the spam folder at the new address, or try again later.",
 }
 
 // requestEmailChange handles POST /account/keys/address, which starts a change of the root user's email address.
@@ -66,7 +66,7 @@ func (ser *server) confirmEmailChange(c *gin.Context, p local.Caller, formValue 
 		Frame:   ser.frame("Change address"),
 		Tone:    ui.ToneCalm,
 		Heading: "The address was changed",
-		Text:    "The root account now has the address %s. All of its sessions have ended.",
+		Text:    "The root account’s email address is now %s. All of its sessions have ended.",
 		Values:  []any{changed.Email},
 		Advice:  "Sign in with the same passkey as before. Your recovery codes work with the new address.",
 		Action:  "Sign in",
@@ -103,8 +103,8 @@ func (ser *server) undoEmailChange(c *gin.Context) error {
 		Frame:   ser.frame("Change undone"),
 		Tone:    ui.ToneCalm,
 		Heading: "The change was undone",
-		Text:    "The root account of %s has the address %s again. No one can sign in to it for now.",
+		Text:    "The root account of %s has the address %s again. For now, no one can sign in to this account.",
 		Values:  []any{found.Organization, found.Previous},
-		Advice:  "Ask the operator of the service, or another owner of your organization, to send you a new setup link and to check the audit log for other changes.",
+		Advice:  "Ask the operator of the service, or another owner of your organization, for a new setup link. Also ask them to check the audit log for other changes.",
 	})
 }

@@ -15,7 +15,7 @@ import (
 const (
 	noticeUnknownAddress      = "Single sign-on is not set up for this address in this region. Check the address, choose another region, or use your organization’s sign-in link."
 	noticeNotHere             = "The application requested an organization that is not in this region. Choose another region, or sign in with your email address."
-	noticeUnknownOrganization = "This name does not match exactly one organization with single sign-on in this region. Check the name, use your email address instead, or choose another region."
+	noticeUnknownOrganization = "The name must match exactly one organization that uses single sign-on in this region. Check the name, use your email address instead, or choose another region."
 
 	pageRetrySeconds = "5" // seconds that the browser waits before it reloads an unavailable page
 

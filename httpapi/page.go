@@ -81,7 +81,7 @@ func (ser *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	}
 	page := ui.Message{
 		Frame: ser.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
-		Text: "The service cannot respond right now. This usually takes a few seconds. You are still signed in.",
+		Text: "The service is temporarily unavailable, usually for only a few seconds. You are still signed in.",
 	}
 	page.Action, page.Link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
 	if autoRetry {

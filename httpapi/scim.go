@@ -118,7 +118,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	}
 	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
 		return actor, rateLimitError(wait,
-			"this organization has exceeded its rate limit; the request was not processed, so retry it after the number of seconds in Retry-After")
+			"this organization has exceeded its rate limit and the request was not processed; retry after the delay given in the Retry-After header")
 	}
 	return actor, nil
 }

@@ -85,9 +85,9 @@ type handler func(c *gin.Context) error
 func New(deps Deps) (http.Handler, error) {
 	switch {
 	case deps.SCIM == nil || deps.SignIn == nil || deps.Console == nil:
-		return nil, errors.New("httpapi: a service is missing")
+		return nil, errors.New("httpapi: the SCIM, SignIn and Console services are required")
 	case deps.Logger == nil || deps.Metrics == nil || deps.Tracing == nil || deps.Now == nil:
-		return nil, errors.New("httpapi: the logger, metrics, tracing or clock is missing")
+		return nil, errors.New("httpapi: Logger, Metrics, Tracing and Now are required")
 	case deps.Region.ID == "" || deps.Region.URL == "":
 		return nil, errors.New("httpapi: the region has no ID or URL")
 	}

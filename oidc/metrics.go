@@ -31,7 +31,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	}, []string{"outcome"})
 	touches := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "domicile_session_uses_total",
-		Help: "Session activity updates for the ledger, by outcome: written or dropped.",
+		Help: "Session activity updates to be saved in the ledger, by outcome: written or dropped.",
 	}, []string{"outcome"})
 	m := &Metrics{
 		starts: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -46,7 +46,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		providers: provider.NewMetrics(reg),
 		previousSecret: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_previous_secret_total",
-			Help: "Code exchanges that succeeded only with the previous client secret, which indicates an unfinished rotation.",
+			Help: "Code exchanges that succeeded only with the previous client secret. An increase indicates an unfinished secret rotation.",
 		}),
 		olderCertificate: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_oidc_older_certificate_total",

@@ -46,7 +46,7 @@ type Actor struct {
 func (e *Engine) Authenticate(ctx context.Context, org directory.OrganizationID, c Caller) (Actor, error) {
 	bearer, ok := parseBearer(c.Authorization)
 	if !ok {
-		return Actor{}, unauthenticatedError("send the organization's SCIM token as: Authorization: Bearer <token>")
+		return Actor{}, unauthenticatedError("send the organization's SCIM token in the header Authorization: Bearer <token>")
 	}
 	region, ownFormat := seal.TokenRegion(bearer)
 	if ownFormat && region != e.Region.ID {
@@ -120,7 +120,7 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 	switch settings.SCIMBlockOf(o) {
 	case directory.SCIMBlockedByState:
 		return &Error{Status: statusNotFound, Detail: fmt.Sprintf(
-			"SCIM is not active for this organization: it is %s; the token is valid and will work once SCIM is active", o.SCIM)}
+			"SCIM is not active for this organization: it is %s; the token is valid and will work once SCIM is activated", o.SCIM)}
 	case directory.SCIMBlockedByPlan:
 		plan := settings.Allows(o.Plan)
 		return &Error{Status: statusForbidden, Detail: fmt.Sprintf(
@@ -130,7 +130,7 @@ func checkAvailable(o *directory.Organization, settings *directory.Settings) err
 		return &Error{
 			Status:     statusUnavailable,
 			RetryAfter: pausedRetrySeconds,
-			Detail:     "SCIM is paused for this organization; existing users and groups are not affected, try again later",
+			Detail:     "SCIM is paused for this organization; existing users and groups are not affected; try again later",
 		}
 	}
 	return nil

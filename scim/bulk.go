@@ -114,7 +114,7 @@ func (r *request) parseBulk(body []byte) (*bulkJob, error) {
 func (j *bulkJob) parseOperation(v any) (*bulkOperation, error) {
 	o, ok := v.(schema.Object)
 	if !ok {
-		return nil, badRequest(schema.InvalidSyntax, "an operation of a bulk request must be an object")
+		return nil, badRequest(schema.InvalidSyntax, "each operation in a bulk request must be an object")
 	}
 	stringMember := func(name string) string {
 		s, _ := getMember(o, name).(string)

@@ -70,7 +70,7 @@ func (e *Engine) decodeCursor(text string, aad []byte, count int) (cursor, error
 	}
 	if e.now() > c.issued+directory.Time(cursorTTL.Microseconds()) {
 		return cursor{}, badRequest(schema.ExpiredCursor,
-			"the cursor has expired after %s; start again from the first page", cursorTTL)
+			"the cursor expired after %s; start again from the first page", cursorTTL)
 	}
 	if count != c.count {
 		return cursor{}, badRequest(schema.InvalidCount, "count must be the same as on the first page: %d, not %d",

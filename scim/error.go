@@ -87,7 +87,7 @@ var errorMappings = map[directory.Kind]errorMapping{
 }
 
 const (
-	busyDetail     = "the service is busy, changing its leader or moving the organization; try again"
+	busyDetail     = "the service is busy, is electing a new leader, or is moving the organization; try again"
 	internalDetail = "the request failed because of an internal error; try again, and if the problem persists, contact the service operator with the time of the request"
 	challenge      = `Bearer realm="SCIM"`
 )

@@ -135,7 +135,7 @@ func (v *view) checkGroupName(fields *command.GroupFields, id directory.Resource
 	}
 	for existing := range v.GroupsByName(fields.DisplayNameKey) {
 		if existing.ID != id && !existing.HasDifferentExternalID(fields.ExternalID) {
-			return directory.Errorf(directory.KindConflict, "displayName", "displayName is taken")
+			return directory.Errorf(directory.KindConflict, "displayName", "displayName is already taken")
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}, []string{"resource", "operation", "outcome"}),
 		quirks: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "domicile_scim_courtesies_total",
-			Help: "Deviations from the RFCs that were tolerated, by name.",
+			Help: "Tolerated deviations from the SCIM RFCs, by name.",
 		}, []string{"name"}),
 		conflicts: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_write_conflicts_total",
@@ -29,7 +29,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		}),
 		scanned: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "domicile_scim_scanned_resources_total",
-			Help: "Resources examined by filters and sorts that could not use an index.",
+			Help: "Resources scanned because a filter or sort could not use an index.",
 		}),
 	}
 	reg.MustRegister(m.operations, m.quirks, m.conflicts, m.scanned)

@@ -170,7 +170,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 	}{
 		{deleted, "group %q was deleted: its mapping has no effect until the identity provider creates it again"},
 		{empty, "group %q is empty"},
-		{recreated, "group %q was deleted, and a new group has the same name: use the new one in the mappings"},
+		{recreated, "group %q was deleted, and a new group has the same name; update the mappings to use the new group"},
 		{nested, "group %q contains other groups, whose members are not included"},
 	} {
 		slices.Sort(problem.groups)

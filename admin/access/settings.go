@@ -199,7 +199,7 @@ func removeDuplicates[T comparable](list []T) []T {
 func (n *nameResolver) checkNameMatches(field, kind, id, givenName, name string) {
 	if name != "" && givenName != "" &&
 		directory.Fold(strings.TrimSpace(givenName)) != directory.Fold(strings.TrimSpace(name)) {
-		n.fail(field, "%s %s is named %q, not %q; correct the name, or use it instead of the ID", kind,
+		n.fail(field, "%s %s is named %q, not %q; correct the name, or replace the ID with the name", kind,
 			directory.Truncate(id, 128), name, directory.Truncate(givenName, 128))
 	}
 }

@@ -101,7 +101,7 @@ func NewInvitation(o *state.Organization, call api.Call, in *api.NewUser) (comma
 	role := directory.RoleID(in.Role)
 	switch {
 	case in.Confirm && !call.Authority.AtLeast(api.Owner):
-		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner can confirm this")
+		return invitation, directory.Errorf(directory.KindForbidden, "confirm", "only an owner can confirm this invitation")
 	case role != "" && role != directory.RoleMember:
 		invitation.Grants = append(invitation.Grants, command.Grant{Role: role})
 	}

@@ -82,7 +82,7 @@ func (c *FakeCluster) HandOver(_ context.Context, to string) error {
 		return c.err
 	}
 	if len(c.members) < 2 {
-		return directory.Errorf(directory.KindConflict, "", "no other member has a vote")
+		return directory.Errorf(directory.KindConflict, "", "no other node is a voter")
 	}
 	i := slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Leader })
 	next := (i + 1) % len(c.members)

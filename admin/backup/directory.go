@@ -42,7 +42,7 @@ func (d Directory) checkMounted() error {
 		return err
 	}
 	if !d.AllowLocalDisk && fileDevice(info) == fileDevice(root) {
-		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a file system there that all nodes share", d.Path)
+		return fmt.Errorf("%s is on the node's own disk, so the backups would be lost with the node; mount a file system that all nodes share at this path", d.Path)
 	}
 	return nil
 }
@@ -67,7 +67,7 @@ func (d Directory) isOnDataVolume() bool {
 func (d Directory) checkWritable() error {
 	err := unix.Access(d.Path, unix.W_OK|unix.X_OK)
 	if errors.Is(err, unix.EROFS) {
-		return fmt.Errorf("%s is read-only; under systemd, add it to ReadWritePaths of the unit", d.Path)
+		return fmt.Errorf("%s is read-only; under systemd, add it to ReadWritePaths in the unit file", d.Path)
 	}
 	if err != nil {
 		return fmt.Errorf("user %d cannot write to %s: %w", os.Geteuid(), d.Path, err)

@@ -82,7 +82,7 @@ func (r Role) webIdentityURL() (string, error) {
 	case r.Endpoint != "":
 		return r.Endpoint, nil
 	case region == "" || strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
-		return "", fmt.Errorf("set backup.s3.location or %s to the bucket's region, or backup.s3.role_endpoint to the token service's URL", envRegion)
+		return "", fmt.Errorf("set backup.s3.location or %s to the bucket's region, or set backup.s3.role_endpoint to the token service's URL", envRegion)
 	case strings.HasPrefix(region, "cn-"):
 		return "https://sts." + region + ".amazonaws.com.cn", nil
 	default:

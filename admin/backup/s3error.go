@@ -11,7 +11,7 @@ import (
 	"domicile/internal/egress"
 )
 
-const invalidCredentials = "the service rejects the credentials: check the keys, or the role, in backup.s3"
+const invalidCredentials = "the service rejects the credentials: check the keys or the role in backup.s3"
 
 // errArchived is returned for an object that a lifecycle rule has moved to an archive storage class, where it cannot be
 // read.
@@ -43,7 +43,7 @@ func translateS3Error(err error) error {
 	case code != "":
 		return fmt.Errorf("%s: %w", code, err)
 	case errors.Is(err, egress.ErrRefusedAddress):
-		return fmt.Errorf("%s; to use a private network, add it to backup.s3.allow_private", describeRequestError(err))
+		return fmt.Errorf("%s; to use a private network, add the network to backup.s3.allow_private", describeRequestError(err))
 	}
 	if _, ok := errors.AsType[*url.Error](err); ok {
 		return errors.New(describeRequestError(err))

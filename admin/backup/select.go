@@ -76,7 +76,7 @@ type Discontinuity struct {
 }
 
 func (d *Discontinuity) String() string {
-	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): the region was bootstrapped empty or restored between the two",
+	return fmt.Sprintf("%s (%d changes) does not continue the older backup %s (%d changes): between the two backups, the region was restored or bootstrapped without data",
 		d.Selected.Name, d.Selected.Header.Seq, d.Older.Name, d.Older.Header.Seq)
 }
 
@@ -93,7 +93,7 @@ func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinui
 	i := 0
 	if wanted != Latest {
 		if i = Index(lis.backups, wanted); i < 0 {
-			return Backup{}, nil, fmt.Errorf("%s has no backup named or taken before %q; specify a file name, a time such as 2030-01-31T12:00:00Z, or %s",
+			return Backup{}, nil, fmt.Errorf("%s has no backup that matches %q; specify a file name, a time such as 2030-01-31T12:00:00Z, or %s",
 				s.Location, wanted, Latest)
 		}
 	}

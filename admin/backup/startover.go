@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-const keepFileContent = "Domicile never deletes the backup with this name, and it does not keep an empty region from bootstrapping.\n"
+const keepFileContent = "Domicile never deletes the backup with this name. That backup does not prevent an empty region from bootstrapping.\n"
 
 // StartOver writes a keep file for each backup that has none, and returns those backups. It first passes the backups to
 // the confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number

@@ -369,7 +369,7 @@ func (s *Service) rotateSecret(ctx context.Context, call api.Call, in api.NewSec
 func (s *Service) addSecret(next *directory.Connection, secret seal.Secret, replaceNewest bool) error {
 	if !next.AuthMethod.NeedsSecret() {
 		return directory.Errorf(directory.KindConflict, "",
-			"the connection uses %s, which does not use a client secret", next.AuthMethod)
+			"the connection uses %s, which does not need a client secret", next.AuthMethod)
 	}
 	sealContext := s.secretContext(next.Organization, next.ID)
 	sealed, err := s.deps.Keyring.Seal(sealContext, secret)
@@ -512,7 +512,7 @@ func checkDomainsUnused(o *state.Organization, next *directory.Connection) error
 	for _, domain := range next.Domains {
 		if other, ok := o.ConnectionListingDomain(domain); ok && next.Enabled && other.ID != next.ID {
 			errs = append(errs, directory.Errorf(directory.KindConflict, "domains",
-				"%s belongs to the connection %q; remove it there first", domain, names[other.ID]))
+				"%s belongs to the connection %q; remove it from that connection first", domain, names[other.ID]))
 		}
 	}
 	return directory.JoinErrors(errs...)

@@ -167,9 +167,9 @@ func (m *metadata) warnings(authority string, settings *directory.ConnectionSett
 				Message: message.New("The identity provider does not advertise support for the form_post response mode.")},
 		},
 		{settings.Prompt == "login" && profile.NoPromptLogin, api.Warning{Code: "prompt_login_not_taken",
-			Message: message.New("The identity provider does not support prompt=login. It is sent prompt=select_account instead, which asks users to choose an account but not to enter their password.")}},
+			Message: message.New("The identity provider does not support prompt=login, so prompt=select_account is sent instead. Users are asked to choose an account, but not to enter their password.")}},
 		{directory.IsEntraV1(m.Issuer), api.Warning{Code: "entra_v1",
-			Message: message.New("This is the v1.0 endpoint of Microsoft Entra ID. To use v2.0, use the same tenant's URL with /v2.0 at the end.")}},
+			Message: message.New("This is the v1.0 endpoint of Microsoft Entra ID. To switch to v2.0, add /v2.0 to the end of the tenant's URL.")}},
 	} {
 		if w.applies {
 			w.Detail = w.Message.String()

@@ -225,7 +225,7 @@ func (s *Service) deleteDomain(ctx context.Context, call api.Call, _ api.None) (
 	}
 	if claim.Domain == nil {
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
-			"the operator of the service assigned this domain; only they can remove it")
+			"this domain was assigned by the operator of the service, and only the operator can remove it")
 	}
 	_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: call.ID})
 	return api.None{}, err

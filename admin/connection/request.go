@@ -500,7 +500,7 @@ func checkSharedCallbackTrust(s *directory.ConnectionSettings, trusted bool) err
 		return nil
 	}
 	return directory.Errorf(directory.KindConflict, "trust_shared_callback",
-		"trust_shared_callback is required because the connection uses the shared redirect address and the identity provider does not identify itself in its responses (RFC 9207), so they cannot be distinguished from another provider's; unless you trust this provider, register the connection's own redirect address instead")
+		"trust_shared_callback is required: the connection uses the shared redirect address, and the identity provider does not identify itself in its responses (RFC 9207). Its responses cannot be distinguished from another provider's. Unless you trust this provider, register the connection's own redirect address instead")
 }
 
 // checkStepAllowed checks the preconditions of a step before it is proposed, because the ledger's own errors would not
@@ -533,7 +533,7 @@ func checkStepAllowed(
 	active, exists := o.Connection(request.Connection)
 	if secretState(request, active) == secretMissing {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
-			"the request requires a client secret; edit the request to add one")
+			"the connection request is missing a client secret; edit the request to add one")
 	}
 	if !exists {
 		return checkConnectionLimit(o)

@@ -8,7 +8,7 @@ import (
 	"domicile/internal/collections"
 )
 
-const trustHint = "if the source never verifies addresses and you trust them, import with --trust-emails"
+const trustHint = "if the source never verifies email addresses but you trust them, import with --trust-emails"
 
 // findByAddress returns the existing user with the row's user name or email address, or nil. It is used for rows whose
 // IDs match no user.
@@ -18,7 +18,7 @@ func (p *Part) findByAddress(r *personRow) (*directory.User, error) {
 		// A user name that is not an email address identifies a user only within the identity provider.
 		provisioned := r.SCIMID != "" && (user.Source == directory.SourceSCIM || user.Email() == "")
 		if !provisioned && directory.EmailDomain(r.UserNameKey) == "" && !slices.Contains(user.Emails, r.email()) {
-			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if it is the same user, set their reference ID to the row's ID")
+			return nil, rejectf("an existing user has this user name, but a name alone does not identify a user; if they are the same user, set the user's reference ID to the row's ID")
 		}
 		return user, nil
 	}
@@ -49,7 +49,7 @@ func (p *Part) checkEmailMatch(user *directory.User, r *personRow) error {
 	case r.isUnverified():
 		return rejectf("the email address is unverified and belongs to an existing user; " + trustHint)
 	case user.EmailUnverified && !p.needsHandover(user, r):
-		return rejectf("an existing user was imported with this email address as unverified and may be a different person; erase that user or change their address")
+		return rejectf("an existing user was imported with this email address as unverified, so they may be a different person; erase that user or change their address")
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (p *Part) checkNotDeprovisioned(r *personRow) error {
 			// inactive and an active user with the same address.
 			_, imported := o.Imported(user.ID)
 			if user.Source == directory.SourceSCIM && !user.Active && (!imported || user.Modified != user.Created) {
-				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate the user there", user.UserName)
+				return rejectf("the identity provider deactivated %s, who has the same email address; reactivate that user at the identity provider", user.UserName)
 			}
 		}
 	}

@@ -117,7 +117,7 @@ func (p *Part) setSCIMID(id directory.ResourceID, scimID string) error {
 }
 
 func provisioningStartedError() error {
-	return rejectf("the identity provider has already started provisioning and may have deleted this user or group; to import it anyway, revoke the SCIM token and create a new one after the import")
+	return rejectf("the identity provider has already started provisioning and may have deleted this user or group; to import it anyway, revoke the SCIM token before the import and create a new one afterward")
 }
 
 func rejectf(format string, args ...any) error {

@@ -152,7 +152,7 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	case r.UserName == "":
 		return nil, rejectf("the row has no email address, and no existing user has this ID")
 	case r.isUnverified() && p.Draft.view.Level() < command.TenthLevel:
-		return nil, rejectf("the email address is unverified, which the region cannot record until all nodes run this release; import again after the upgrade")
+		return nil, rejectf("the email address is unverified, and the region cannot store unverified addresses until all nodes run this release; import again after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
@@ -171,15 +171,15 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	if r.ID != "" && r.ID != string(user.ID) {
 		addNote(row,
-			"applications will see a new sub: the ID is not a UUID, another organization uses it, or the user already existed")
+			"applications will see a new sub claim: the ID is not a UUID, another organization uses it, or the user already existed")
 	}
 	switch {
 	case r.UserName == "" || user.Active == r.Active:
 	case user.Active && user.Source == directory.SourceSCIM:
 		addNote(row,
-			"the user is active here, and stays so; to end their access, deactivate them again at the identity provider")
+			"the existing user is active and was not deactivated; to end their access, deactivate them again at the identity provider")
 	case user.Active:
-		addNote(row, "the user is active here, and stays so; to end their access, run domicile user update --active false")
+		addNote(row, "the existing user is active and was not deactivated; to end their access, run domicile user update --active false")
 	default:
 		addNote(row, "the existing user is inactive and was not reactivated")
 	}
@@ -244,7 +244,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 			addNote(row, "skipped a linked account: its subject must be 1 to %d characters long", maxSubject)
 		case r.isUnverified() && !user.EmailUnverified && p.isLinked(user, account):
 			addNote(row,
-				"an account with an unverified address is linked to %s; if it is not theirs, run domicile link delete",
+				"an account with an unverified address is linked to %s; if the account belongs to someone else, run domicile link delete",
 				user.UserName)
 		case r.isUnverified() && !user.EmailUnverified: // This also prevents a repeated import from undoing a handover.
 			addNote(row,

@@ -28,7 +28,7 @@ func (c composer) failureEmail(o *state.Organization) mail.Message {
 		Organization: org.ID,
 		Subject:      c.Text("Directory sync of %s: %d requests failed", org.Name, int(unreported)),
 		Text: []string{
-			c.Text("%d changes by your identity provider were refused. People and groups here may be out of date.",
+			c.Text("%d changes from your identity provider were rejected. People and groups in your organization may be out of date.",
 				int(unreported)),
 		},
 		Button: mail.Button{
@@ -124,13 +124,13 @@ var adviceTable = [...]advice{
 		409, "", "Another user or group in this organization has the same name. Check for duplicates in the identity provider. If the person was invited here, hand them over to the identity provider.",
 	},
 	{400, "uniqueness", "Another resource has the same value. Check for duplicates in the identity provider."},
-	{400, "invalidValue", "Correct the value of the person or group in the identity provider, or the attribute mapping."},
+	{400, "invalidValue", "Correct the value for the person or group in the identity provider, or fix the attribute mapping."},
 	{400, "invalidPath", "The attribute mapping contains an unknown attribute. Remove or correct it in the identity provider."},
 	{400, "noTarget", "The request changes a value that does not exist. Restart the full sync in the identity provider."},
 	{400, "mutability", "The attribute mapping contains a read-only attribute. Remove it from the mapping."},
 	{
 		400, "invalidFilter",
-		"The identity provider searches by an attribute that does not support it. Match people by userName or externalId.",
+		"The identity provider searches by an attribute that is not searchable. Configure it to match people by userName or externalId.",
 	},
 	{
 		400, "tooMany",
@@ -140,13 +140,13 @@ var adviceTable = [...]advice{
 	{
 		404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider.",
 	},
-	{412, "", "The same resource was changed at the same time. Most identity providers retry automatically."},
+	{412, "", "The same resource was changed by another request at the same time. Most identity providers retry automatically."},
 	{
 		413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches.",
 	},
-	{501, "", "The identity provider uses a feature that is not supported. Disable it there."},
+	{501, "", "The identity provider uses a feature that is not supported. Disable that feature in the identity provider."},
 	{
-		400, "", "The identity provider sent an invalid request. See the sync log, and contact its vendor or the operator of the service.",
+		400, "", "The identity provider sent an invalid request. Check the sync log, and contact the identity provider’s vendor or the operator of the service.",
 	},
 }
 

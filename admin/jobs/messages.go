@@ -145,10 +145,10 @@ func (c composer) regionEmails(m *directory.Message) (emails []mail.Message) {
 			ID:       fmt.Sprintf("errand.region.%d.%d", m.Seq, m.Ordinal),
 			To:       operator,
 			Language: c.Language,
-			Subject:  c.Text("A webhook of the region was stopped"),
+			Subject:  c.Text("A region webhook was stopped"),
 			Text: []string{
 				c.Text("The application responded with 410 Gone, so we no longer send it events."),
-				c.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. It continues where it stopped."),
+				c.Text("If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off."),
 			},
 			Facts: []mail.Fact{{Title: c.Text("When"), Text: c.FormatTime(fromLedgerTime(m.At))}},
 			Button: mail.Button{

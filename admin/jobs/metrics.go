@@ -113,7 +113,7 @@ func NewGauges(viewer state.Viewer, now func() time.Time) *Gauges {
 			"Seconds until a connection's client secret or client certificate expires. Reported only for enabled connections with a known expiry time.",
 			[]string{"connection"}, nil),
 		refused: prometheus.NewDesc("domicile_webhook_refused_seconds",
-			"Seconds for which a webhook has been rejecting its next event; 0 if it accepts events.",
+			"Seconds since a webhook started rejecting its next event; 0 if the webhook accepts events.",
 			[]string{"webhook"}, nil),
 	}
 }

@@ -30,15 +30,15 @@ type pageLink struct{ path, title string }
 
 var (
 	overviewPage      = pageLink{"/console/{slug}", "Open the console"}
-	peoplePage        = pageLink{"/console/{slug}/people", "Open the list of people"}
+	peoplePage        = pageLink{"/console/{slug}/people", "View people"}
 	requestPage       = pageLink{"/console/{slug}/requests/{subject}", "Open the request"}
-	signInPage        = pageLink{"/console/{slug}/sign-in", "Open single sign-on"}
-	domainsPage       = pageLink{"/console/{slug}/domains", "Open the domains"}
-	directorySyncPage = pageLink{"/console/{slug}/directory-sync", "Open directory sync"}
+	signInPage        = pageLink{"/console/{slug}/sign-in", "View single sign-on settings"}
+	domainsPage       = pageLink{"/console/{slug}/domains", "View domains"}
+	directorySyncPage = pageLink{"/console/{slug}/directory-sync", "View directory sync"}
 	lossPage          = pageLink{"/console/{slug}/restore/{subject}", "View lost access"}
 	webhookPage       = pageLink{"/console/{slug}/webhooks/{subject}", "View responses"}
 	movePage          = pageLink{"/console/{slug}/move", "Review the move"}
-	reviewsPage       = pageLink{"/region/reviews", "Open the reviews"}
+	reviewsPage       = pageLink{"/region/reviews", "View pending reviews"}
 	emergencyPage     = pageLink{"/login/emergency", "Sign in with emergency access"}
 )
 
@@ -98,12 +98,12 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "draft", to: toOwner, page: requestPage,
 		subject: "Your request to connect {issuer} is a draft again",
-		summary: "It was withdrawn or edited. Your current settings stay active.",
+		summary: "The request was withdrawn or edited. Your current settings remain active.",
 		advice:  "Submit it again when it is ready.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "changes_requested", to: toOwner, page: requestPage,
 		subject: "Your request to connect {issuer} needs changes",
-		summary: "The operator of the service has reviewed your request and asks for changes.",
+		summary: "The operator of the service has reviewed your request and asked for changes.",
 		advice:  "Edit the request, and submit it again.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "approved", to: toOwner, page: requestPage,
@@ -114,12 +114,12 @@ var notices = [...]notice{
 		kind: directory.MessageConnectionRequest, detail: "active", to: toOwner, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
 		summary: "People in {organization} now sign in through this identity provider.",
-		advice:  "Sign in yourself to check that it works. If it does not, use emergency access to fix it, or ask the operator of the service to disable the connection.",
+		advice:  "Sign in to check that it works. If it does not, use emergency access to fix the connection, or ask the operator of the service to disable it.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "disabled", to: toOwner, page: requestPage,
 		subject: "Single sign-on through {issuer} is disabled for {organization}",
 		summary: "The connection was disabled, and all of its sessions have ended.",
-		advice:  "If this was a mistake, ask the operator of the service to enable it again.",
+		advice:  "If this was a mistake, ask the operator of the service to re-enable the connection.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: "requested", to: toOperators, page: reviewsPage,
 		subject: "{organization} wants to use directory sync",
@@ -128,8 +128,8 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageDirectorySync, detail: directory.DetailReturned, to: toOwner, page: directorySyncPage,
 		subject: "Your request for directory sync was returned",
-		summary: "The operator of the service did not approve it for {organization}.",
-		advice:  "Complete what is missing, then request it again.",
+		summary: "The operator of the service reviewed the request for {organization} and did not approve it.",
+		advice:  "Complete any missing steps, then request directory sync again.",
 	}, {
 		kind: directory.MessageDirectorySync, detail: "approved", to: toOwner, page: directorySyncPage,
 		subject: "Directory sync is approved for {organization}",
@@ -139,7 +139,7 @@ var notices = [...]notice{
 		kind: directory.MessageDirectorySync, detail: "active", to: toOwner, page: directorySyncPage,
 		subject: "Directory sync is enabled for {organization}",
 		summary: "Your identity provider can now send people and groups.",
-		advice:  "If you have not done so yet, enter the base URL and a token there.",
+		advice:  "If you have not done so yet, enter the base URL and a token in your identity provider.",
 	}, {
 		kind: directory.MessageSecret, to: toOwner, page: signInPage,
 		subject: "Renew the client secret of {organization} before {detail}",
@@ -148,13 +148,13 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmOffered, to: toOwner, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
-		summary: "A sign-in to {organization} was refused, because {issuer} signed it with a new algorithm, although it still announces the previous one.",
-		advice:  "Ask the administrator of the identity provider whether this change is intended. If it is, accept the new algorithm in the connection.",
+		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
+		advice:  "Ask the administrator of the identity provider whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.DetailAlgorithmMoved, to: toOwner, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "{issuer} now signs sign-ins to {organization} with a new algorithm, and no longer announces the previous one. People can still sign in.",
-		advice:  "If you did not expect this, ask the administrator of the identity provider.",
+		advice:  "If you did not expect this, contact the administrator of the identity provider.",
 	}, {
 		kind: directory.MessageConnection, to: toOwner, page: signInPage, listsChanges: true,
 		subject: "Single sign-on for {organization} was changed",
@@ -164,16 +164,16 @@ var notices = [...]notice{
 		kind: directory.MessageLoss, to: toOwnerAndOperators, page: lossPage,
 		subject: "Many people in {organization} have lost access",
 		summary: "So far, {detail} in {organization} have lost teams, roles, group memberships or their accounts.",
-		advice:  "If this was a mistake, undo the cause: a change at the identity provider or in the group mappings. Owners can restore the lost access for 30 days, completely or in part.",
+		advice:  "If this was a mistake, undo the change that caused it, either at the identity provider or in the group mappings. Owners can restore some or all of the lost access within 30 days.",
 	}, {
 		kind: directory.MessageWebhook, detail: directory.DetailGone, to: toOwner, page: webhookPage,
-		subject: "A webhook of {organization} was stopped",
+		subject: "A webhook for {organization} was stopped",
 		summary: "The application responded with 410 Gone, so we no longer send it events about {organization}.",
-		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. It continues where it stopped.",
+		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off.",
 	}, {
 		kind: directory.MessageWebhook, to: toOwner, page: webhookPage,
-		subject: "A webhook of {organization} is failing",
-		summary: "An event could not be delivered for 15 minutes. Later events are on hold, except those that revoke a user’s access.",
+		subject: "A webhook for {organization} is failing",
+		summary: "Delivery of an event has been failing for 15 minutes. Later events are on hold, except those that revoke a user’s access.",
 		advice:  "Check the responses and fix the application, or skip the event. We retry for two days.",
 	}, {
 		kind: directory.MessageSuspended, detail: directory.DetailResumed, to: toOwner, page: overviewPage,
@@ -199,12 +199,12 @@ var notices = [...]notice{
 		kind: directory.MessageMove, inRegion: true, to: toOwner, page: movePage,
 		subject: "Your consent is needed to move {organization}",
 		summary: "The operator of the service wants to move {organization} to another cluster in {subject}.",
-		advice:  "Review what the move means for you. No data moves before an owner consents.",
+		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
 		kind: directory.MessageMove, to: toOwner, page: movePage,
 		subject: "Your consent is needed to move {organization}",
 		summary: "The operator of the service wants to move {organization} to {subject}.",
-		advice:  "Review what the move means for you. No data moves before an owner consents.",
+		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
 		kind: directory.MessageBreakGlass, to: toOwnerAndBreakGlass, page: peoplePage,
 		subject:   "Emergency access to {organization} was used",
@@ -224,8 +224,8 @@ var notices = [...]notice{
 		advice:  "Leave the record in place: we check it every week.",
 	}, {
 		kind: directory.MessageDomain, detail: "missed", to: toOwner, page: domainsPage,
-		subject: "The DNS record of {subject} is missing",
-		summary: "This record verifies that {subject} belongs to {organization}. If it stays missing for a week, {organization} loses the domain.",
+		subject: "The DNS record for {subject} is missing",
+		summary: "This record verifies that {subject} belongs to {organization}. If the record remains missing for a week, {organization} will lose the domain.",
 		advice:  "Restore the TXT record _domicile-challenge.{subject}.",
 	}, {
 		kind: directory.MessageDomain, detail: "lost", to: toOwner, page: domainsPage,
@@ -234,15 +234,15 @@ var notices = [...]notice{
 		advice:  "Restore the TXT record _domicile-challenge.{subject}, then verify the domain again.",
 	}, {
 		kind: directory.MessageCredentials, to: toUserAndOwner, page: peoplePage, listsChanges: true,
-		subject:   "Passkeys or recovery codes of {subject} were changed",
-		summary:   "The passkeys or recovery codes with which {subject} signs in to {organization} were changed.",
-		advice:    "If they did not do this, remove their passkeys and end their sessions.",
+		subject:   "Passkeys or recovery codes for {subject} were changed",
+		summary:   "The passkeys or recovery codes that {subject} uses to sign in to {organization} were changed.",
+		advice:    "If this person did not make the change, remove their passkeys and end their sessions.",
 		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the operator of the service immediately.",
 	}, {
 		kind: directory.MessageUserEmailChanged, to: toPreviousAddress,
 		subject: "Your email address at {organization} was changed",
 		summary: "An administrator of {organization} changed the email address of your account. You can no longer sign in with {subject}; use the new address instead.",
-		advice:  "If this was a mistake, change the address back in the list of people.",
+		advice:  "If this was a mistake, change the address back on the People page.",
 	}, {
 		kind: directory.MessageRootEmailReverted, to: toOwnerAndOperators,
 		subject: "Someone may have taken over the root account of {organization}",

@@ -92,7 +92,7 @@ func (s *Service) consent(ctx context.Context, call api.Call, in api.MoveConsent
 	}
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
-			"consent must come from an owner of the organization or an API key that an owner created, not from the operator or the operator's API keys")
+			"only an owner of the organization, or an API key created by an owner, can give consent; the operator and the operator's API keys cannot")
 	}
 	return s.transition(ctx, call, command.StepMove{To: directory.MoveConsented}, func(move *directory.Move) error {
 		if move.State > directory.MoveConsented || move.Other.Region.ID != in.Region {

@@ -39,7 +39,7 @@ func (p *planner) restoreSettings() {
 			next := p.now.Record().OrganizationFields
 			next.Withheld = removeString(next.Withheld, name)
 			base.ID, base.payload = "withheld_attributes:"+name, p.updateSettingsCommand(next)
-			p.applyStep(base.requireOptIn("this attribute is withheld now"))
+			p.applyStep(base.requireOptIn("this attribute is now withheld"))
 		}
 	}
 }

@@ -27,7 +27,7 @@ func checkBackupUsable(then orgView, t *directory.Tombstone) error {
 	beforeArrival := then.region.At() < t.Arrived || then.region.At() == t.Arrived && then.IsTestCopy()
 	if t.Deleted == 0 || then.region.Level() < command.SeventhLevel || beforeArrival {
 		return directory.Errorf(directory.KindConflict, "backup",
-			"cannot restore a deleted organization from this backup, because it is unknown who was erased since; specify a newer backup")
+			"cannot restore a deleted organization from this backup, because it is unknown who was erased since it was taken; specify a newer backup")
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (d *draft) reconcileUsers() {
 		d.warnf("users who were added after the backup are missing: %d", added)
 	}
 	if doubted > 0 {
-		d.warnf("users who are restored as deactivated, because their email address may have changed or the identity provider may have taken them over: %d", doubted)
+		d.warnf("some users are restored as deactivated, because their email address may have changed or the identity provider may now manage them (count: %d)", doubted)
 	}
 }
 
@@ -170,7 +170,7 @@ func (d *draft) reconcileSettings() {
 			return removed
 		})
 	} else {
-		d.warnf("settings and domains may have changed; as a precaution, attributes are withheld, and single sign-on is required if there is a connection")
+		d.warnf("settings and domains may have changed; as a precaution, attributes are withheld, and single sign-on is required if the organization has a connection")
 		org.SignIn.RequireSSO = org.SignIn.RequireSSO || len(slices.Collect(d.o.Connections())) > 0
 		org.Withheld = withholdAll(org.Withheld, slices.Concat(d.now.Recipients(org.ID), d.fork.Recipients(org.ID)))
 	}

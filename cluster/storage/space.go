@@ -58,7 +58,7 @@ func (s *spaceMonitor) Healthy() error {
 	if low == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: only %d MiB free on the disk that holds %s, and writes are rejected below %d MiB; make room or enlarge the disk",
+	return fmt.Errorf("%w: only %d MiB free on the disk that holds %s, and writes are rejected below %d MiB; make room on the disk or increase its size",
 		ErrLowSpace, low.free>>20, s.dir, low.limit>>20)
 }
 
@@ -82,7 +82,7 @@ func (s *spaceMonitor) measure() {
 	s.metrics.freePageBytes.Set(float64(s.bolt.Stats().FreeAlloc))
 	free, total, err := s.settings.DiskSpace(s.dir)
 	if err != nil {
-		s.logger.Warn("cannot measure the disk", "error", err)
+		s.logger.Warn("cannot measure free disk space", "error", err)
 		return
 	}
 	s.metrics.diskFreeBytes.Set(float64(free))
@@ -112,7 +112,7 @@ func (s Settings) MinFreeBytes(total uint64) uint64 {
 func (s Settings) checkFreeSpace(dir string, size int64) error {
 	free, total, err := s.DiskSpace(dir)
 	if need := s.MinFreeBytes(total) + uint64(max(size, 0)); err == nil && free < need {
-		return fmt.Errorf("resealing needs %d MiB free on the disk that holds %s; make room or enlarge the disk",
+		return fmt.Errorf("resealing needs %d MiB free on the disk that holds %s; make room on the disk or increase its size",
 			need>>20+1, dir)
 	}
 	return nil // spaceMonitor logs measurement errors

@@ -30,7 +30,7 @@ func newPKIInitCommand(out *cli.Output) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Create the CA (ca.pem, ca.key) and keyring (keyring.json) for a new region",
-		Long:  "Creates the CA and keyring for a new region. The CA contains the region ID and a new cluster ID. Both IDs are\nrecorded in every certificate, log entry, snapshot and backup of the region. Every node needs ca.pem and\nkeyring.json. Do not copy ca.key to the nodes.",
+		Long:  "Creates the CA and keyring for a new region. The CA contains the region ID and a new cluster ID. Both IDs are\nrecorded in all of the region's certificates, log entries, snapshots and backups. Every node needs ca.pem and\nkeyring.json. Do not copy ca.key to the nodes.",
 		Args:  cli.ValidateArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := initRegion(dir, region); err != nil {

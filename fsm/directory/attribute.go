@@ -61,7 +61,7 @@ func ValidateAttributes(field string, names []string) error {
 		if name != CustomAttributes && !ListsAttribute(StandardAttributes(), name) &&
 			(!IsURN(urn) || isStandardURN(urn) || strings.HasSuffix(name, ":")) {
 			return Errorf(KindInvalid, field,
-				"unknown attribute %q; use one of %s, or use %s or URN:name for attributes from an organization's extension schemas",
+				"unknown attribute %q; the standard attributes are %s; for attributes from extension schemas, use %s or URN:name",
 				Truncate(name, maxURNLength), strings.Join(StandardAttributes(), ", "), CustomAttributes)
 		}
 	}

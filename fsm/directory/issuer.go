@@ -57,7 +57,7 @@ func ResolveIssuer(authority, issuer string) (string, error) {
 		return issuer, nil
 	}
 	return "", Errorf(KindInvalid, "issuer",
-		"the discovery document specifies a different issuer, %q; if it is yours, enter it as the issuer",
+		"the discovery document specifies a different issuer, %q; if that is your identity provider, enter that URL as the issuer",
 		Truncate(issuer, maxIssuerInError))
 }
 

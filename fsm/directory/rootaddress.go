@@ -3,8 +3,7 @@ package directory
 import "strings"
 
 // RootAddressReserved is the error message for an attempt to give the root user's email address to another user.
-const RootAddressReserved = "this is the root user's address; to give it to a person, the root user first changes it at /account/keys, " +
-	"or the operator with domicile org update --root-email"
+const RootAddressReserved = "this is the root user's address; it can be given to another user only if the root user first changes it at /account/keys, or the operator changes it with domicile org update --root-email"
 
 // IsRootAddressConflict reports whether the row's request failed with RootAddressReserved. It recognizes both the
 // current wording and the wording that the ledger stores.

@@ -35,7 +35,7 @@ var (
 		expiry:     func(p *directory.ArchivePart) directory.Time { return p.Expires },
 		maxRecords: directory.MaxPendingArchiveParts,
 
-		nothingToErase: "It contains only data of organizations that are not in this cluster, for at most a week.",
+		nothingToErase: "It contains only data of organizations that are not in this cluster, and keeps it for at most a week.",
 	})
 )
 

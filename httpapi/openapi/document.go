@@ -60,11 +60,11 @@ func Document(routes []*Route, region directory.Region) ([]byte, error) {
 				},
 				"key": object{
 					"type": "http", "scheme": "bearer",
-					"description": "An API key of the region or the organization, with the permission that the operation lists. A write permission includes the corresponding read and setup permissions.",
+					"description": "A region or organization API key. The key must have the permission that the operation lists. A write permission includes the corresponding read and setup permissions.",
 				},
 				"session": object{
 					"type": "apiKey", "in": "cookie", "name": "__Host-domicile_session",
-					"description": "The session cookie of the organization's root user. Sign-in settings also accept a break-glass session, and operations on the caller's own session accept any signed-in user. Write requests must come from the region's own origin and use application/json.",
+					"description": "The session cookie of the organization's root user. Operations on sign-in settings also accept a break-glass session. Operations on the caller's own session accept any signed-in user. Write requests must come from the region's own origin and use application/json.",
 				},
 			},
 		},

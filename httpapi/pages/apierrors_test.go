@@ -122,6 +122,6 @@ var unreachableFromForms = []string{
 	"this API key lacks the %s permission",
 	"this API key is limited to specific organizations and cannot perform operations on the region",
 	"this request would create or change an owner, which requires an API key with the owners:write permission",
-	"to must be the ID or name of a node",
+	"the \"to\" field must be the ID or name of a node",
 	"users cannot be converted to source %d",
 }

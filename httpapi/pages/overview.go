@@ -100,7 +100,7 @@ func (o *overviewData) checkSignIn(req *Request) error {
 		},
 		Step{"Connect your identity provider", "People sign in with their work account.", connected, req.URL("/sign-in")},
 		Step{
-			"Add a break-glass address", "It can be used to repair single sign-on if the identity provider fails.",
+			"Add a break-glass address", "A break-glass address lets you repair single sign-on if the identity provider fails.",
 			len(organization.BreakGlass) > 0, req.URL("/settings") + "#break_glass",
 		})
 	for _, c := range connections {
@@ -170,7 +170,7 @@ func (o *overviewData) checkAlerts(req *Request) error {
 	}
 	for _, loss := range losses.Losses {
 		if loss.Much && loss.Restored == 0 && withinLastDay(&loss.Last) != nil {
-			o.warn("Many people have lost access. If this was a mistake, you can restore it.", req.URL("/restore/"+loss.ID))
+			o.warn("Many people have lost access. If this was a mistake, you can restore their access.", req.URL("/restore/"+loss.ID))
 		}
 	}
 	webhooks, err := runOp(req, api.Do.ListWebhooks, api.None{})

@@ -30,7 +30,7 @@ var peoplePages = []Page{
 		Actions: map[string]Action{
 			"save":     formAction(api.Do.UpdateUser, Result{Text: "The person was updated."}),
 			"activate": formAction(api.Do.UpdateUser, Result{Text: "The person was activated."}),
-			"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was sent again."}),
+			"reinvite": formAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
 			"give":     confirmIfOwner(assignRole),
 			"take":     buttonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role"),
 			"delete":   deletePerson,

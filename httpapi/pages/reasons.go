@@ -15,7 +15,7 @@ var signInChecks = []struct {
 	{"Your identity provider responds", map[string]string{
 		"provider_refused":      "Your identity provider responded with an error. See its log for details.",
 		"provider_not_assigned": "The person is not assigned to this application at your identity provider.",
-		"provider_account":      "Your identity provider rejected this account because it is blocked or a policy does not allow it.",
+		"provider_account":      "Your identity provider rejected this account. The account is blocked, or a policy does not allow it to sign in.",
 		"provider_consent":      "An administrator has to approve this application at your identity provider first.",
 		"provider_down":         "Your identity provider could not be reached.",
 		"provider_unreadable":   "The response did not come from your identity provider. A firewall or proxy may have sent it.",
@@ -33,21 +33,21 @@ var signInChecks = []struct {
 		"exchange_refused":      "Your identity provider refused to complete the sign-in. Check that the redirect URI there matches ours.",
 		"client_secret_refused": "Your identity provider rejected the client secret. Enter the correct secret, or choose another authentication method.",
 		"client_secret_expired": "The client secret has expired. Create a new one at your identity provider, and enter it here.",
-		"code_spent":            "Your identity provider rejected the first of two secrets. Try again, and remove the old one when sign-in works.",
+		"code_spent":            "Your identity provider rejected the first of two client secrets. Try again. Once sign-in works, remove the old one.",
 		"no_signing_key":        "The region has no signing key yet. Try again in a minute.",
 	}},
 	{"Its ID token is valid", map[string]string{
 		"token_algorithm":         "The token uses a signing algorithm that is not supported. Choose RS256 or ES256 at your identity provider.",
 		"token_algorithm_changed": "Your identity provider uses a new signing algorithm. If this is intended, accept it under “Single sign-on”.",
 		"token_time":              "The token is too old, or the clocks differ by more than five minutes.",
-		"token_auth_time":         "The person signed in at the identity provider too long ago.",
+		"token_auth_time":         "Too much time has passed since the person signed in at the identity provider.",
 		"token_acr":               "The person did not use the authentication method that the connection requires.",
 		"token_form":              notVerified, "token_type": notVerified, "token_signature": notVerified,
 		"token_claims": notVerified, "token_issuer": notVerified,
 		"token_audience": notVerified, "token_nonce": notVerified, "token_subject": notVerified, "token_hash": notVerified,
 	}},
 	{"The account belongs to a person here", map[string]string{
-		"not_provisioned":   "No person here matches this account. Assign the person to directory sync, or check that the user name and email address match.",
+		"not_provisioned":   "No person here matches this account. Add the person to directory sync, or check that the user name and email address match.",
 		"suspended":         suspendedOrganization,
 		"inactive":          "The person is deactivated. Activate them at your identity provider.",
 		"link_conflict":     "The person with this user name or email address signs in with a different account.",
@@ -55,7 +55,7 @@ var signInChecks = []struct {
 		"newcomer_taken":    "Another person already has this user name or email address.",
 		"newcomer_email":    "Your identity provider did not confirm that the email address is verified.",
 		"newcomer_domain":   "The email address is not in a verified domain of this connection.",
-		"newcomer_reserved": "Break-glass accounts and the root user sign in with a code or passkey, not through the identity provider. To use the root user’s email address for another person, the root user must first change it at /account/keys, or ask the operator to do so.",
+		"newcomer_reserved": "Break-glass accounts and the root user sign in with a code or passkey, not through the identity provider. To give the root user’s email address to someone else, first change the root user’s address. The root user can do this at /account/keys, or can ask the operator.",
 		"userinfo":          "Your identity provider did not send the person’s email address. Configure it to include the address in the ID token.",
 		"userinfo_subject":  "Your identity provider sent data about two different people.",
 	}},
@@ -72,7 +72,7 @@ var signInChecks = []struct {
 }
 
 const (
-	suspendedOrganization = "The operator of the service has suspended the organization."
+	suspendedOrganization = "The service operator has suspended the organization."
 
 	tookTooLong  = "The sign-in took too long, or was started in another tab. You don’t need to do anything."
 	notVerified  = "The response from your identity provider could not be verified. Check its token settings."
@@ -87,7 +87,7 @@ func explainRefusal(reason string) string {
 			return explanation
 		}
 	}
-	return "An error occurred on our side. The operator of the service can look it up using the reference."
+	return "An error occurred on our side. The service operator can use the reference to look up the error."
 }
 
 // isTransientRefusal reports whether a refusal requires no action from an administrator, for example because the user

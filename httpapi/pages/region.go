@@ -117,22 +117,22 @@ func transferLeadership(req *Request) (Result, error) {
 
 var confirmRemoveNode = confirmPrompt{
 	Title: "Remove %s permanently?", Button: "Remove permanently",
-	Text: "Do not remove a node that is restarting or can be repaired: it rejoins automatically. A removed node cannot join again until you allow it.",
+	Text: "Do not remove a node that is restarting or can be repaired, because it will rejoin automatically. A removed node cannot join again until you allow it.",
 }
 
 var confirmEndQuiet = confirmPrompt{
 	Title: "Leave quiet mode?", Button: "Leave quiet mode",
-	Text: "Emails, webhooks and logouts will be sent to real people and applications. Do not do this in a drill.",
+	Text: "Emails, webhooks and logout notifications will be sent to real people and applications. Do not do this during a recovery drill.",
 }
 
 var confirmEndQuietAndDiscard = confirmPrompt{
 	Title: "Leave quiet mode?", Button: "Discard queued messages and leave quiet mode",
-	Text: "Queued emails and logouts will be discarded. Webhooks still receive all events, because applications rely on them.",
+	Text: "Queued emails and logout notifications will be discarded. Webhooks will still receive all events, because applications rely on them.",
 }
 
 func endQuiet(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.EndQuiet, api.EndQuiet{Drop: req.Form.Get("do") == "loud-drop"})
-	return Result{Text: "The region now sends emails, webhooks and logouts."}, err
+	return Result{Text: "The region now sends emails, webhooks and logout notifications."}, err
 }
 
 func allowMember(req *Request) (Result, error) {

@@ -24,10 +24,10 @@ var signInPages = []Page{
 				"connection"),
 			"mail-setup": sendEnrollmentLink,
 			"stop-requiring": buttonAction(api.Do.StopRequiringSSO, Result{
-				Text: "Invited people can sign in with an emailed code or a passkey again.",
+				Text: "Invited people can once again sign in with an emailed code or a passkey.",
 			}),
 			"test": testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
-			"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was enabled again."}, "connection"),
+			"enable": buttonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
 		},
 	},
 	{
@@ -55,7 +55,7 @@ var signInPages = []Page{
 			}),
 			"return":  formAction(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
 			"disable": confirmDisableConnection, "disable-now": disableConnection,
-			"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was enabled again."}),
+			"enable": formAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was re-enabled."}),
 		},
 	},
 }
@@ -369,7 +369,7 @@ func createRequest(req *Request) (Result, error) {
 			}
 		}
 	}
-	return Result{Text: "Saved. Test sign-in, then submit the request.", Redirect: "/requests/" + request.ID}, err
+	return Result{Text: "Saved. Test sign-in first, and then submit the request.", Redirect: "/requests/" + request.ID}, err
 }
 
 // connectionRequestData is the template data of the page for a connection request.
@@ -457,11 +457,11 @@ func activateRequest(req *Request) (Result, error) {
 		}, err
 	case missing != "":
 		return Result{
-			Text: "The connection is enabled. It will be used when these domains are verified: %s.", Args: []any{missing},
+			Text: "The connection is enabled. It will be used once these domains are verified: %s.", Args: []any{missing},
 		}, err
 	case shadowedBy != "":
 		return Result{
-			Text: "The connection is enabled but not used, because all your domains belong to %s. Choose the domains for this connection.", Args: []any{shadowedBy},
+			Text: "The connection is enabled but not in use, because all your domains are assigned to %s. Choose the domains for this connection.", Args: []any{shadowedBy},
 		}, err
 	default:
 		return Result{Text: "Single sign-on is enabled. People now sign in through your identity provider."}, err

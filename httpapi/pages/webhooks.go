@@ -35,7 +35,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations, logs, s
 				"save":   formAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
 				"rotate": createWebhook(do.RotateWebhookSecret),
 				"finish": runWebhookOperation(do.FinishWebhookRotation, api.None{},
-					"The rotation is finished. Events are signed with the new secret only."),
+					"The rotation is complete. Events are now signed only with the new secret."),
 				"start": resumeWebhook(do.UpdateWebhook),
 				"skip":  runWebhookOperation(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
 				"test":  sendTestEvent(do.TestWebhook),

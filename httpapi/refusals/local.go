@@ -37,7 +37,7 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassUndoLink:
 		return Page{http.StatusNotFound, ui.Message{
 			Tone: ui.ToneNotice, Heading: "This link is no longer valid",
-			Text:   "It was already used, is older than a week, or is incomplete, or the operator has changed the address since it was sent.",
+			Text:   "It was already used, is more than a week old, or is incomplete. It also stops working if the operator has changed the email address in the meantime.",
 			Advice: "If someone else has taken over the root account, contact the operator of this service or another owner of your organization immediately.",
 			Action: "Go to sign-in", Link: pathLogin,
 		}}
@@ -50,13 +50,13 @@ func LocalPage(refusal *local.Refusal) Page {
 	case local.ClassEmail:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "We cannot send a code right now",
-			Text:   "Our mail server is not responding. Your details are correct.",
+			Text:   "Our mail server is not responding. The details that you entered are correct.",
 			Advice: "Try again in a few minutes, or use a passkey if you have one.", Action: "Start again",
 		}}
 	case local.ClassUnavailable:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Sign-in is temporarily unavailable",
-			Text: "The service cannot respond right now. Try again in a few seconds.", Action: "Try again",
+			Text: "The service is not available right now. Try again in a few seconds.", Action: "Try again",
 		}}
 	default:
 		return Page{http.StatusInternalServerError, ui.Message{

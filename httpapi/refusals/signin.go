@@ -108,7 +108,7 @@ func NoCookiesPage() Page {
 	return Page{http.StatusBadRequest, ui.Message{
 		Tone: ui.ToneNotice, Heading: "Cookies are required",
 		Text:   "Your browser did not accept our cookie, so we cannot complete your sign-in.",
-		Advice: "Allow cookies for this site in your browser or in an extension that blocks them, or use another browser. Then start again.",
+		Advice: "Allow cookies for this site and start again. They may be blocked in your browser settings or in an extension. You can also use another browser.",
 		Action: "Start again",
 	}}
 }

@@ -9,15 +9,15 @@ import (
 // AccessOperations are the operations on group mappings and manual role assignments.
 type AccessOperations struct {
 	GetAccess          Operation[None, Access]                        `call:"GET /organizations/:id/access" may:"administrator teams:read" doc:"Get an organization's group mappings"`
-	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access with other group mappings" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
-	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest from the preview of these mappings. If the mappings would now have a different effect, the request is rejected and the error includes a new preview."`
+	PreviewAccess      Operation[AccessTrial, AccessPreview]          `call:"POST /organizations/:id/access/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if the group mappings were changed" is:"large" more:"This is a dry run. The list of users is paginated, but the counts cover all users."`
+	PutAccess          Operation[AccessChange, Access]                `call:"PUT /organizations/:id/access" may:"administrator teams:write" doc:"Apply previewed group mappings" is:"large refuses=409" more:"Requires the digest from the preview of these mappings. If the effect of the mappings has changed since that preview, the request is rejected and the error includes a new preview."`
 	TakeOverGroups     Operation[TakeOver, Access]                    `call:"POST /organizations/:id/access/take-over" may:"administrator teams:write" doc:"Assign the mappings of deleted groups to new groups of the same name" more:"Use this if the identity provider deleted a group and re-created it without its externalId."`
-	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List earlier group mappings that can be restored, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
+	ListAccessVersions Operation[None, AccessVersions]                `call:"GET /organizations/:id/access/versions" may:"administrator teams:read" doc:"List the previous versions of the group mappings, newest first" is:"refuses=404" more:"To restore a version, preview and apply it like any other change."`
 	ListGroups         Operation[GroupQuery, Groups]                  `call:"GET /organizations/:id/groups" may:"administrator teams:read" doc:"List the groups from the identity provider, with their teams and roles"`
-	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that an identity provider left behind" is:"refuses=409" more:"Allowed only while SCIM is off."`
+	DeleteGroup        Operation[None, None]                          `call:"DELETE /organizations/:id/groups/:group" may:"administrator teams:write" doc:"Delete a group that is left over from an identity provider" is:"refuses=409" more:"Allowed only while SCIM is off."`
 	GetUserAccess      Operation[None, UserAccess]                    `call:"GET /organizations/:id/users/:user/access" may:"administrator teams:read" doc:"Get a user's roles and teams, with the reason for each"`
 	ExplainUserAccess  Operation[ExplanationQuery, AccessExplanation] `call:"GET /organizations/:id/users/:user/access/explanation" may:"administrator teams:read" doc:"Explain why a user does or does not have a role or team"`
-	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the roles that can be assigned in addition to owner and administrator"`
+	ListRolesToGive    Operation[None, Roles]                         `call:"GET /organizations/:id/roles" may:"administrator teams:read" doc:"List the assignable roles other than owner and administrator"`
 	GiveRole           Operation[RoleGiven, UserAccess]               `call:"PUT /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Manually assign an organization role to a user" more:"The role is owner, administrator, or a role defined in the region. A user can be assigned either owner or administrator, but not both."`
 	TakeRole           Operation[None, None]                          `call:"DELETE /organizations/:id/users/:user/roles/:role" may:"administrator teams:write" doc:"Remove a manually assigned role from a user"`
 }
@@ -35,11 +35,11 @@ type AccessFields struct {
 // Guard holds the thresholds for the access loss alert. The alert is sent when the identity provider removes access
 // from many users.
 type Guard struct {
-	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. Owners and the operator are notified by email if the number of users who lose a group membership or their account within the window exceeds both thresholds. The changes are still applied, and the lost access can be restored."`
+	_ struct{} `is:"partial" doc:"Thresholds for the access loss alert. The alert counts the users who lose a group membership or their account within the time window. If the count exceeds both thresholds, the owners and the operator are notified by email. The changes are still applied, and the lost access can be restored."`
 
-	People  int   `json:"people" is:"min=0 max=500000" doc:"The threshold as a number of users. 0 selects the default, 10."`
-	Percent int   `json:"percent" is:"min=0 max=100" doc:"The threshold as a percentage of the users that the identity provider manages. 0 selects the default, 10. 100 disables the alert."`
-	Window  int64 `json:"window" is:"seconds max=86400" doc:"The time window in seconds, from one minute to one day. 0 selects the default, one hour."`
+	People  int   `json:"people" is:"min=0 max=500000" doc:"The threshold as a number of users. Set to 0 to use the default of 10."`
+	Percent int   `json:"percent" is:"min=0 max=100" doc:"The threshold as a percentage of the users that the identity provider manages. Set to 0 to use the default of 10, or to 100 to disable the alert."`
+	Window  int64 `json:"window" is:"seconds max=86400" doc:"The time window in seconds, from one minute to one day. Set to 0 to use the default of one hour."`
 }
 
 // AutoAccess holds the group mappings for auto mode.
@@ -64,7 +64,7 @@ type ManualAccess struct {
 // GroupRole maps a group to a role in the organization.
 type GroupRole struct {
 	Group string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
-	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group, or its last name if it was deleted. A request is rejected if this name does not match the group ID."`
+	Name  string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is the most recent name. A request is rejected if the name does not match the group ID."`
 	Role  string `json:"role" is:"required length=63 text=slug" doc:"The role to grant: administrator, owner, or a role defined in the region."`
 	GroupState
 }
@@ -72,13 +72,13 @@ type GroupRole struct {
 // GroupState indicates whether a mapped group still exists. It is used only in responses.
 type GroupState struct {
 	Gone bool   `json:"group_gone,omitempty" doc:"Whether the identity provider deleted the group, in which case the mapping has no effect. Ignored in requests."`
-	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of the group that can replace the deleted group in the mappings, if exactly one group now has the same name. Ignored in requests."`
+	Now  string `json:"group_now,omitempty" is:"length=128 text=exact" doc:"The ID of a group that can replace the deleted group in the mappings. Set only if exactly one group now has the same name. Ignored in requests."`
 }
 
 // GroupTeam maps a group to a team.
 type GroupTeam struct {
 	Group    string `json:"group" is:"required length=200 text=name" doc:"The ID or name of the group."`
-	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group, or its last name if it was deleted. A request is rejected if this name does not match the group ID."`
+	Name     string `json:"group_name,omitempty" is:"length=200 text=name" doc:"The name of the group. For a deleted group, this is the most recent name. A request is rejected if the name does not match the group ID."`
 	Team     string `json:"team" is:"required length=200 text=name" doc:"The ID or name of the team."`
 	TeamName string `json:"team_name,omitempty" is:"length=200 text=name" doc:"The name of the team. A request is rejected if this name does not match the team ID."`
 	Role     string `json:"role" is:"enum=member|administrator" doc:"The role that the group's members have in the team. Defaults to member."`
@@ -92,16 +92,16 @@ type TakeOver struct {
 
 // Conversion lists the users who are handed over to the identity provider as part of a change to the group mappings.
 type Conversion struct {
-	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users to hand over to the identity provider in the same step, such as those that the preview lists as collisions."`
+	Convert []string `json:"convert" is:"items=3000 length=128 text=word" doc:"The IDs of invited users to hand over to the identity provider as part of this change. Typically, these are the users that the preview lists as collisions."`
 }
 
 // AccessChange is a request to apply previewed group mappings.
 type AccessChange struct {
 	AccessFields
-	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role, repeated by an owner as confirmation. Required if the change gives every user a role higher than member."`
+	Confirm string `json:"confirm" is:"enum=administrator|owner" doc:"The new default role. An owner must repeat it here as confirmation if the change gives every user a role higher than member."`
 	Conversion
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version of the mappings that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the mappings are replaced unconditionally."`
-	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the same mappings would now have a different effect, the request fails with 409 and the error includes a new preview."`
+	Preview string `json:"preview" is:"length=64 text=word" doc:"The digest of the preview that you reviewed. If the effect of the mappings has changed since that preview, the request fails with 409 and the error includes a new preview."`
 }
 
 // Access is the current version of the group mappings, or an earlier one.
@@ -134,7 +134,7 @@ type AccessPreview struct {
 
 	WarningMessages []message.Message `json:"-"` // Warnings in translatable form
 
-	Collisions []Collision `json:"collisions" doc:"Invited users that the identity provider tried and failed to create because they already exist. You can convert them when you apply the mappings."`
+	Collisions []Collision `json:"collisions" doc:"Invited users that the identity provider could not create because they already exist. You can hand them over to the identity provider when you apply the mappings."`
 
 	Teams []TeamChange   `json:"teams" doc:"The teams that would be created or removed, or whose members would change. Limited to the first 1,000 by name."`
 	Roles []RoleChange   `json:"roles"`
@@ -147,7 +147,7 @@ type Collision struct {
 	ID        string    `json:"id"`
 	UserName  string    `json:"user_name"`
 	At        time.Time `json:"at" doc:"When the identity provider's request was last rejected."`
-	Converted bool      `json:"converted,omitempty" doc:"Whether this change converts the user."`
+	Converted bool      `json:"converted,omitempty" doc:"Whether this change hands the user over to the identity provider."`
 }
 
 // TeamChange summarizes how a change to the group mappings affects a team.
@@ -181,7 +181,7 @@ type UserAccess struct {
 	Why   []Reason     `json:"why,omitempty" label:"-"`
 	Teams []UserInTeam `json:"teams"`
 
-	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that have no team because they do not match the filter."`
+	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that do not match the filter and therefore have no team."`
 }
 
 // ExplanationQuery selects the role or team to explain.
@@ -191,7 +191,7 @@ type ExplanationQuery struct {
 
 // AccessExplanation explains why a user does or does not have a role or team.
 type AccessExplanation struct {
-	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The first outcome that applies. has: the user has the role or team. filtered: the team does not exist because the user's group of that name does not match the filter. unknown: no such role or team exists. deactivated: the user is deactivated. unmapped: no group is mapped to the role or team. waiting: the group mappings are on hold. not_provisioned: groups do not apply to the user. not_in_group: the user is not in any of the mapped groups."`
+	Outcome  string     `json:"outcome" is:"enum=has|unknown|filtered|deactivated|unmapped|waiting|not_provisioned|not_in_group" doc:"The outcome, which is the first of the following that applies. has: the user has the role or team. filtered: the user is in a group of that name, but the group does not match the filter and so has no team. unknown: no such role or team exists. deactivated: the user is deactivated. unmapped: no group is mapped to the role or team. waiting: the group mappings are on hold. not_provisioned: groups do not apply to the user. not_in_group: the user is not in any of the mapped groups."`
 	UserName string     `json:"user_name"`
 	Role     string     `json:"role,omitempty" doc:"The requested role."`
 	TeamName string     `json:"team_name,omitempty" doc:"The name of the requested team."`

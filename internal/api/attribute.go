@@ -7,7 +7,7 @@ import (
 
 // AttributeOperations are the operations on user attributes.
 type AttributeOperations struct {
-	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the user attributes and who receives each" more:"To withhold an attribute, update the organization's withheld_attributes."`
+	ListAttributes     Operation[None, Attributes]     `call:"GET /organizations/:id/attributes" may:"owner people:read" doc:"List the user attributes and their recipients" more:"To withhold an attribute, update the organization's withheld_attributes."`
 	ListUserAttributes Operation[None, UserAttributes] `call:"GET /organizations/:id/users/:user/attributes" may:"administrator people:read" doc:"List a user's attributes" more:"The organization's owners and administrators see all attributes. The operator sees those that are not withheld. An API key sees those that are on its attribute list and are not withheld."`
 }
 
@@ -28,7 +28,7 @@ type Recipient struct {
 // Attributes is a list of user attributes.
 type Attributes struct {
 	Attributes []Attribute `json:"attributes"`
-	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The attributes that the organization withholds. The entry custom covers all attributes of its extension schemas, including future ones."`
+	Withheld   []string    `json:"withheld_attributes,omitempty" doc:"The attributes that the organization withholds. The special value 'custom' covers all attributes in the organization's extension schemas, including those added later."`
 }
 
 // UserAttribute is the value of an attribute for one user.

@@ -6,7 +6,7 @@ import "time"
 type AuditOperations struct {
 	ListAudit       Operation[AuditQuery, Audit]    `call:"GET /organizations/:id/audit" may:"owner logs:read" doc:"List an organization's audit log entries, newest first" is:"refuses=404" more:"The log keeps the last 10,000 changes to users and the last 10,000 other changes. A user's personal data is removed when the user is erased."`
 	SaveAudit       Operation[AuditQuery, Download] `call:"GET /organizations/:id/audit.csv" may:"owner logs:read" doc:"Download an organization's audit log as CSV" is:"media=text/csv"`
-	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List the region's audit log entries, newest first" more:"Covers settings, nodes, keys, applications, roles, webhooks, backups, and the creation and deletion of organizations. Entries are kept for one year."`
+	ListRegionAudit Operation[AuditQuery, Audit]    `call:"GET /audit" may:"operator logs:read" doc:"List the region's audit log entries, newest first" more:"The log covers settings, nodes, keys, applications, roles, webhooks, backups, and the creation and deletion of organizations. Entries are kept for one year."`
 	SaveRegionAudit Operation[AuditQuery, Download] `call:"GET /audit.csv" may:"operator logs:read" doc:"Download the region's audit log as CSV" is:"media=text/csv"`
 
 	ExportAudit       Operation[None, Download] `call:"GET /organizations/:id/audit.jsonl" may:"owner logs:read" doc:"Download an organization's complete, signed audit log with its hash chains" is:"media=text/plain"`
@@ -15,7 +15,7 @@ type AuditOperations struct {
 
 // AuditRow is an entry in the audit log of an organization or of the region.
 type AuditRow struct {
-	_ struct{} `doc:"An audit log entry, which records who did what to the organization or region, and when."`
+	_ struct{} `doc:"An audit log entry. It records a change to an organization or the region, who made the change, and when."`
 
 	ID           string        `json:"id"`
 	At           time.Time     `json:"at"`
@@ -26,7 +26,7 @@ type AuditRow struct {
 	ActorName    string        `json:"actor_name,omitempty" doc:"The name of the actor, if it is still known."`
 	SubjectName  string        `json:"subject_name,omitempty" doc:"The name of the subject, if it is still known."`
 	Changes      []AuditChange `json:"changes" label:"-" doc:"The changed fields, with their old and new values."`
-	Organization string        `json:"organization,omitempty" doc:"The ID of the organization that was created or deleted. Set only in the region's log, where subject holds the organization's slug."`
+	Organization string        `json:"organization,omitempty" doc:"The ID of the organization that was created or deleted. Set only in the region's log. In that case, the subject field contains the organization's slug."`
 	Mentions     []Mention     `json:"mentions" label:"-" sheet:"-" doc:"The resources that the IDs in this entry refer to, if they are still known."`
 }
 
@@ -57,7 +57,7 @@ type Mention struct {
 
 	ID   string `json:"id"`
 	Kind string `json:"kind" is:"enum=user|deleted_user|group|team|deleted_team|connection|connection_request|token|client|key|webhook|loss|application"`
-	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is its issuer. Empty for a loss."`
+	Name string `json:"name" doc:"The name of the resource. For an unnamed connection, this is its issuer. Empty for an access loss."`
 }
 
 // Audit is a page of the audit log, newest first.
@@ -71,7 +71,7 @@ type Audit struct {
 type AuditQuery struct {
 	User   string `json:"user" is:"text=name" flag:"user" usage:"only entries by or about this user (ID, or part of a name or email address)" doc:"Only return entries by or about this user. Accepts an ID, name or email address. Partial matches are used if there is no exact match."`
 	Search string `json:"search" is:"length=200 text=name" flag:"search" usage:"only entries with this text in a name, email address or value" doc:"Only return entries that contain this text in a name, email address or value."`
-	Event  string `json:"event" is:"length=100 text=word" flag:"event" usage:"only events of this type, such as connection.changed, or with this prefix, such as user." doc:"Only return events of this type, such as connection.changed, or with this prefix, such as user. (including the dot)."`
+	Event  string `json:"event" is:"length=100 text=word" flag:"event" usage:"only events of this type, such as connection.changed, or with this prefix, such as 'user.'" doc:"Only return events of this type, such as connection.changed. A value that ends in a dot, such as 'user.', matches all types with that prefix."`
 	Period
 	Paging
 }

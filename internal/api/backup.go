@@ -4,15 +4,15 @@ import "time"
 
 // LastBackup describes the region's most recent backup.
 type LastBackup struct {
-	_ struct{} `doc:"The most recent backup that was transferred completely, from any node."`
+	_ struct{} `doc:"The most recent backup that any node transferred completely."`
 
 	At   *time.Time `json:"at" label:"last backup" none:"never" doc:"When the backup started. It contains every write that was acknowledged before this time. Null if no backup has been taken."`
 	By   string     `json:"by,omitempty" doc:"Who took the backup: operator or an API key."`
 	Size uint64     `json:"size,omitempty" doc:"The size of the backup in bytes."`
 	Seq  uint64     `json:"seq,omitempty" doc:"The sequence number of the last change in the backup."`
-	Late bool       `json:"late" doc:"Whether no backup has been taken for more than a day."`
+	Late bool       `json:"late" doc:"Whether the backup is overdue, meaning that none has been taken for more than a day."`
 
-	Warnings []BackupWarning `json:"warnings,omitempty" label:"-" doc:"Problems with scheduled backups, as reported by the nodes that respond."`
+	Warnings []BackupWarning `json:"warnings,omitempty" label:"-" doc:"Problems with scheduled backups, as reported by the reachable nodes."`
 }
 
 // BackupWarning is a problem that a node has with scheduled backups.
@@ -26,7 +26,7 @@ const BackupOnDataVolume = "data_volume"
 
 // BackupProgress is one line of a streamed backup progress report.
 type BackupProgress struct {
-	_ struct{} `doc:"One line of the streamed response that reports the progress of a backup."`
+	_ struct{} `doc:"One line of a streamed backup progress report."`
 
 	Size   uint64  `json:"size" doc:"The number of bytes written so far."`
 	Backup *Backup `json:"backup,omitempty" doc:"The completed backup. Set in the last line if the backup was written and read back successfully."`

@@ -8,10 +8,10 @@ type Credentials struct {
 
 	ID          string     `json:"id"`
 	Email       string     `json:"email" is:"length=254"`
-	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"The type of account that the email address belongs to. The credentials are deleted when the address no longer belongs to any such account."`
+	AccountKind string     `json:"standing" is:"enum=root|break_glass|invited" doc:"The type of account that the email address belongs to. The credentials are deleted when the address no longer belongs to an account of one of these types."`
 	Passkeys    []Passkey  `json:"passkeys"`
 	Recovery    int        `json:"recovery_codes_left" doc:"The number of unused recovery codes."`
-	Link        *time.Time `json:"setup_link_expires_at" doc:"When the most recent unused enrollment link expires or expired. Null if there is no such link."`
+	Link        *time.Time `json:"setup_link_expires_at" doc:"The expiration time of the most recent unused enrollment link, which may be in the past. Null if there is no such link."`
 	Created     time.Time  `json:"created_at"`
 	Modified    time.Time  `json:"updated_at"`
 }

@@ -8,7 +8,7 @@ type DomainOperations struct {
 	ListDomains  Operation[None, Domains]      `call:"GET /organizations/:id/domains" may:"break-glass domains:read" doc:"List an organization's domains and claims"`
 	GetDomain    Operation[None, Domain]       `call:"GET /organizations/:id/domains/:name" may:"break-glass domains:read" doc:"Get a domain or claim"`
 	DeleteDomain Operation[None, None]         `call:"DELETE /organizations/:id/domains/:name" may:"break-glass domains:write" doc:"Remove a domain" is:"refuses=409"`
-	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is checked again every week, and is lost after three checks over seven days find no record."`
+	VerifyDomain Operation[None, Domain]       `call:"POST /organizations/:id/domains/:name/verify" may:"break-glass domains:set-up" doc:"Check a domain's TXT record now" is:"asks-others refuses=409|429" more:"Queries all of the region's DNS resolvers. A verified domain is rechecked every week. Its state changes to \"lost\" if three checks over seven days find no record."`
 	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"An unknown domain is not an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 }
 
@@ -43,10 +43,10 @@ type DomainRecord struct {
 type DomainLook struct {
 	_ struct{} `doc:"The result of the DNS check that this request performed."`
 
-	Outcome   string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded sees the record. missing: no resolver sees it. unclear: the resolvers disagree or none responded, so the check is ignored."`
+	Outcome   string           `json:"outcome" is:"enum=found|missing|unclear" doc:"The result of the check. found: every resolver that responded returned the record. missing: no resolver returned it. unclear: the resolvers disagree or none responded, so the check is ignored."`
 	Resolvers []DomainSighting `json:"resolvers" label:"-"`
 	FoundAt   string           `json:"found_at,omitempty" label:"-" doc:"The DNS name at which the record was found, if it differs from the expected name."`
-	Enter     string           `json:"enter,omitempty" label:"-" doc:"The record name to enter at a DNS provider that appends the domain automatically. Set together with found_at."`
+	Enter     string           `json:"enter,omitempty" label:"-" doc:"The record name to enter if your DNS provider appends the domain automatically. Set only when found_at is set."`
 }
 
 // DomainSighting is the response of one DNS resolver.
@@ -62,7 +62,7 @@ type DomainSighting struct {
 type DomainLookup struct {
 	Name         string `json:"name" is:"length=253"`
 	Known        bool   `json:"known" doc:"Whether the domain belongs to an organization in this region."`
-	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. This requires an organization that is not suspended, has an enabled connection, and is on a plan that includes sign-in."`
+	SignsIn      bool   `json:"single_sign_on" label:"single sign-on" doc:"Whether the domain's users can sign in through an identity provider. The organization must have an enabled connection and a plan that includes single sign-on, and must not be suspended."`
 	Organization string `json:"organization_id,omitempty"`
 	Slug         string `json:"organization_slug,omitempty"`
 	Connection   string `json:"connection_id,omitempty" doc:"The ID of the connection through which the domain's users sign in."`

@@ -7,24 +7,24 @@ import (
 
 // EventOperations are the operations on the event feed.
 type EventOperations struct {
-	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events of *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once, and are available as soon as the request that caused them has completed. With Accept: text/event-stream, the response continues to stream new events (server-sent events), and a client that reconnects with Last-Event-ID misses none. Status 410 means that some events are no longer available; read a snapshot to catch up."`
-	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get a snapshot of * as a series of events" is:"media=application/x-ndjson" more:"Each line holds one event. The last event has the type snapshot.end; continue reading the feed after its ID."`
+	ListEvents  Operation[EventQuery, Events] `call:"GET /events" may:"owner events:read" doc:"List the events of *" is:"after-move waits refuses=403|404|410" more:"Events are returned in order, each exactly once. An event is available as soon as the request that caused it has completed. To stream new events as server-sent events, send Accept: text/event-stream. To reconnect without missing events, send Last-Event-ID. Status 410 means that some events are no longer available; read a snapshot to catch up."`
+	GetSnapshot Operation[None, Download]     `call:"GET /events/snapshot" may:"owner events:read" doc:"Get a snapshot of * as a series of events" is:"media=application/x-ndjson" more:"Each line holds one event. The last event has the type snapshot.end. Use that event's ID to continue reading the feed."`
 
-	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source of *" is:"after-move" more:"Store the source with your copy of the data, and check that it is unchanged before you resume reading or load a new snapshot."`
+	GetEventSource Operation[None, EventSource] `call:"GET /events/source" may:"owner events:read" doc:"Get the event source of *" is:"after-move" more:"Store the source with your copy of the data. Before you resume reading or load a new snapshot, check that the source has not changed."`
 }
 
 // Event describes a change to an organization's data that is reported to applications.
 type Event struct {
-	ID           string           `json:"id,omitempty" doc:"The position of the event in the feed. Pass it as after to get later events. Snapshot events have no ID."`
+	ID           string           `json:"id,omitempty" doc:"The position of the event in the feed. To get later events, pass this ID in the after parameter. Snapshot events have no ID."`
 	Type         string           `json:"type" doc:"The event type, such as user.created or team.member.added."`
 	Time         time.Time        `json:"time"`
 	Organization string           `json:"organization" doc:"The ID of the organization."`
 	ReferenceID  string           `json:"organization_reference_id,omitempty" doc:"The organization's ID in your own database."`
 	Cause        *EventCause      `json:"cause,omitempty"`
-	User         *EventUser       `json:"user,omitempty" doc:"The user that the event is about. user.… events include the full record at the time of the event. Other events, and events about erased users, include only the ID."`
+	User         *EventUser       `json:"user,omitempty" doc:"The user that the event is about. For user.… events, this is the full record at the time of the event. For other events and for erased users, only the ID is included."`
 	Group        *UserGroup       `json:"group,omitempty"`
 	Team         *EventTeam       `json:"team,omitempty"`
-	Role         string           `json:"role,omitempty" doc:"For team.member.… events, the role in the team. For role.changed events, the highest of owner, administrator and member; omitted if the user is deactivated."`
+	Role         string           `json:"role,omitempty" doc:"For team.member.… events, the user's role in the team. For role.changed events, the user's highest built-in role (owner, administrator or member); omitted if the user is deactivated."`
 	Roles        []string         `json:"roles,omitempty" doc:"For role.changed events, the user's additional roles, which are defined by the operator."`
 	Session      *EventSession    `json:"session,omitempty"`
 	Connection   *EventConnection `json:"connection,omitempty"`
@@ -69,7 +69,7 @@ type EventTeam struct {
 
 // EventLog is an entry in an organization's audit log or sign-in log.
 type EventLog struct {
-	Subject string `json:"subject" doc:"The ID, name or email address of the affected resource, or of the user who signed in."`
+	Subject string `json:"subject" doc:"The ID, name or email address of the affected resource. For a sign-in, it identifies the user."`
 	Detail  string `json:"detail" doc:"What changed, how the user signed in, or why the sign-in was refused."`
 	Agent   string `json:"agent,omitempty" doc:"The browser family."`
 	Address string `json:"address,omitempty" doc:"The IP address of the browser."`
@@ -89,8 +89,8 @@ type EventSession struct {
 
 // EventQuery selects the events that follow a position in the feed.
 type EventQuery struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use latest to start after the newest event, or oldest to get all retained events. If omitted, reading starts at the beginning of the feed, provided that no events have expired."`
-	Last  int    `json:"last" is:"min=0 max=1000" doc:"Start this many events before the end of the feed. Use instead of after."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"ID of the last event that you received" doc:"The ID of the last event that you received. Use \"latest\" to start after the newest event, or \"oldest\" to get all retained events. If omitted, reading starts at the beginning of the feed, which is possible only if no events have expired."`
+	Last  int    `json:"last" is:"min=0 max=1000" doc:"The number of events before the end of the feed at which to start reading. This is an alternative to the after parameter."`
 	Size  int    `json:"page_size" is:"min=1 max=1000 default=200" doc:"The maximum number of events to return."`
 	Logs  bool   `json:"logs" doc:"Whether to include audit log and sign-in log entries, as audit.… and sign-in.… events. Also requires the logs:read permission."`
 	Wait  int    `json:"wait" is:"min=0 max=30" doc:"The number of seconds to wait for an event if none is available."`
@@ -99,6 +99,6 @@ type EventQuery struct {
 // Events is a page of the event feed.
 type Events struct {
 	Events []Event `json:"events"`
-	Next   string  `json:"next,omitempty" doc:"The value to pass as after in the next request, even if this response has no events."`
+	Next   string  `json:"next,omitempty" doc:"The value to pass in the after parameter of the next request. Use it even if this response has no events."`
 	More   bool    `json:"more" doc:"Whether more events are already available."`
 }

@@ -4,7 +4,7 @@ import "encoding/json"
 
 // ImportOperations are the operations that import data from another service.
 type ImportOperations struct {
-	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Send a large import in parts, each with the teams that its rows refer to. The domicile import command builds these requests from files."`
+	ImportPart Operation[ImportPart, ImportOutcomes] `call:"POST /imports" may:"operator region:write" doc:"Import an organization's users, teams, connections and SCIM endpoint" is:"large refuses=403|409" more:"The import only adds missing data and sends no emails, so it is safe to repeat. A rejected row does not affect the other rows. Split a large import into parts, and include in each part the teams that its rows refer to. The domicile import command builds these requests from files."`
 }
 
 // ImportPart is one part of an organization's import.
@@ -19,17 +19,17 @@ type ImportPart struct {
 
 // ImportOrganization identifies the organization to import into.
 type ImportOrganization struct {
-	_ struct{} `doc:"The organization to import into. It is looked up by reference_id, and then by known_as. The import is rejected if they identify different organizations."`
+	_ struct{} `doc:"The organization to import into. It is looked up by reference_id, and then by known_as. The import is rejected if the two fields identify different organizations."`
 
 	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"The ID, slug, reference ID or name of the organization."`
-	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to prevent known_as from matching organization names, which owners can choose freely."`
-	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The reference ID of the organization. It is assigned to the organization if it does not have one yet."`
+	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to ignore organization names when matching known_as. Names are less reliable, because owners can choose them freely."`
+	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The reference ID of the organization. If the organization has no reference ID yet, this value is assigned to it."`
 	New         *ImportOrganizationNew `json:"new,omitempty"`
 }
 
 // ImportOrganizationNew holds the fields for creating the organization if it does not exist.
 type ImportOrganizationNew struct {
-	_ struct{} `doc:"If set, the organization is created with these fields if it does not exist."`
+	_ struct{} `doc:"The fields for creating the organization. Used only if the organization does not exist yet."`
 
 	Slug      string   `json:"slug" is:"required length=63 text=slug"`
 	Name      string   `json:"name" is:"required length=200 text=name"`
@@ -47,7 +47,7 @@ type ImportTeam struct {
 
 // ImportPerson is a user to import.
 type ImportPerson struct {
-	ID           string          `json:"id,omitempty" is:"text=exact" doc:"The user ID that applications receive as sub. Used only if it is a UUID that no other user in the region has."`
+	ID           string          `json:"id,omitempty" is:"text=exact" doc:"The user ID, which applications receive in the sub claim. The value is ignored unless it is a UUID that is not yet in use in the region."`
 	ReferenceID  string          `json:"reference_id,omitempty" is:"text=exact"`
 	SCIMID       string          `json:"scim_id,omitempty" is:"text=exact" doc:"The ID that the identity provider uses for the user. If set, the identity provider manages the user."`
 	Resource     json.RawMessage `json:"resource,omitempty" doc:"A SCIM User resource. Not required for an existing user."`
@@ -57,13 +57,13 @@ type ImportPerson struct {
 	ProviderOnly bool            `json:"provider_only,omitempty" doc:"Whether a new user signs in only through the identity provider and therefore needs no email address. Requires an entry in accounts."`
 
 	ProviderPending bool  `json:"provider_pending,omitempty" doc:"Like provider_only, but for a user whose identity provider has no connection yet."`
-	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"If true, the source has not verified the email address, so the address is not matched to existing users and does not count as verified. If false, the source has verified it, which also verifies an address from an earlier import. If omitted, a new user's address is trusted."`
-	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether to ignore the attributes in resource when an existing user is assigned a scim_id."`
+	EmailUnverified *bool `json:"email_unverified,omitempty" doc:"Whether the email address is unverified in the source system. If true, the address is treated as unverified and is not matched to existing users. If false, the address is marked as verified, even if an earlier import added it as unverified. If omitted, a new user's address is trusted."`
+	KeepAttributes  bool  `json:"keep_attributes,omitempty" doc:"Whether an existing user keeps their current attributes when they are assigned a scim_id. If true, the attributes in the resource field are ignored."`
 }
 
 // ImportPlace is a membership in one of the imported teams.
 type ImportPlace struct {
-	Team int    `json:"team" is:"required min=0 max=1999" doc:"The zero-based index of the team in teams."`
+	Team int    `json:"team" is:"required min=0 max=1999" doc:"The zero-based index of the team in the teams list."`
 	Role string `json:"role,omitempty" is:"enum=member|administrator" doc:"The role in the team. Defaults to member."`
 }
 
@@ -76,7 +76,7 @@ type ImportAccount struct {
 
 // ImportSCIM describes the SCIM endpoint that the organization used with its previous service.
 type ImportSCIM struct {
-	_ struct{} `doc:"The SCIM endpoint to take over. This activates SCIM, so send it with the last part."`
+	_ struct{} `doc:"The SCIM endpoint to take over. Importing it activates SCIM, so include it only in the last part of the import."`
 
 	Path        string `json:"path,omitempty" is:"length=200 text=exact" doc:"The base path of the endpoint, such as /scim/v2. Several organizations can share a path."`
 	TokenSHA256 string `json:"token_sha256,omitempty" is:"length=64 text=word" doc:"The hex-encoded SHA-256 hash of the endpoint's bearer token."`
@@ -101,7 +101,7 @@ const (
 
 // ImportOutcome is the result of importing one row.
 type ImportOutcome struct {
-	Outcome string   `json:"outcome" is:"enum=created|completed|unchanged|refused" doc:"The result for the row. completed means that the record already existed and its missing data was added."`
+	Outcome string   `json:"outcome" is:"enum=created|completed|unchanged|refused" doc:"The result for the row. \"completed\" means that the record already existed and its missing data was added."`
 	ID      string   `json:"id,omitempty" doc:"The ID of the record in this region."`
 	Notes   []string `json:"notes,omitempty" doc:"Why the row was rejected, or which parts of it were not imported."`
 

@@ -7,23 +7,23 @@ type KeyOperations struct {
 	CreateKey                      Operation[NewRegionKey, CreatedKey]       `call:"POST /keys" may:"operator keys:write" doc:"Create an API key that acts as the operator, limited to the given permissions" is:"made refuses=403"`
 	ListKeys                       Operation[None, Keys]                     `call:"GET /keys" may:"operator keys:read" doc:"List the region's API keys and the operator's console sessions"`
 	RevokeKey                      Operation[KeyRevocation, None]            `call:"DELETE /keys/:key" may:"operator keys:write" doc:"Revoke a region API key or console session immediately" is:"refuses=404"`
-	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links that a region API key created" more:"Includes those that were created indirectly, through other keys. Also works for a key that has been revoked."`
+	ListKeyDescendants             Operation[None, KeyDescendants]           `call:"GET /keys/:key/descendants" may:"operator keys:read" doc:"List the API keys and setup links created with a region API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
 	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Create an API key that acts as an owner of the organization, limited to the given permissions" is:"made"`
 	ListOrganizationKeys           Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's API keys"`
 	RevokeOrganizationKey          Operation[KeyRevocation, None]            `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke an organization's API key immediately" is:"refuses=404"`
-	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links that an organization's API key created" more:"Includes those that were created indirectly, through other keys. Also works for a key that has been revoked."`
+	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links created with an organization's API key" more:"Includes keys and links that were created indirectly, through other keys. You can also use this for a revoked key."`
 	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, and nothing else. The sign-in step allows creating, editing, checking and submitting connection requests. The domains step allows claiming and verifying domains. The directory-sync step allows requesting SCIM and creating tokens. Break-glass addresses and group mappings remain under the control of the organization's owners."`
 	ListSetupLinks                 Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
 	RevokeSetupLink                Operation[None, None]                     `call:"DELETE /organizations/:id/setup-links/:link" may:"owner keys:write" doc:"Revoke a setup link and end its sessions immediately"`
-	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Create a link that signs the operator in to the console" is:"status=201 refuses=403" more:"The link can be used once and expires after ten minutes. The browser then acts as the operator for 12 hours, unless you revoke the session as you would an API key."`
+	CreateConsoleLink              Operation[None, ConsoleLink]              `call:"POST /console-links" may:"operator keys:write" doc:"Create a link that signs the operator in to the console" is:"status=201 refuses=403" more:"The link can be used once and expires after ten minutes. Opening it starts an operator session that lasts 12 hours. To end the session early, revoke it like an API key."`
 }
 
 // NewKey is a request to create an API key.
 type NewKey struct {
-	Name       string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the key, such as the program that uses it"`
-	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The permissions of the key. Each consists of a subject and read or write, and write includes read. Each operation lists the permission that it requires. Together with people:write, owners:write allows creating, changing and removing owners. The region permissions include backups and nodes. region:write also allows importing and restoring any organization, including its owners and credentials."`
-	Expires    *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires, at most five years from now. Defaults to one year from now. Keys and links that a key creates expire no later than the key itself."`
-	Attributes []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read, unless an organization withholds them."`
+	Name       string     `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the key, such as the name of the program that uses it"`
+	Rights     []string   `json:"rights" is:"required items=30 enum=organizations:read|organizations:write|sign-in:read|sign-in:write|domains:read|domains:write|directory-sync:read|directory-sync:write|people:read|people:write|sessions:write|teams:read|teams:write|applications:read|applications:write|events:read|events:write|logs:read|keys:read|keys:write|region:read|region:write|owners:write|backups:read|backups:write|nodes:read|nodes:write" flag:"right" usage:"permission to grant, such as people:read or teams:write" doc:"The permissions of the key. A permission has the form subject:read or subject:write, and write includes read. Each operation lists the permission that it requires. Creating, changing and removing owners requires both people:write and owners:write. The region permissions also cover backups and nodes. In addition, region:write allows importing and restoring any organization, including its owners and credentials."`
+	Expires    *time.Time `json:"expires_at" flag:"expires-in" usage:"lifetime of the key, such as 90d (default: one year)" doc:"When the key expires. Defaults to one year from now; the maximum is five years. Keys and links created with this key expire no later than this key does."`
+	Attributes []string   `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the key can read, such as department" doc:"The user attributes that the key can read. An organization can withhold any of these attributes."`
 }
 
 // NewRegionKey is a request to create an API key that acts as the operator.
@@ -35,7 +35,7 @@ type NewRegionKey struct {
 // Key describes an API key, without its secret value.
 type Key struct {
 	ID            string     `json:"id"`
-	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. program is an API key. browser is a console link and the browser session that it started."`
+	Kind          string     `json:"kind" is:"enum=program|browser" doc:"The type of key. program: an API key. browser: a console link and the browser session that it started."`
 	Name          string     `json:"name" is:"length=200"`
 	Hint          string     `json:"hint" label:"ends with" doc:"The last four characters of the key."`
 	Rights        []string   `json:"rights" none:"all" doc:"The permissions of the key. If empty, the key has all permissions of its creator."`
@@ -62,7 +62,7 @@ type Keys struct {
 
 // KeyRevocation holds the options for revoking an API key.
 type KeyRevocation struct {
-	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links that the key created" doc:"Whether to also revoke the keys and setup links that the key created, directly or indirectly. Also works for a key that has already been revoked."`
+	Cascade bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links created with this key" doc:"Whether to also revoke the keys and setup links created with this key, directly or indirectly. You can also use this for a key that is already revoked."`
 }
 
 // KeyDescendant is an API key or setup link that was created with a given API key, either directly or through other
@@ -83,7 +83,7 @@ type KeyDescendants struct {
 
 // ConsoleLink is a single-use link that signs the operator in to the console.
 type ConsoleLink struct {
-	ID      string    `json:"id" doc:"The ID of the link in the list of keys. Revoke this key to end the browser session."`
+	ID      string    `json:"id" doc:"The ID of the link, which also appears in the list of API keys. To end the browser session, revoke the key with this ID."`
 	URL     Secret    `json:"url" doc:"A single-use URL that opens the console. It is returned only once."`
 	Expires time.Time `json:"expires_at" doc:"When the link expires if it has not been opened."`
 }

@@ -4,9 +4,9 @@ import "time"
 
 // LossOperations are the operations that list and restore access that users have lost.
 type LossOperations struct {
-	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the losses of access, newest first" more:"A loss records group memberships that the identity provider removed, accounts that it deactivated or deleted, and teams and roles that anyone removed. Changes by the identity provider or by the same user are combined into one loss until there is a ten-minute pause, for up to one hour. Losses are kept for 30 days."`
+	ListLosses         Operation[Paging, Losses]                `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the recorded losses of access, newest first" more:"A loss is a record of access that was taken away. It covers group memberships and accounts that the identity provider removed or deactivated, as well as teams and roles removed by anyone. Changes by the identity provider, or by the same user, are grouped into one loss if they are less than ten minutes apart. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
-	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"Restored group memberships are marked, and apply in addition to the identity provider's data until it adds the user again or you end the restoration. Teams and roles are assigned manually until a group grants them again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
+	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"refuses=409" more:"A restored group membership is marked as restored and is added on top of the identity provider's data. It lasts until the identity provider adds the user to the group again, or until you end the restoration. Teams and roles are restored as manual assignments, which last until a group grants the same access again. SCIM responses still reflect what the identity provider last sent. Deactivated users are not reactivated, and deleted users must be restored individually."`
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss"`
 }
 
@@ -19,9 +19,9 @@ type Loss struct {
 	Actor       string    `json:"actor" label:"by" doc:"Who started the changes: a token or client of the identity provider, or a user."`
 	People      int       `json:"people" doc:"The number of users who lost access."`
 	Memberships int       `json:"memberships" doc:"The number of group memberships that were lost."`
-	Much        bool      `json:"much" doc:"Whether the loss exceeded the guard's thresholds, in which case the owners and the operator were notified."`
+	Much        bool      `json:"much" doc:"Whether the loss exceeded the warning thresholds in the guard setting. If so, the owners and the operator were notified."`
 	Partial     bool      `json:"partial,omitempty" doc:"Whether the oldest details of the loss were discarded to save space."`
-	Restored    int       `json:"restored" doc:"The number of restored group memberships that still apply in addition to the identity provider's data, plus the number of restored teams and roles."`
+	Restored    int       `json:"restored" doc:"The total number of restored group memberships, teams and roles. A group membership is counted only while the restoration still applies to it."`
 	RestoredBy  string    `json:"restored_by,omitempty" label:"restored by"`
 	Until       time.Time `json:"restorable_until" label:"restorable until"`
 	LossCause             // the cause that affected the most users
@@ -72,7 +72,7 @@ type LossOfUser struct {
 
 // LostThing is an account, group membership, team membership or role that a user lost.
 type LostThing struct {
-	What    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. group is a group membership, including the teams and roles that it granted. team and role are used if no group membership was lost."`
+	What    string     `json:"what" is:"enum=account|group|team|role" doc:"The type of access that was lost. \"group\" is a group membership, including the teams and roles that it granted. \"team\" and \"role\" are used only if no group membership was lost."`
 	ID      string     `json:"id,omitempty" doc:"The ID of the group or team."`
 	Name    string     `json:"name,omitempty"`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
@@ -92,7 +92,7 @@ type LostGroup struct {
 
 // LossRestoration selects the parts of a loss to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
-	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users whose access to restore. If empty, all affected users are included."`
+	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users to restore access for. If empty, all affected users are included."`
 	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Accepts IDs and current or former names."`
 	Since  *time.Time `json:"since" doc:"Only restore access that was lost at or after this time."`
 	Until  *time.Time `json:"until" doc:"Only restore access that was lost at or before this time."`
@@ -106,5 +106,5 @@ type LossRestored struct {
 
 // RestorationEnd is a request to remove restored access, optionally for only one user.
 type RestorationEnd struct {
-	User string `json:"user" is:"length=128 text=word" doc:"Only remove the restored access of this user. If omitted, it is removed for all users."`
+	User string `json:"user" is:"length=128 text=word" doc:"Only remove the restored access of this user. If omitted, restored access is removed for all users."`
 }

@@ -9,10 +9,10 @@ type Member struct {
 	ID      string `json:"id" doc:"The ID of the node. It changes when the node starts with a new data directory."`
 	Node    string `json:"node" doc:"The name in the node's certificate."`
 	Address string `json:"address" doc:"The host and port for connections from other nodes."`
-	Voter   bool   `json:"voter" doc:"Whether the node is a voter. False until the node has caught up."`
+	Voter   bool   `json:"voter" doc:"Whether the node is a Raft voter. False until the node has caught up."`
 	Leader  bool   `json:"leader"`
 	Self    bool   `json:"self" doc:"Whether this is the node that handled the request."`
-	State   string `json:"state,omitempty" is:"enum=up|down" doc:"Whether the node responded to the node that handled the request."`
+	State   string `json:"state,omitempty" is:"enum=up|down" doc:"Whether the node is reachable from the node that handled the request."`
 	Version string `json:"version,omitempty" doc:"The release that the node runs. Omitted if unknown."`
 
 	Seq         uint64     `json:"seq,omitempty" label:"-" doc:"The sequence number of the last change that the node has applied."`
@@ -20,9 +20,9 @@ type Member struct {
 	DiskFree    uint64     `json:"disk_free,omitempty" label:"-" doc:"The free space on the node's data volume, in bytes."`
 	DiskSize    uint64     `json:"disk_size,omitempty" label:"-"`
 	DiskFull    bool       `json:"disk_full,omitempty" label:"-" doc:"Whether the node rejects writes because its disk is almost full."`
-	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The CA that signed the node's peer certificate, as the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
+	Issuer      string     `json:"issuer,omitempty" label:"-" doc:"The ID of the CA that signed the node's peer certificate. The ID is the first 16 hex digits of the CA's SHA-256 fingerprint. Omitted if unknown."`
 
-	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from that of other nodes. excluded: a majority has different data, and the node serves no requests. disputed: no version has a majority, and writes are stopped. mismatched: no version has a majority, and the region keeps serving requests."`
+	Divergence string `json:"divergence,omitempty" is:"enum=excluded|disputed|mismatched" doc:"Set if the node's data differs from that of other nodes. excluded: a majority of nodes agree on different data, so this node serves no requests. disputed: no majority agrees on the data, and writes are stopped. mismatched: no majority agrees on the data, but the region keeps serving requests."`
 }
 
 // Members is a list of the region's nodes.
@@ -33,7 +33,7 @@ type Members struct {
 
 // RemovedMember is a node that an operator has removed.
 type RemovedMember struct {
-	_ struct{} `doc:"A node that an operator has removed. No node can join under its name until an operator allows it again."`
+	_ struct{} `doc:"A node that an operator has removed. No node can join with the same name until an operator allows it."`
 
 	Node    string    `json:"node"`
 	Removed time.Time `json:"removed" doc:"When the node was removed."`

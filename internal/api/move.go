@@ -10,18 +10,18 @@ import (
 type MoveOperations struct {
 	GetMove       Operation[None, MoveStatus]        `call:"GET /organizations/:id/move" may:"owner organizations:read" doc:"Get the state of an organization's move" is:"after-move"`
 	RequestMove   Operation[Destination, MoveStatus] `call:"PUT /organizations/:id/move" may:"operator region:write" doc:"Ask the owners of an organization to consent to a move" is:"refuses=409"`
-	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner, or an API key that an owner created, can consent. The operator and API keys that the operator created cannot."`
+	ConsentToMove Operation[MoveConsent, MoveStatus] `call:"POST /organizations/:id/move/consent" may:"owner organizations:write" doc:"Consent to a move" is:"refuses=409" more:"Only an owner can consent, either directly or with an API key that an owner created. The operator cannot consent, and neither can API keys that the operator created."`
 	CancelMove    Operation[None, None]              `call:"DELETE /organizations/:id/move" may:"owner organizations:write" doc:"Decline or cancel a move" is:"refuses=409" more:"Not allowed while the organization is frozen."`
 	FreezeMove    Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/freeze" may:"operator region:write" doc:"Block writes to an organization so that its next archive is final" is:"refuses=409"`
-	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization again" is:"refuses=409" more:"First make sure that the organization has not been imported into the destination cluster, and that its final archive will not be imported later."`
-	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line holds one envelope: first the parts, then the index. An archive without the index is incomplete."`
+	UnfreezeMove  Operation[None, MoveStatus]        `call:"POST /organizations/:id/move/unfreeze" may:"operator region:write" doc:"Allow writes to a frozen organization by unfreezing it" is:"refuses=409" more:"First make sure that the organization has not been imported into the destination cluster, and that its final archive will not be imported later."`
+	CreateArchive Operation[ArchiveOrder, Download]  `call:"POST /organizations/:id/archive" may:"operator region:write" doc:"Download an organization's archive, encrypted for another cluster" is:"large media=application/jsonl refuses=409" more:"Each line holds one envelope. The parts come first, followed by the index. An archive without the index is incomplete."`
 	FinishMove    Operation[Envelope, MoveStatus]    `call:"POST /organizations/:id/move/finish" may:"operator region:write" doc:"Delete a moved organization from this cluster, using the destination's receipt" is:"after-move refuses=409"`
 
 	GetDestination     Operation[None, Destination]  `call:"GET /destination" may:"operator region:read" doc:"Get the details that another cluster needs to move an organization here"`
 	AddArchivePart     Operation[Envelope, None]     `call:"POST /archive-parts" may:"operator region:write" doc:"Upload a part of an archive" is:"large refuses=409"`
 	ListArchiveParts   Operation[None, ArchiveParts] `call:"GET /archive-parts/:organization" may:"operator region:read" doc:"List the uploaded parts of an organization's archives"`
 	DeleteArchiveParts Operation[None, None]         `call:"DELETE /archive-parts/:organization" may:"operator region:write" doc:"Discard the uploaded parts of an organization's archives"`
-	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"An archive that was created before the organization was frozen is only validated. Repeating the request returns a receipt again."`
+	ImportArchive      Operation[Import, Arrival]    `call:"POST /arrivals" may:"operator region:write" doc:"Create an organization from an uploaded archive" is:"large refuses=409" more:"If the archive was created before the organization was frozen, it is validated but not imported. If you repeat the request, it returns a receipt again."`
 }
 
 // Destination describes a cluster that organizations can move to. It contains no secrets.
@@ -39,7 +39,7 @@ type MoveStatus struct {
 	State    string       `json:"state" is:"enum=none|requested|consented|frozen|left|arrived"`
 	Other    *Destination `json:"other,omitempty" doc:"The cluster that the organization is moving to or arrived from."`
 	Modified *time.Time   `json:"updated_at,omitempty" label:"since"`
-	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. Listed until the organization has left."`
+	Tasks    []MoveTask   `json:"tasks" doc:"The manual tasks that the move requires. Returned until the organization has left this cluster."`
 
 	WithinRegion bool `json:"within_region,omitempty" label:"-" doc:"Whether the other cluster is in the same region."`
 }
@@ -62,8 +62,8 @@ type MoveConsent struct {
 
 // ArchiveOrder holds the options for creating an archive.
 type ArchiveOrder struct {
-	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"The IDs of the parts to omit because the destination already has them."`
-	CopyFor *Destination `json:"copy_for,omitempty" doc:"The test region to create a test copy for. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
+	Have    []string     `json:"have,omitempty" is:"items=32768 length=22 text=exact" doc:"The IDs of the parts that the destination already has. These parts are omitted from the archive."`
+	CopyFor *Destination `json:"copy_for,omitempty" doc:"If set, a test copy is created for this test region. A test copy excludes secrets, webhooks, logs, and users' names and email addresses."`
 }
 
 // Envelope is one line of an archive, or a receipt. Only the source and destination clusters can read or modify it.
@@ -99,10 +99,10 @@ type Import struct {
 
 // Arrival is the result of an import.
 type Arrival struct {
-	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. checked means that the archive is not final, but the organization could be imported."`
+	Outcome string     `json:"outcome" is:"enum=checked|moved|copied" doc:"The result of the import. \"checked\" means that the archive passed validation but was not imported, because it is not the final archive."`
 	ID      string     `json:"id"`
 	Slug    string     `json:"slug"`
 	Users   int        `json:"users"`
 	Tasks   []MoveTask `json:"tasks"`
-	Receipt *Envelope  `json:"receipt,omitempty" doc:"The receipt to pass to the source cluster. Set if the outcome is moved."`
+	Receipt *Envelope  `json:"receipt,omitempty" doc:"The receipt to pass to the source cluster. Set if the outcome is \"moved\"."`
 }

@@ -8,7 +8,7 @@ type OrganizationOperations struct {
 	ListOrganizations  Operation[OrganizationQuery, Organizations]        `call:"GET /organizations" may:"operator organizations:read" doc:"List organizations"`
 	GetOrganization    Operation[None, Organization]                      `call:"GET /organizations/:id" may:"break-glass organizations:read" doc:"Get an organization"`
 	UpdateOrganization Operation[Patch[OrganizationChange], Organization] `call:"PATCH /organizations/:id" may:"owner organizations:write" doc:"Update an organization" is:"refuses=403|409" more:"Owners can change all fields except domains, root, scim, plan, suspended and reference_id."`
-	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"The organization's users, groups, tokens, connections and sessions are deleted immediately. If the region has backups configured, it first saves a copy from which the operator can undo the deletion."`
+	DeleteOrganization Operation[None, None]                              `call:"DELETE /organizations/:id" may:"operator organizations:write" doc:"Delete an organization and everything in it" more:"The organization's users, groups, tokens, connections and sessions are deleted immediately. If backups are configured, a copy of the organization is saved first, so that the operator can undo the deletion."`
 }
 
 // OrganizationFields holds the editable fields of an organization. Fields without a "may" tag can be changed only by
@@ -18,15 +18,15 @@ type OrganizationFields struct {
 	Domains      []string     `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"email domain" doc:"The organization's email domains, in ASCII form. A domain can belong to only one organization in the region."`
 	Root         *Root        `json:"root,omitempty" label:"root"`
 	Profile      string       `json:"scim_profile" may:"owner" is:"enum=interop|strict|entra" flag:"scim-profile" usage:"interop, strict or entra" doc:"How strictly SCIM requests are parsed. Defaults to interop."`
-	SCIM         string       `json:"scim" is:"enum=off|requested|approved|active" flag:"scim" usage:"off, requested, approved or active" doc:"The state of the organization's SCIM setup. The SCIM base URL works only in the active state. The approved and active states require active single sign-on, unless the region's settings allow SCIM without it or the organization is created in that state."`
-	SCIMPaused   bool         `json:"scim_paused" may:"owner" flag:"scim-paused" usage:"pause SCIM and tell the identity provider to retry later; --scim-paused=false to resume" doc:"Whether SCIM is paused. While it is, the identity provider receives 503 and retries later. Access and data are unchanged."`
-	Principal    string       `json:"scim_principal" may:"owner" label:"principal" is:"length=100 text=name" flag:"scim-principal" usage:"name shown for the identity provider's SCIM client in lists and logs" doc:"The name shown for the identity provider's SCIM client in lists and logs. Defaults to SCIM provisioning."`
-	TokenMode    string       `json:"scim_token_mode" may:"owner" label:"token mode" is:"enum=many|single" flag:"scim-token-mode" usage:"many, or single to revoke the old token as soon as a new one is created" doc:"Whether several bearer tokens can be valid at the same time (many), or creating a token immediately revokes the old one (single)."`
-	DeletePolicy string       `json:"delete_policy" may:"owner" is:"enum=delete|deactivate" flag:"delete-policy" usage:"how to handle a SCIM DELETE: delete or deactivate" doc:"How long a user that the identity provider deletes can be restored: for 30 days (delete), or until the user is erased (deactivate)."`
+	SCIM         string       `json:"scim" is:"enum=off|requested|approved|active" flag:"scim" usage:"off, requested, approved or active" doc:"The state of the organization's SCIM setup. The SCIM base URL works only in the \"active\" state. Changing the state to \"approved\" or \"active\" requires active single sign-on, unless the region's settings allow SCIM without it. This requirement does not apply when the organization is created."`
+	SCIMPaused   bool         `json:"scim_paused" may:"owner" flag:"scim-paused" usage:"pause SCIM and tell the identity provider to retry later; --scim-paused=false to resume" doc:"Whether SCIM is paused. While SCIM is paused, the identity provider receives status 503 and retries later. Pausing does not change any data or access."`
+	Principal    string       `json:"scim_principal" may:"owner" label:"principal" is:"length=100 text=name" flag:"scim-principal" usage:"name shown for the identity provider's SCIM client in lists and logs" doc:"The name shown for the identity provider's SCIM client in lists and logs. Defaults to \"SCIM provisioning\"."`
+	TokenMode    string       `json:"scim_token_mode" may:"owner" label:"token mode" is:"enum=many|single" flag:"scim-token-mode" usage:"many (several tokens can be valid) or single (a new token immediately revokes the old one)" doc:"How many bearer tokens can be valid at the same time. many: several tokens can be valid. single: creating a token immediately revokes the old one."`
+	DeletePolicy string       `json:"delete_policy" may:"owner" is:"enum=delete|deactivate" flag:"delete-policy" usage:"how to handle a SCIM DELETE: delete or deactivate" doc:"How long a user can be restored after the identity provider deletes them. delete: for 30 days. deactivate: until the user is erased."`
 	Plan         string       `json:"plan" is:"length=64 text=name" flag:"plan" usage:"one of the region's plans" doc:"One of the plans in the region's settings. If empty, the default plan applies."`
-	Suspended    bool         `json:"suspended" flag:"suspended" usage:"sign out all users and block sign-in, except for owners to the console; --suspended=false to lift the suspension" doc:"Whether the organization is suspended. Suspension signs out all users. Only owners can then sign in, and only to the console. Directory sync continues, so the data is up to date when the suspension is lifted. Only the operator can change this field."`
+	Suspended    bool         `json:"suspended" flag:"suspended" usage:"sign out all users and block sign-in (owners can still use the console); --suspended=false to lift the suspension" doc:"Whether the organization is suspended. Suspension signs out all users. Only owners can then sign in, and only to the console. Directory sync continues, so the data is up to date when the suspension is lifted. Only the operator can change this field."`
 	SignIn       SignInPolicy `json:"sign_in" may:"owner"`
-	BreakGlass   []string     `json:"break_glass" may:"owner" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails" doc:"The email addresses that can sign in if the identity provider fails, with access to the sign-in settings only. Each must be in one of the organization's domains or their subdomains."`
+	BreakGlass   []string     `json:"break_glass" may:"owner" label:"break-glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails" doc:"The email addresses that can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each address must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy  `json:"phone" may:"owner" label:"phone" none:"stays as provisioned"`
 	ReferenceID  string       `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the organization's ID in your own database" doc:"The organization's ID in your own database. Must be unique in the region. Only the operator can change this field."`
 	Withheld     []string     `json:"withheld_attributes,omitempty" may:"owner" is:"items=100 length=400 text=word" flag:"withhold" usage:"user attribute to withhold from all applications, API keys and webhooks" doc:"The user attributes to withhold from all applications, API keys and webhooks."`
@@ -43,9 +43,9 @@ type Root struct {
 type SignInPolicy struct {
 	_ struct{} `is:"partial" doc:"The organization's sign-in and session settings. Omitted fields are left unchanged."`
 
-	SessionLifetime int64 `json:"session_lifetime" label:"sessions" is:"seconds max=2592000" flag:"session-lifetime" usage:"maximum lifetime of a session; 0 for the default, 12h" doc:"The maximum lifetime of a session in seconds, from one minute to 30 days. 0 selects the default, 12 hours."`
-	SessionIdle     int64 `json:"session_idle" label:"unused sessions" is:"seconds max=2592000" flag:"session-idle" usage:"idle time after which a session ends; 0 for no idle timeout" doc:"The idle time in seconds after which a session ends, from one minute to 30 days. 0 disables the idle timeout."`
-	RequireSSO      bool  `json:"require_sso" label:"sso required" flag:"require-sso" usage:"require invited users in the organization's domains to sign in through the identity provider" doc:"Whether invited users with an email address in one of the organization's domains must sign in through its identity provider."`
+	SessionLifetime int64 `json:"session_lifetime" label:"sessions" is:"seconds max=2592000" flag:"session-lifetime" usage:"maximum lifetime of a session; 0 for the default of 12h" doc:"The maximum lifetime of a session in seconds, from one minute to 30 days. Set to 0 for the default of 12 hours."`
+	SessionIdle     int64 `json:"session_idle" label:"unused sessions" is:"seconds max=2592000" flag:"session-idle" usage:"idle time after which a session ends; 0 for no idle timeout" doc:"The idle timeout of a session in seconds, from one minute to 30 days. Set to 0 to disable the idle timeout."`
+	RequireSSO      bool  `json:"require_sso" label:"sso required" flag:"require-sso" usage:"require invited users in the organization's domains to sign in through the identity provider" doc:"Whether invited users must sign in through the identity provider. Applies only to users whose email address is in one of the organization's domains."`
 }
 
 // PhonePolicy controls whether provisioned users can change their phone number.
@@ -74,7 +74,7 @@ type Organization struct {
 	ID   string `json:"id"`
 	Slug string `json:"slug" is:"length=63" doc:"A short name that is unique in the region. It can contain lowercase letters, digits and hyphens, but cannot start or end with a hyphen."`
 	OrganizationFields
-	SCIMNote string    `json:"scim_note,omitempty" doc:"The operator's note from approving or returning the request for SCIM."`
+	SCIMNote string    `json:"scim_note,omitempty" doc:"The note that the operator added when approving or returning the request for SCIM."`
 	SCIMBase string    `json:"scim_base,omitempty" label:"scim base" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
 	SCIMPath string    `json:"scim_path,omitempty" doc:"The SCIM base path that was taken over by an import. Returned only when you get a single organization."`
 	LoginURL string    `json:"login_url" label:"login" is:"format=uri"`
@@ -92,6 +92,6 @@ type Organizations struct {
 type OrganizationQuery struct {
 	Slug        string  `json:"slug" is:"length=63 text=slug" doc:"Only return the organization with this slug."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the organization's ID in your own database" doc:"Only return the organization with this reference ID. An empty value matches nothing."`
-	Search      string  `json:"search" is:"length=200 text=name" doc:"Only return organizations whose name, slug or domain contains this text, ignoring case, or whose reference ID equals it."`
+	Search      string  `json:"search" is:"length=200 text=name" doc:"Only return organizations whose name, slug or domain contains this text, ignoring case. An exact match on the reference ID is also returned."`
 	Paging
 }

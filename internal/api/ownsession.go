@@ -4,7 +4,7 @@ import "time"
 
 // OwnOperations are the operations that let signed-in users manage their own sessions and phone number.
 type OwnOperations struct {
-	GetSession       Operation[None, Session]               `call:"GET /session" may:"person" doc:"Get the current session" is:"refuses=401|503" more:"Authenticated by the session cookie. The response comes from this node's memory, without contacting other nodes."`
+	GetSession       Operation[None, Session]               `call:"GET /session" may:"person" doc:"Get the current session" is:"refuses=401|503" more:"Authenticated by the session cookie. The node responds from its own memory and does not contact other nodes."`
 	ListOwnSessions  Operation[None, OwnSessions]           `call:"GET /session/sessions" may:"person" doc:"List the signed-in user's sessions" is:"refuses=401|403|503" more:"Authenticated by the session cookie. Sessions are sorted oldest first."`
 	EndOwnSession    Operation[None, None]                  `call:"DELETE /session/sessions/:session" may:"person" doc:"End one of the signed-in user's sessions" is:"refuses=401|403|404|503" more:"The session is invalid throughout the region by the time this request returns. Only same-origin requests are allowed."`
 	EndOtherSessions Operation[None, EndedSessions]         `call:"DELETE /session/sessions" may:"person" doc:"End all other sessions of the signed-in user" is:"refuses=401|403|503" more:"The current session is not affected. Only same-origin requests are allowed."`
@@ -28,7 +28,7 @@ type Session struct {
 type SessionUser struct {
 	ID          string `json:"id" doc:"The ID of the user. In a break_glass session, id and userName are those of the root user."`
 	UserName    string `json:"userName"`
-	DisplayName string `json:"displayName" doc:"The display name of the user. In a break_glass session, displayName and email are those of the person who signed in."`
+	DisplayName string `json:"displayName" doc:"The display name of the user. In a break_glass session, displayName and email refer to the person who signed in, not to the root user."`
 	Email       string `json:"email" doc:"The primary email address. Empty if the user has none."`
 }
 
@@ -45,7 +45,7 @@ type OwnSession struct {
 	Kind     string     `json:"kind" is:"enum=sso|local|break_glass" doc:"How the user signed in. A break_glass session acts as the organization's root user, with access to the sign-in settings only."`
 	Current  bool       `json:"current" doc:"Whether this is the session that made the request."`
 	Created  time.Time  `json:"created_at"`
-	LastSeen *time.Time `json:"last_seen_at" doc:"When the session was last used. Can lag by up to a minute, or a tenth of the idle timeout. Null if the session has not been used since it was created."`
+	LastSeen *time.Time `json:"last_seen_at" doc:"When the session was last used. The value can lag by up to a minute, or by up to a tenth of the idle timeout. Null if the session has not been used since it was created."`
 	Expires  time.Time  `json:"expires_at" doc:"When the session expires unless it is used again."`
 	Browser  string     `json:"browser" doc:"The browser family and operating system, such as Firefox on Linux. Empty if unknown."`
 	Address  string     `json:"address" doc:"The IP address from which the session was created."`

@@ -8,8 +8,8 @@ type OwnPhone struct {
 
 	Number      string `json:"number" doc:"The effective number, which applications receive."`
 	Confirmed   bool   `json:"confirmed" doc:"Whether the user has confirmed the phone number with a code."`
-	Own         string `json:"own" doc:"The number that the user set. It takes precedence over the identity provider's number. If must_confirm is true, it takes effect only after it is confirmed."`
-	Provided    string `json:"provided" doc:"The number from the identity provider. Empty if there is none, or if it has no country code."`
+	Own         string `json:"own" doc:"The number that the user set. It takes precedence over the identity provider's number. If must_confirm is true, the number takes effect only after the user confirms it."`
+	Provided    string `json:"provided" doc:"The number from the identity provider. Empty if the identity provider sent no number, or a number without a country code."`
 	MayChange   bool   `json:"may_change" doc:"Whether the user can change the number."`
 	MustConfirm bool   `json:"must_confirm" doc:"Whether a changed number takes effect only after it is confirmed."`
 }

@@ -9,10 +9,10 @@ type Problem struct {
 	Status    int     `json:"status"`
 	Detail    string  `json:"detail,omitempty"`
 	Field     string  `json:"field,omitempty" doc:"The body field or query parameter that caused the error."`
-	Also      []Fault `json:"also,omitempty" doc:"Additional errors in the same request."`
+	Also      []Fault `json:"also,omitempty" doc:"Additional errors that were found in the same request."`
 	RequestID string  `json:"request_id,omitempty" doc:"The ID of the request, for finding it in the server logs."`
 
-	Preview *AccessPreview `json:"access_preview,omitempty" doc:"A new preview. Set if group mappings were rejected because their effect has changed since they were previewed."`
+	Preview *AccessPreview `json:"access_preview,omitempty" doc:"An up-to-date preview. Set if group mappings were rejected because their effect no longer matches the earlier preview."`
 }
 
 // Fault is a validation error in one field of a request.

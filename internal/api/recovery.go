@@ -5,9 +5,9 @@ import "time"
 // RecoveryOperations are the operations that manage the region's backups and restore an organization from one.
 type RecoveryOperations struct {
 	ListBackups         Operation[None, Backups]       `call:"GET /backups" may:"operator backups:read" doc:"List the region's stored backups, newest first" is:"refuses=409" more:"Lists the backups in the location that is set as backup.to in the node configuration."`
-	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Create a backup in the region's backup location now" is:"refuses=409 media=application/jsonl" more:"The backup is verified and expires in the same way as a scheduled backup. The response streams a progress line every two seconds. The backup succeeded only if the last line contains it."`
+	CreateBackup        Operation[None, Download]      `call:"POST /backups" may:"operator backups:write" doc:"Create a backup in the region's backup location now" is:"refuses=409 media=application/jsonl" more:"The backup is verified and expires like a scheduled backup. The response streams a progress line every two seconds. On success, the last line describes the backup. Any other last line means that the backup failed."`
 	PreviewRecovery     Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery/preview" may:"operator region:write" doc:"Preview restoring an organization from a backup" is:"refuses=409 waits" more:"This is a dry run. Each step is applied to a copy of the current data, so the preview also shows which steps would be rejected."`
-	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Restore an organization from a backup" is:"refuses=409 waits" more:"Restores what was deleted or manually changed since the backup. Other organizations are not affected. A deleted organization is first restored to its state at the time of deletion. A large recovery stops after 10 seconds and returns the number of remaining steps; repeat the request until that number is 0."`
+	RecoverOrganization Operation[Recovery, Recovered] `call:"POST /organizations/:id/recovery" may:"operator region:write" doc:"Restore an organization from a backup" is:"refuses=409 waits" more:"Restores data that was deleted or manually changed since the backup. Other organizations are not affected. A deleted organization is first restored to its state at the time of deletion. A large recovery stops after 10 seconds and returns the number of remaining steps. Repeat the request until that number is 0."`
 }
 
 // BackupLocationRetry is the Retry-After delay for requests that fail because of a problem with the backup location.
@@ -27,12 +27,12 @@ type Backup struct {
 
 // Recovery selects what to restore, and from which backup.
 type Recovery struct {
-	Backup  string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"name of the backup, or a time such as 2030-01-31T12:00:00Z to use the last backup before it; omit to only undo a deletion" doc:"The name of the backup, or a time to use the last backup before it. Omit this field to only undo the deletion of the organization."`
+	Backup  string   `json:"backup" is:"length=200 text=name" flag:"from" usage:"name of the backup, or a time such as 2030-01-31T12:00:00Z to use the last backup before that time; omit if you only want to undo a deletion" doc:"The name of the backup, or a time. A time selects the last backup taken before it. Omit this field if you only want to undo the deletion of the organization."`
 	Parts   []string `json:"parts" is:"items=20 enum=settings|brand|schemas|people|teams|rules|roles|domains|sign-in|webhooks|credentials" flag:"only" usage:"restore only this part: settings, brand, schemas, people, teams, rules, roles, domains, sign-in, webhooks or credentials" doc:"The parts to restore. If empty, all parts are restored."`
-	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an item that is restored only if you select it" doc:"The IDs of items that are restored only if you select them."`
-	Exactly bool     `json:"exactly" flag:"exactly" usage:"also remove what was created manually after the backup" doc:"Whether to also remove what was created manually after the backup."`
+	Also    []string `json:"also" is:"items=1000 length=255 text=word" flag:"also" usage:"ID of an item to include that is not restored by default" doc:"The IDs of items to include that are not restored by default."`
+	Exactly bool     `json:"exactly" flag:"exactly" usage:"also remove items that were created manually after the backup" doc:"Whether to also remove items that were created manually after the backup."`
 
-	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"do not take a backup first; the restore then cannot be undone" doc:"Whether to skip the backup that is normally taken first. Use this when continuing an earlier request."`
+	WithoutUndo bool `json:"without_undo" flag:"without-undo" usage:"do not take a backup first; without it, you cannot undo the restore" doc:"Whether to skip the backup that is normally taken first. Use this when continuing an earlier request."`
 }
 
 // Recovered is the result of a recovery or of its preview.
@@ -42,11 +42,11 @@ type Recovered struct {
 	Left   int            `json:"left" doc:"The number of steps that remained when the time limit was reached. A preview is complete only if this is 0."`
 	Gain   int            `json:"gain" doc:"The number of users who gain a team or role."`
 	Lose   int            `json:"lose" doc:"The number of users who lose a team or role."`
-	Steps  []RecoveryStep `json:"steps" doc:"The steps of the recovery, including those that cannot be applied and those that you must select explicitly."`
+	Steps  []RecoveryStep `json:"steps" doc:"The steps of the recovery. The list includes steps that cannot be applied and steps that you must select explicitly."`
 	More   int            `json:"more,omitempty" doc:"Always 0, because all steps are listed."`
 
-	Undo     string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup with exactly set to true and also set to the value of undo_also."`
-	UndoAlso []string `json:"undo_also,omitempty" doc:"The IDs to select when undoing the recovery, because it disabled, revoked or replaced these items."`
+	Undo     string   `json:"undo,omitempty" doc:"The backup that was taken before the recovery. To undo the recovery, restore this backup. In that request, set \"exactly\" to true and pass the IDs from \"undo_also\" in \"also\"."`
+	UndoAlso []string `json:"undo_also,omitempty" doc:"The IDs of the items that the recovery disabled, revoked or replaced. Select these items when you undo the recovery."`
 	Doubts   []string `json:"doubts,omitempty" doc:"Data that may have changed since the backup. Set if no copy was saved when the organization was deleted."`
 }
 
@@ -56,8 +56,8 @@ type RecoveryStep struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
 	Change  string `json:"change" is:"enum=returns|changes|goes" doc:"The type of change. returns: the item is re-created. changes: the item is reset to its state in the backup. goes: the item is removed because it was created after the backup."`
-	Outcome string `json:"outcome" is:"enum=done|chosen|refused|skipped|untried" doc:"The result of the step. chosen: the step is applied only if its ID is listed in also. refused: the item cannot be restored. skipped: the item is left unchanged, and no data is lost. untried: the preview ran out of time before this step."`
-	Why     string `json:"why,omitempty" doc:"Why the step must be selected, was rejected or was skipped, or what it omits."`
+	Outcome string `json:"outcome" is:"enum=done|chosen|refused|skipped|untried" doc:"The result of the step. chosen: the step is applied only if you list its ID in the \"also\" field. refused: the item cannot be restored. skipped: the item is left unchanged, and no data is lost. untried: the preview ran out of time before this step."`
+	Why     string `json:"why,omitempty" doc:"An explanation of why the step was rejected, was skipped or must be selected explicitly. It can also describe what the step does not restore."`
 
 	Fields []RecoveryField `json:"fields,omitempty" doc:"The fields that the step changes, or would change if it were selected."`
 	Widens bool            `json:"widens,omitempty" doc:"Whether the step grants more access or discloses more data."`

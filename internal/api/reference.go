@@ -3,7 +3,7 @@ package api
 // ReferenceOperations are the operations on reference IDs, which identify users and teams in the operator's own
 // database.
 type ReferenceOperations struct {
-	PutReferenceIds Operation[References, None] `call:"PUT /organizations/:id/reference-ids" may:"operator people:write" doc:"Set the IDs that users and teams have in your own database" is:"large refuses=403|409" more:"Sets up to 1,000 reference IDs at a time, atomically. Users and teams that are not listed are left unchanged. To set the reference IDs of teams, an API key also needs the teams:write permission."`
+	PutReferenceIds Operation[References, None] `call:"PUT /organizations/:id/reference-ids" may:"operator people:write" doc:"Set the IDs that users and teams have in your own database" is:"large refuses=403|409" more:"Sets up to 1,000 reference IDs in one atomic update. Users and teams that are not listed are left unchanged. To set the reference IDs of teams, an API key also needs the teams:write permission."`
 }
 
 // References is a request to set reference IDs.

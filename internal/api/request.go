@@ -5,46 +5,46 @@ import "time"
 // RequestOperations are the operations on connection requests.
 type RequestOperations struct {
 	GetConnectionSetup        Operation[None, ConnectionSetup]                           `call:"GET /organizations/:id/connection-setup" may:"break-glass sign-in:read" doc:"Get the URLs that the next new connection will use" more:"Use this to register the URLs at the identity provider before you call createConnectionRequest."`
-	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes it and lists the URLs to register at the identity provider."`
+	CreateConnectionRequest   Operation[Patch[NewConnectionRequest], ConnectionRequest]  `call:"POST /organizations/:id/connection-requests" may:"break-glass sign-in:set-up" doc:"Request a connection to an identity provider" is:"made asks-others refuses=403|409|429" more:"Creates a draft, which has no effect until it is submitted, approved by the operator, and activated. The identity provider's discovery document is fetched immediately. The response summarizes the document and lists the URLs to register at the identity provider."`
 	ListConnectionRequests    Operation[None, ConnectionRequests]                        `call:"GET /organizations/:id/connection-requests" may:"break-glass sign-in:read" doc:"List an organization's connection requests"`
 	GetConnectionRequest      Operation[None, ConnectionRequest]                         `call:"GET /organizations/:id/connection-requests/:request" may:"break-glass sign-in:read" doc:"Get a connection request and the changes that it would make"`
-	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The request returns to the draft state. If client_secret is omitted, the existing secret is kept, provided that issuer and client_id are unchanged. An update that would leave the request without its secret fails with 400."`
+	EditConnectionRequest     Operation[Patch[ConnectionRequestEdit], ConnectionRequest] `call:"PUT /organizations/:id/connection-requests/:request" may:"break-glass sign-in:set-up" doc:"Update a connection request" is:"asks-others refuses=403|409|412|429" more:"The connection request returns to the draft state. If client_secret is omitted, the existing secret is kept, provided that issuer and client_id are unchanged. If you change either field and the existing secret no longer applies, you must send a new secret; otherwise the update fails with 400."`
 	DeleteConnectionRequest   Operation[None, None]                                      `call:"DELETE /organizations/:id/connection-requests/:request" may:"break-glass sign-in:write" doc:"Delete a connection request that is not active" is:"refuses=409"`
 	CheckConnectionRequest    Operation[None, Discovery]                                 `call:"GET /organizations/:id/connection-requests/:request/discovery" may:"break-glass sign-in:read" doc:"Fetch the identity provider's discovery document again" is:"asks-others refuses=400|429"`
 	SubmitConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/submit" may:"break-glass sign-in:set-up" doc:"Submit a connection request for review" is:"refuses=403|409|412" more:"The request must be in the draft or changes_requested state."`
 	WithdrawConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/withdraw" may:"break-glass sign-in:write" doc:"Withdraw a connection request and make it a draft again" is:"refuses=403|409|412" more:"The request must be in the submitted, changes_requested or approved state."`
-	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. The note, which explains what must change, is sent by email."`
-	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state, and version must be the version that you reviewed. The request's domains do not have to be verified yet, but they route no users until they are."`
-	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Immediately applies the request to the connection and to the organization's break-glass addresses and phone policy."`
-	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection of a connection request" is:"refuses=403|409|412" more:"The request must be in the active state. Ends all sessions that were created through the connection."`
-	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the disabled connection of a connection request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
+	ReturnConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/return" may:"operator sign-in:write" doc:"Request changes to a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Use the note to explain what must change. The note is sent by email."`
+	ApproveConnectionRequest  Operation[ConnectionRequestApproval, ConnectionRequest]    `call:"POST /organizations/:id/connection-requests/:request/approve" may:"operator sign-in:write" doc:"Approve a connection request" is:"refuses=403|409|412" more:"The request must be in the submitted state. Set the version field to the version that you reviewed. The request's domains do not have to be verified yet, but users are not routed through a domain until it is verified."`
+	ActivateConnectionRequest Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/activate" may:"break-glass sign-in:write" doc:"Activate an approved connection request" is:"refuses=403|409|412" more:"Applies the requested changes immediately. They can affect the connection, the organization's break-glass addresses and its phone policy."`
+	DisableConnectionRequest  Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/disable" may:"operator sign-in:write" doc:"Disable the connection that belongs to a connection request" is:"refuses=403|409|412" more:"The request must be in the active state. Ends all sessions that were created through the connection."`
+	EnableConnectionRequest   Operation[ConnectionRequestStep, ConnectionRequest]        `call:"POST /organizations/:id/connection-requests/:request/enable" may:"operator sign-in:write" doc:"Enable the connection that belongs to a disabled connection request" is:"refuses=403|409|412" more:"The request must be in the disabled state."`
 	ReviewConnectionRequests  Operation[ConnectionRequestQuery, ConnectionRequests]      `call:"GET /connection-requests" may:"operator sign-in:read" doc:"List the connection requests of all organizations"`
 }
 
 // RequestFields holds the editable fields of a connection request.
 type RequestFields struct {
 	Registration
-	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the client secret, or - for standard input; if omitted, the existing secret is kept" doc:"The client secret. Required for a new connection and when issuer or client_id changes. Otherwise, omit it to keep the existing secret."`
-	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is authoritative for their email addresses. Domains that the organization does not have yet are claimed, and take effect once they are verified. A domain can belong to only one enabled connection."`
-	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address in one of the domains that can sign in if the identity provider fails" doc:"The email addresses that can sign in if the identity provider fails, with access to the sign-in settings only. Each must be in one of the organization's domains or their subdomains."`
+	ClientSecret Secret      `json:"client_secret" is:"length=2048 writeonly text=credential" flag:"client-secret-file" usage:"file containing the client secret, or - for standard input; if omitted, the existing secret is kept" doc:"The client secret. Required when you create a connection or change issuer or client_id. Otherwise, omit it to keep the existing secret."`
+	Domains      []string    `json:"domains" is:"items=100 length=253 text=domain" flag:"domain" usage:"domain whose users sign in through this connection" doc:"The domains whose users sign in through this connection. The identity provider is authoritative for email addresses in these domains. New domains are claimed for the organization and take effect once they are verified. A domain can belong to only one enabled connection."`
+	BreakGlass   []string    `json:"break_glass" is:"items=5 length=254 text=email" flag:"break-glass" usage:"email address that can sign in if the identity provider fails; must be in one of the domains" doc:"The email addresses that can sign in if the identity provider fails. These accounts can access only the sign-in settings. Each address must be in one of the organization's domains or their subdomains."`
 	Phone        PhonePolicy `json:"phone"`
 
-	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, this is checked only on activation, when the domains may have become available."`
+	FreeDomains bool `json:"free_domains" doc:"Whether to reject the request immediately if one of its domains belongs to another connection. By default, the check is deferred until activation, because the domain may be available by then."`
 
-	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. It is approved together with the request, and an owner can activate it once the connection is active."`
+	DirectorySync bool `json:"directory_sync" flag:"directory-sync" usage:"also request SCIM" doc:"Whether to also request SCIM. Approving the connection request then also approves SCIM. An owner can activate SCIM once the connection is active."`
 }
 
 // NewConnectionRequest is the input for creating a draft connection request.
 type NewConnectionRequest struct {
-	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not part of the request. They keep whatever value they have when the request is activated."`
+	_ struct{} `doc:"The request includes only the fields that you set and that differ from the active settings. Activating the request leaves all other fields unchanged."`
 
 	RequestFields
-	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. Omit it to request a new connection, in which case issuer and client_id are required."`
+	Connection string `json:"connection" is:"length=128 text=word" doc:"The ID of the connection to change. To request a new connection, omit this field and set issuer and client_id."`
 }
 
 // ConnectionRequestEdit is the input for updating a connection request.
 type ConnectionRequestEdit struct {
-	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not changed by the request. They keep whatever value they have when the request is activated. The request returns to the draft state."`
+	_ struct{} `doc:"Fields that are omitted or equal to the active settings are not changed when the request is activated. After an update, the request returns to the draft state."`
 
 	RequestFields
 	Version uint64 `json:"version" is:"max=9007199254740992" doc:"The version that you last read. If it is not the current version, the request fails with 412. If omitted or 0, the version is not checked."`
@@ -64,7 +64,7 @@ type ConnectionRequest struct {
 
 	DirectorySync bool `json:"directory_sync" label:"directory sync" doc:"Whether SCIM is also requested."`
 	ConnectionSetup
-	Changes   []Change   `json:"changes" label:"-" doc:"The changes that activating the request would make."`
+	Changes   []Change   `json:"changes" label:"-" doc:"The changes that would take effect if the request were activated."`
 	Note      string     `json:"note" doc:"The reviewer's most recent note."`
 	Author    string     `json:"author" doc:"The ID of the actor who last changed the request."`
 	Reviewer  string     `json:"reviewer" doc:"The ID of the actor who last reviewed the request."`
@@ -91,7 +91,7 @@ type ConnectionRequestDomain struct {
 
 // Change is a field that a connection request would change.
 type Change struct {
-	_ struct{} `doc:"A field that the request would change. Null means no value. For a client secret, only the fact that it would change is shown."`
+	_ struct{} `doc:"A field that the request would change. Null means that the field has no value. The values of a client secret are never shown."`
 
 	Field string `json:"field" is:"required"`
 	From  any    `json:"from" is:"required"`
@@ -113,12 +113,12 @@ type ConnectionRequestStep struct {
 // ConnectionRequestApproval is the input for approving a connection request.
 type ConnectionRequestApproval struct {
 	ConnectionRequestStep
-	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207)" doc:"Whether to trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207). Without this, such a connection is rejected with 409. The decision is recorded in the audit log."`
+	TrustSharedCallback bool `json:"trust_shared_callback" flag:"trust-shared-callback" usage:"trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207)" doc:"Whether to trust an identity provider that uses the shared redirect URI but does not identify itself in its responses (RFC 9207). If false, a connection to such an identity provider is rejected with 409. The decision is recorded in the audit log."`
 }
 
 // ConnectionRequestQuery selects a page of the connection requests of all organizations.
 type ConnectionRequestQuery struct {
-	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"when listing all organizations, only requests in this state: draft, submitted, changes_requested, approved, active or disabled" doc:"Only return requests in this state."`
+	State string `json:"state" is:"enum=draft|submitted|changes_requested|approved|active|disabled" flag:"state" usage:"only requests in this state: draft, submitted, changes_requested, approved, active or disabled (applies when listing all organizations)" doc:"Only return requests in this state."`
 	Paging
 }
 

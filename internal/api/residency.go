@@ -24,7 +24,7 @@ type Residency struct {
 	Backups        []Backup      `json:"backups" doc:"The stored scheduled backups and the saved copies of deleted organizations."`
 	Keyring        Keyring       `json:"keyring"`
 	Administrators []RegionAdmin `json:"administrators" doc:"The region's API keys."`
-	Transfers      []Transfer    `json:"transfers" doc:"Downloads of backups and archives, and moves of organizations, for the period that the audit log covers."`
+	Transfers      []Transfer    `json:"transfers" doc:"The backup downloads, archive downloads and organization moves that are recorded in the audit log."`
 }
 
 // NodeReport is one node's part of the residency report.
@@ -88,8 +88,8 @@ type Transfer struct {
 // Keyring reports which data still depends on each encryption key.
 type Keyring struct {
 	Keys    []SealingKey   `json:"keys"`
-	Unknown []string       `json:"unknown" doc:"The nodes and backups whose required keys could not be determined."`
-	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current key ring from their file or command."`
+	Unknown []string       `json:"unknown" doc:"The nodes and backups for which it is unknown which keys they need."`
+	Errors  []KeyringError `json:"errors,omitempty" doc:"The nodes that could not load the current key ring from their configured file or command."`
 }
 
 // KeyringError explains why a node is still using its previous key ring.
@@ -104,6 +104,6 @@ type SealingKey struct {
 	Loaded  []string `json:"loaded_on" doc:"The nodes that have this key in their key ring."`
 	Active  []string `json:"active_on" doc:"The nodes that use this key to encrypt new data."`
 	Secrets int      `json:"secrets"`
-	Backups int      `json:"backups" doc:"The number of stored scheduled backups and copies of deleted organizations that depend on this key."`
-	Unused  bool     `json:"unused" doc:"Whether no data depends on this key anymore."`
+	Backups int      `json:"backups" doc:"The number of stored backups that depend on this key, counting scheduled backups and copies of deleted organizations."`
+	Unused  bool     `json:"unused" doc:"Whether the key is unused, meaning that no data depends on it."`
 }

@@ -4,11 +4,11 @@ import "time"
 
 // RoleOperations are the operations on the region's custom roles.
 type RoleOperations struct {
-	CreateRole Operation[NewRole, Role]           `call:"POST /roles" may:"operator teams:write" doc:"Create a custom role for your applications" is:"made refuses=409" more:"Users have custom roles in addition to owner, administrator or member."`
+	CreateRole Operation[NewRole, Role]           `call:"POST /roles" may:"operator teams:write" doc:"Create a custom role for your applications" is:"made refuses=409" more:"Custom roles are assigned in addition to the built-in roles: owner, administrator and member."`
 	ListRoles  Operation[None, Roles]             `call:"GET /roles" may:"operator teams:read" doc:"List the custom roles"`
 	GetRole    Operation[None, Role]              `call:"GET /roles/:role" may:"operator teams:read" doc:"Get a role"`
 	UpdateRole Operation[Patch[RoleFields], Role] `call:"PATCH /roles/:role" may:"operator teams:write" doc:"Update a role"`
-	DeleteRole Operation[None, None]              `call:"DELETE /roles/:role" may:"operator teams:write" doc:"Delete an unused role" is:"refuses=409" more:"Fails if a user has the role or a group is mapped to it."`
+	DeleteRole Operation[None, None]              `call:"DELETE /roles/:role" may:"operator teams:write" doc:"Delete an unused role" is:"refuses=409" more:"Fails if the role is assigned to a user or mapped from a group."`
 }
 
 // RoleFields holds the editable fields of a custom role.

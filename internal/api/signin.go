@@ -11,7 +11,7 @@ type SignInRow struct {
 	Way        string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. provider: through the identity provider. local: with a passkey or code. break_glass: with a break-glass address."`
 	Outcome    string    `json:"outcome" is:"enum=signed_in|refused" doc:"Whether the sign-in succeeded or was refused."`
 	Reason     string    `json:"reason,omitempty" doc:"For refusals, the reason code, such as not_provisioned."`
-	Exact      string    `json:"exact_reason,omitempty" doc:"For refusals, the most specific reason code. The reason field reports some newer codes under an older one, such as newcomer_domain as newcomer_email."`
+	Exact      string    `json:"exact_reason,omitempty" doc:"For refusals, the most specific reason code. It can differ from the reason field, which maps some newer codes to older ones. For example, newcomer_domain appears there as newcomer_email."`
 	Reference  string    `json:"reference,omitempty" doc:"For refusals, the reference that was shown to the user. It also appears in the node's log."`
 	More       int       `json:"more,omitempty" doc:"The number of similar refusals at about the same time that have no entry of their own."`
 	Connection string    `json:"connection,omitempty" doc:"For sign-ins through an identity provider, the ID of the connection."`
@@ -19,10 +19,10 @@ type SignInRow struct {
 	UserName   string    `json:"user_name,omitempty" doc:"The user name. Available as long as the user exists or can be restored."`
 	Email      string    `json:"email,omitempty" doc:"The email address of the root user or break-glass account. For refusals, the address that was entered or that the identity provider sent."`
 	Session    string    `json:"session,omitempty" doc:"For successful sign-ins, the ID of the session."`
-	Linked     bool      `json:"linked" doc:"Whether this sign-in linked the identity at the identity provider to the user."`
+	Linked     bool      `json:"linked" doc:"Whether this sign-in linked the user to their identity at the identity provider."`
 	Agent      string    `json:"agent" doc:"The browser family."`
 	Address    string    `json:"address" doc:"The IP address of the browser."`
-	Measures   string    `json:"measures,omitempty" doc:"Diagnostic values for an unexpected response from the identity provider, such as status=429 bytes=0, or iat_from_now=183 if its clock is 183 seconds ahead."`
+	Measures   string    `json:"measures,omitempty" doc:"Diagnostic values for an unexpected response from the identity provider, such as \"status=429 bytes=0\". For example, \"iat_from_now=183\" means that the identity provider's clock is 183 seconds ahead."`
 }
 
 // SignInLog is a page of the sign-in log, newest first.

@@ -6,8 +6,8 @@ import "time"
 type SignInTrial struct {
 	_ struct{} `is:"partial" doc:"The change to preview. Set exactly one field."`
 
-	RequireSSO bool   `json:"require_sso" flag:"require-sso" usage:"preview requiring users in the organization's domains to use the identity provider" doc:"Preview requiring invited users in the organization's domains to sign in through the identity provider."`
-	Disable    string `json:"disable_request" is:"length=128 text=word" flag:"disable" usage:"preview disabling the connection of this connection request" doc:"Preview disabling the active connection request with this ID."`
+	RequireSSO bool   `json:"require_sso" flag:"require-sso" usage:"preview the effect of requiring single sign-on for users in the organization's domains" doc:"Preview the effect of requiring single sign-on for invited users in the organization's domains."`
+	Disable    string `json:"disable_request" is:"length=128 text=word" flag:"disable" usage:"preview disabling the connection that belongs to this connection request" doc:"Preview disabling the active connection request with this ID."`
 	Connection string `json:"disable_connection" is:"length=128 text=word" flag:"disable-connection" usage:"preview disabling this connection" doc:"Preview disabling the enabled connection with this ID."`
 	Suspended  bool   `json:"suspended" flag:"suspended" usage:"preview suspending the organization" doc:"Preview suspending the organization."`
 	Domain     string `json:"delete_domain" is:"length=253 text=domain" flag:"delete-domain" usage:"preview removing this domain" doc:"Preview removing this verified domain from the organization."`
@@ -15,7 +15,7 @@ type SignInTrial struct {
 
 // SignInPreview describes how a change to sign-in would affect users.
 type SignInPreview struct {
-	LockedOut  int            `json:"locked_out" label:"locked out" doc:"The number of users who can sign in now, but could not after the change."`
+	LockedOut  int            `json:"locked_out" label:"locked out" doc:"The number of users who can sign in now but would be locked out by the change."`
 	Sessions   int            `json:"sessions_ended" label:"sessions ended" doc:"The number of sessions that would end immediately."`
 	LastSignIn *time.Time     `json:"last_sign_in" label:"last sign-in through the provider" none:"never" doc:"When a user last signed in through the organization's identity provider. Null if no user has done so yet."`
 	People     []LockedPerson `json:"people" label:"person" doc:"The first 100 affected users."`

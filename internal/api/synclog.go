@@ -7,23 +7,23 @@ import (
 
 // SyncLogOperations are the operations on the sync log, and dry runs of SCIM requests.
 type SyncLogOperations struct {
-	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure of the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes plus one for each user and group, 5,000 failures, and 2,000 requests that changed nothing. When a limit is reached, the oldest entries of the busiest day are dropped first."`
+	ListSyncLog   Operation[SyncQuery, SyncLog]       `call:"GET /organizations/:id/sync-log" may:"owner logs:read" doc:"List the SCIM activity of an organization's identity provider, newest first" more:"Lists every write and every failure of the last 30 days. Successful reads are not logged. The log holds up to 10,000 changes, 5,000 failures, and 2,000 requests that changed nothing. The limit on changes increases by one for each user and group. When a limit is reached, the oldest entries of the busiest day are dropped first."`
 	SaveSyncLog   Operation[SyncQuery, Download]      `call:"GET /organizations/:id/sync-log.csv" may:"owner logs:read" doc:"Download the sync log as CSV" is:"media=text/csv"`
 	GetSyncRow    Operation[None, SyncRow]            `call:"GET /organizations/:id/sync-log/:row" may:"owner logs:read" doc:"Get a sync log entry, including its document"`
 	ReplaySyncRow Operation[None, ScimRehearsal]      `call:"POST /organizations/:id/sync-log/:row/replay" may:"owner logs:read" doc:"Replay a request from the sync log as a dry run" more:"Fails with 400 if the entry is not a request, or if the request body is no longer stored."`
-	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail; status and body contain the response that the identity provider would receive."`
+	DryRunScim    Operation[ScimTrial, ScimRehearsal] `call:"POST /organizations/:id/scim/dry-run" may:"owner directory-sync:read" doc:"Run a SCIM request as a dry run" is:"large" more:"Nothing is written. The dry run succeeds even if the SCIM request would fail. The status and body fields contain the response that the identity provider would receive."`
 }
 
 // SyncRow is an entry in the sync log. It records a write or a failed request from the identity provider.
 // Administrative actions, such as converting users, are also recorded.
 type SyncRow struct {
-	_ struct{} `doc:"A sync log entry. It records a write or failed request by the identity provider, or an administrative action such as converting users."`
+	_ struct{} `doc:"A sync log entry. It records a write or a failed request from the identity provider. Administrative actions, such as converting users, are also recorded."`
 
 	ID         string          `json:"id"`
 	At         time.Time       `json:"at"`
-	Actor      string          `json:"actor" doc:"Who made the request: token:… or client:… with the ID, or operator."`
+	Actor      string          `json:"actor" doc:"Who made the request. The value is token:{id}, client:{id} or operator."`
 	Principal  string          `json:"principal" doc:"A human-readable name for the actor. For the identity provider, this is the organization's scim_principal."`
-	Method     string          `json:"method" doc:"The HTTP method, or one of convert, rename, restore and erase."`
+	Method     string          `json:"method" doc:"The HTTP method, or an administrative action: convert, rename, restore or erase."`
 	Resource   string          `json:"resource,omitempty" doc:"The resource type: User or Group."`
 	ResourceID string          `json:"resource_id,omitempty"`
 	Name       string          `json:"name,omitempty" doc:"The userName or displayName of the resource."`
@@ -46,7 +46,7 @@ type SyncCounts struct {
 	Failures    uint64     `json:"failures" doc:"The total number of failures, including those that are no longer in the log."`
 	LastFailure *time.Time `json:"last_failure_at"`
 	NotifiedAt  *time.Time `json:"notified_at" doc:"When the owners were last notified."`
-	Missing     *time.Time `json:"missing_until" doc:"The time up to which some entries are missing because the log was full. Null if no entries are missing."`
+	Missing     *time.Time `json:"missing_until" doc:"If the log was full, the end of the period for which some entries are missing. Null if no entries are missing."`
 }
 
 // SyncLog is a page of the sync log, newest first.
@@ -59,7 +59,7 @@ type SyncLog struct {
 // ScimTrial is a SCIM request to execute as a dry run.
 type ScimTrial struct {
 	Method  string          `json:"method" is:"required enum=GET|POST|PUT|PATCH|DELETE"`
-	Path    string          `json:"path" is:"required length=16384 text=exact" doc:"The path relative to the SCIM base URL, including any query string, such as /Users?filter=…, /Groups/{id} or /Bulk."`
+	Path    string          `json:"path" is:"required length=16384 text=exact" doc:"The path relative to the SCIM base URL, including any query string. Examples: /Users?filter=…, /Groups/{id}, /Bulk."`
 	IfMatch string          `json:"if_match,omitempty" is:"text=exact"`
 	Body    json.RawMessage `json:"body,omitempty" doc:"The body of the request, as JSON."`
 }

@@ -7,16 +7,16 @@ import (
 
 // UserOperations are the operations on users and their credentials.
 type UserOperations struct {
-	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. The user is not visible to the organization's identity provider. If the identity provider creates a user with the same name or email address before the invitation is accepted, that user replaces the invited one and inherits its teams and roles."`
+	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. The user is not visible to the organization's identity provider. While the invitation is pending, the identity provider may create a user with the same name or email address. That user then replaces the invited user and inherits their teams and roles."`
 	SendInvitation    Operation[InvitationAgain, UserWithGroups]      `call:"POST /organizations/:id/users/:user/invitation" may:"administrator people:write" doc:"Resend an invitation" is:"refuses=409"`
 	ListUsers         Operation[UserQuery, Users]                     `call:"GET /organizations/:id/users" may:"administrator people:read" doc:"List an organization's users"`
-	GetUser           Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, including a deleted user who can be restored"`
+	GetUser           Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, or a deleted user who can still be restored"`
 	UpdateUser        Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Update a user's name, email address or state" is:"refuses=409" more:"Users that the identity provider manages can be updated only while SCIM is off. The email address must not belong to another user in the organization."`
-	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"Unless the user is erased, the user can be restored for as long as the organization's delete policy allows."`
-	ConvertUsers      Operation[UserConversion, UserConversionResult] `call:"POST /organizations/:id/users/convert" may:"administrator people:write" doc:"Convert users between manual management and management by the identity provider" is:"large" more:"Either all of the users are converted or none. The root user cannot be converted."`
-	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change every user name to the user's primary email address" is:"refuses=409" more:"Either all users are renamed or none. The request is rejected if any names would collide; use a dry run to list the collisions. The root user is not renamed. If an owner would be renamed, the caller must be allowed to change owners, even for a dry run."`
+	DeleteUser        Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"The user can be restored for as long as the organization's delete policy allows, unless you also erase the user."`
+	ConvertUsers      Operation[UserConversion, UserConversionResult] `call:"POST /organizations/:id/users/convert" may:"administrator people:write" doc:"Convert manually managed users to SCIM users, or the reverse" is:"large" more:"The conversion is atomic: either all listed users are converted or none are. The root user cannot be converted."`
+	RenameUsers       Operation[UserRenaming, UserRenamingResult]     `call:"POST /organizations/:id/users/rename" may:"administrator people:write" doc:"Change every user name to the user's primary email address" is:"refuses=409" more:"The change is atomic: either all users are renamed or none are. The request is rejected if any names would collide; use a dry run to list the collisions. The root user is not renamed. If an owner would be renamed, the caller needs permission to change owners, even for a dry run."`
 	ListCredentials   Operation[Paging, CredentialsList]              `call:"GET /organizations/:id/credentials" may:"owner people:read" doc:"List the credentials for signing in without the identity provider" is:"refuses=404"`
-	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials of an email address" more:"Use this if a device is lost or recovery codes have leaked. It deletes the passkeys and recovery codes, ends the sessions of the email address, and sends a notification to it. Afterward, send a new enrollment link. An invited user can still sign in with codes sent by email."`
+	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials of an email address" more:"Use this if a device is lost or recovery codes have leaked. The address's passkeys and recovery codes are deleted, its sessions are ended, and a notification is sent to the address. Afterward, send a new enrollment link. An invited user can still sign in with codes sent by email."`
 	MailSetup         Operation[SetupMail, None]                      `call:"POST /organizations/:id/setup-mails" may:"owner people:write" doc:"Email an enrollment link for setting up sign-in" is:"refuses=429|503" more:"The recipient must be the root user, a break-glass address or an invited user. The link opens a page for adding a passkey and getting recovery codes. It can be used once and expires after 24 hours."`
 	ListDeletedUsers  Operation[Paging, DeletedUsers]                 `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
 	EraseUser         Operation[None, None]                           `call:"DELETE /organizations/:id/deleted-users/:user" may:"owner people:write" doc:"Erase a deleted user permanently"`
@@ -28,8 +28,8 @@ type NewUser struct {
 	Email       string        `json:"email" is:"required length=254 text=email"`
 	DisplayName string        `json:"display_name" is:"length=200 text=name" flag:"name" usage:"display name of the user"`
 	Teams       []InvitedTeam `json:"teams" is:"items=100" doc:"The teams to add the user to."`
-	Role        string        `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the organization, such as administrator" doc:"A role in the organization to assign in addition to member."`
-	Expires     *time.Time    `json:"expires_at,omitempty" flag:"expires" usage:"time until the invitation expires, such as 14d" doc:"When the user is removed if the invitation has not been accepted. If omitted, the invitation never expires."`
+	Role        string        `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the organization, such as administrator" doc:"The role to assign in the organization, in addition to the member role."`
+	Expires     *time.Time    `json:"expires_at,omitempty" flag:"expires" usage:"time until the invitation expires, such as 14d" doc:"When the invitation expires. If it has not been accepted by then, the user is removed. If omitted, the invitation never expires."`
 	Confirm     bool          `json:"confirm" flag:"confirm" usage:"invite a user even though the identity provider deactivated or deleted them (owners only)" doc:"Whether to invite the user even though the identity provider recently deactivated or deleted them. Only owners can set this field."`
 }
 
@@ -41,7 +41,7 @@ type InvitedTeam struct {
 
 // Invitation is a user's pending invitation.
 type Invitation struct {
-	_ struct{} `doc:"Set for an invited user who has not yet signed in or set up a sign-in method."`
+	_ struct{} `doc:"Set for an invited user who has neither signed in nor set up a sign-in method."`
 
 	Sent    time.Time  `json:"sent_at" label:"invited"`
 	Expires *time.Time `json:"expires_at" label:"invited until" doc:"When the invitation expires and the user is removed. Null if it never expires."`
@@ -54,9 +54,9 @@ type InvitationAgain struct {
 
 // UserChange holds the editable fields of a user.
 type UserChange struct {
-	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new email address, which the user signs in with from then on" doc:"The email address that the user signs in with. Changing it ends the user's sessions, deletes the credentials of the old address, and sends a notification to both addresses."`
+	Email       string `json:"email" is:"length=254 text=email" flag:"email" usage:"new email address for signing in" doc:"The email address that the user signs in with. Changing it ends the user's sessions, deletes the credentials of the old address, and sends a notification to both addresses."`
 	DisplayName string `json:"display_name" is:"required length=200 text=name" flag:"name" usage:"display name of the user"`
-	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting it to false ends the user's sessions. Only owners can change this field, and not in the same request as the email address."`
+	Active      *bool  `json:"active,omitempty" flag:"active" usage:"whether the user has access: true or false (owners only)" doc:"Whether the user has access. Setting it to false ends the user's sessions. Only owners can change this field. It cannot be changed in the same request as the email address."`
 }
 
 // User is a user of an organization. It is used for users from all sources.
@@ -72,8 +72,8 @@ type User struct {
 	Source      string    `json:"source" is:"enum=scim|invited|root|jit" doc:"How the user is managed. scim: by the identity provider. invited: manually. root: the root user. jit: created just in time at the first sign-in."`
 	Created     time.Time `json:"created_at"`
 	Modified    time.Time `json:"updated_at"`
-	Role        string    `json:"role,omitempty" label:"-" doc:"The user's highest role among owner, administrator and member. Returned only in lists, and omitted for deactivated users."`
-	Roles       []string  `json:"roles,omitempty" label:"-" doc:"The user's additional roles, which are defined in the region. Returned only in lists."`
+	Role        string    `json:"role,omitempty" label:"-" doc:"The user's highest built-in role: owner, administrator or member. Returned only in lists, and omitted for deactivated users."`
+	Roles       []string  `json:"roles,omitempty" label:"-" doc:"The user's custom roles, which are defined in the region. Returned only in lists."`
 
 	EmailUnverified bool `json:"email_unverified,omitempty" label:"email unverified" doc:"Whether the primary email address was imported as unverified and has not been verified since."`
 
@@ -109,7 +109,7 @@ type Deletion struct {
 // Users is a page of users.
 type Users struct {
 	Users []User `json:"users"`
-	Total *int   `json:"total,omitempty" doc:"The total number of users across all pages. Returned only with order=name, and omitted if more than 2,000 users match a search, team or role filter."`
+	Total *int   `json:"total,omitempty" doc:"The total number of users across all pages. Returned only with order=name. Omitted if a search, team or role filter matches more than 2,000 users."`
 	NextPage
 }
 
@@ -158,7 +158,7 @@ type Renaming struct {
 type RenamingCollision struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
-	With    string `json:"with" doc:"The other user, who already has the email address as their user name or would get it first."`
+	With    string `json:"with" doc:"The conflicting user, who already has this user name or would be assigned it first."`
 }
 
 // UserQuery selects a page of an organization's users.
@@ -168,14 +168,14 @@ type UserQuery struct {
 	Prefix      string  `json:"prefix" is:"text=name" flag:"prefix" usage:"only users whose user name starts with this text" doc:"Only return users whose user name starts with this text, ignoring case. The results are sorted by name."`
 	Search      string  `json:"search" is:"length=200 text=name" flag:"search" usage:"only users whose user name, display name or email address contains this text" doc:"Only return users whose user name, display name or email address contains this text, ignoring case."`
 	Team        string  `json:"team" is:"length=200 text=name" flag:"team" usage:"only members of this team (ID or name)" doc:"Only return members of the team with this ID or name, regardless of how they became members."`
-	Role        string  `json:"role" is:"length=63 text=slug" flag:"role" usage:"only users with this role: owner, administrator, member, or a custom role" doc:"Only return users with this role in the organization, regardless of how they got it. Among owner, administrator and member, only a user's highest role matches."`
+	Role        string  `json:"role" is:"length=63 text=slug" flag:"role" usage:"only users with this role: owner, administrator, member, or a custom role" doc:"Only return users with this role in the organization, regardless of how it was granted. For the built-in roles (owner, administrator and member), only a user's highest role matches."`
 	Named       string  `json:"named" is:"text=name" doc:"Only return users with this user name or email address, ignoring case. The results are sorted by name."`
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the user's ID in your own database" doc:"Only return the user with this reference ID. An empty value matches nothing."`
-	Order       string  `json:"order" is:"enum=name" flag:"order" usage:"set to name to sort by display name" doc:"Set to name to sort by display name. By default, users are returned in order of creation, which is faster."`
+	Order       string  `json:"order" is:"enum=name" flag:"order" usage:"sort order; \"name\" sorts by display name" doc:"The sort order. Use \"name\" to sort by display name. By default, users are returned in order of creation, which is faster."`
 	Paging
 }
 
 // UserDeletion holds the options for deleting a user.
 type UserDeletion struct {
-	Erase bool `json:"erase" flag:"erase" usage:"erase the user permanently, so that the user cannot be restored" doc:"Whether to erase the user permanently. Not allowed for administrators."`
+	Erase bool `json:"erase" flag:"erase" usage:"erase the user permanently, so that the user cannot be restored" doc:"Whether to erase the user permanently. Administrators cannot use this option."`
 }

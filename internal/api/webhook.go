@@ -4,12 +4,12 @@ import "time"
 
 // WebhookOperations are the operations on webhooks.
 type WebhookOperations struct {
-	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for the events of *" is:"made" more:"Events are delivered in order and at least once, and are signed according to the Standard Webhooks specification. Delivery starts with the next event."`
+	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for the events of *" is:"made" more:"Events are delivered in order and at least once. They are signed according to the Standard Webhooks specification. Only events that occur after the webhook is created are delivered."`
 	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks of *"`
 	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook of * with its recent deliveries"`
 	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook of *"`
 	DeleteWebhook         Operation[None, None]                    `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook of *"`
-	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret of a webhook of *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
+	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret for a webhook of *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
 	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish the secret rotation for a webhook of *"`
 	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip events for a webhook of *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips the event that is failing."`
 	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook of *" is:"asks-others"`
@@ -19,9 +19,9 @@ type WebhookOperations struct {
 type WebhookFields struct {
 	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the webhook"`
 	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL to which events are sent with POST"`
-	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as user." doc:"The events to send. Each entry is an event type, or a prefix such as user. (including the dot). If empty, all events are sent."`
+	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, all events are sent."`
 	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; --paused=false to resume where it stopped"`
-	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives, unless an organization withholds them."`
+	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives. An organization can withhold any of these attributes."`
 }
 
 // Webhook is a webhook and its delivery status, without its signing secret.
@@ -31,8 +31,8 @@ type Webhook struct {
 	Rotating bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
 	Cursor   string     `json:"cursor" doc:"The ID of the last event that was delivered or abandoned."`
 	Failing  *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"When delivery of the next event started to fail. Null if delivery is not failing."`
-	Gone     *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410, or null if it was not. Set paused to false to resume where delivery stopped."`
-	Resume   *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"The time until which delivery is delayed because the receiver sent a Retry-After header. Null if there is no such delay."`
+	Gone     *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"When the webhook was paused because the receiver responded with 410 Gone. Null if that has not happened. To resume delivery where it stopped, set paused to false."`
+	Resume   *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"When delivery will resume, if the receiver requested a delay with a Retry-After header. Null if there is no such delay."`
 	Created  time.Time  `json:"created_at"`
 	Modified time.Time  `json:"updated_at"`
 	Tries    []Delivery `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
@@ -45,7 +45,7 @@ type Delivery struct {
 	Time    time.Time `json:"time"`
 	Status  int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	Took    int       `json:"duration_ms"`
-	Problem string    `json:"problem,omitempty" doc:"Why there was no response, or the target of a redirect."`
+	Problem string    `json:"problem,omitempty" doc:"The reason why there was no response. If the response was a redirect, the redirect target."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.
@@ -61,6 +61,6 @@ type Webhooks struct {
 
 // WebhookReplay is a request to move a webhook to another position in the event feed.
 type WebhookReplay struct {
-	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event, or use oldest to resend all retained events" doc:"The ID of the event after which delivery resumes. It can be before or after the current position. Use oldest to resend all retained events."`
-	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is failing" doc:"Whether to skip the event that is currently failing. Use instead of after."`
+	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend all retained events" doc:"The ID of the event after which delivery resumes. The event can be earlier or later than the current position. Use \"oldest\" to resend all retained events."`
+	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is failing" doc:"Whether to skip the event that is currently failing. This is an alternative to the after parameter."`
 }

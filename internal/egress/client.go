@@ -305,7 +305,7 @@ func (b *cappedBody) Close() error {
 }
 
 func newTooLargeError() error {
-	return &Error{Reason: ErrTooLarge, Cause: errors.New("body exceeds its limit")}
+	return &Error{Reason: ErrTooLarge, Cause: errors.New("response body exceeds the size limit")}
 }
 
 func positiveOrDefault[T int | int64 | time.Duration](value, fallback T) T {

@@ -18,8 +18,8 @@ var (
 	ErrUnreachable    = errors.New("host cannot be reached")
 	ErrCertificate    = errors.New("certificate is not trusted")
 	ErrTimeout        = errors.New("no answer in time")
-	ErrTooLarge       = errors.New("answer is too large")
-	ErrNotJSON        = errors.New("answer is not JSON")
+	ErrTooLarge       = errors.New("response is too large")
+	ErrNotJSON        = errors.New("response is not JSON")
 )
 
 // StatusError reports a response with a status other than 200. This includes redirects, which are not followed.

@@ -55,7 +55,7 @@ func ParseAuthorities(raw []byte) (*Authorities, error) {
 		}
 	}
 	if len(a.certificates) == 0 {
-		return nil, errors.New("authorities: no PEM certificate found")
+		return nil, errors.New("no PEM certificate found in the CA file")
 	}
 	return a, nil
 }

@@ -138,7 +138,7 @@ func (k *Keyring) ActiveID() string { return k.roots.Load().active.String() }
 // are not 32 base64-encoded bytes, and IDs that do not match their keys. Error messages contain key IDs but never keys.
 func ParseKeyring(raw []byte) (*Keyring, error) {
 	if err := textfile.CheckJSON(raw); err != nil {
-		return nil, fmt.Errorf("parse key ring: it %w", err)
+		return nil, fmt.Errorf("parse key ring: the content %w", err)
 	}
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.DisallowUnknownFields()
@@ -154,11 +154,11 @@ func ParseKeyring(raw []byte) (*Keyring, error) {
 	for name, text := range file.Keys {
 		key, err := base64.StdEncoding.Strict().DecodeString(text)
 		if err != nil || len(key) != keySize {
-			return nil, fmt.Errorf("parse key ring: key %q is not %d bytes of base64", name, keySize)
+			return nil, fmt.Errorf("parse key ring: key %q must be %d bytes, encoded as base64", name, keySize)
 		}
 		id := deriveKeyID([keySize]byte(key))
 		if id.String() != name {
-			return nil, fmt.Errorf("parse key ring: the key listed under ID %q has the ID %q", name, id)
+			return nil, fmt.Errorf("parse key ring: the key listed under ID %q actually has the ID %q", name, id)
 		}
 		keys[id] = [keySize]byte(key)
 	}

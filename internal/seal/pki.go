@@ -68,7 +68,7 @@ func IssueNode(
 ) (certPEM []byte, keyPEM Secret, err error) {
 	authority, err := tls.X509KeyPair(caCertPEM, []byte(caKeyPEM.Reveal()))
 	if err != nil {
-		return nil, Secret{}, fmt.Errorf("issue node certificate: authority: %w", err)
+		return nil, Secret{}, fmt.Errorf("issue node certificate: invalid CA: %w", err)
 	}
 	identity, err := AuthorityIdentity(authority.Leaf)
 	if err != nil {
@@ -117,7 +117,7 @@ func CertificateIdentity(cert *x509.Certificate) (Identity, error) {
 		return Identity{}, err
 	}
 	if cert.IsCA || identity.Node == "" {
-		return Identity{}, fmt.Errorf("%s is not a node's certificate", identity)
+		return Identity{}, fmt.Errorf("%s is not a node certificate", identity)
 	}
 	return identity, nil
 }
@@ -136,7 +136,7 @@ func AuthorityIdentity(cert *x509.Certificate) (Identity, error) {
 
 func newAuthority(identity Identity, now time.Time) (certPEM []byte, keyPEM Secret, err error) {
 	if !isValidLabel(identity.Region) {
-		return nil, Secret{}, fmt.Errorf("new authority: invalid region name %q", identity.Region)
+		return nil, Secret{}, fmt.Errorf("create CA: invalid region name %q", identity.Region)
 	}
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "domicile " + identity.Region},

@@ -72,7 +72,7 @@ func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`
 // otherwise overwrite the real secret if a form submitted it.
 func (s *Secret) UnmarshalText(text []byte) error {
 	if string(text) == redacted {
-		return errors.New("a redacted value is not a secret")
+		return errors.New("the value is the redaction placeholder; provide the actual secret")
 	}
 	*s = NewSecret(string(text))
 	return nil

@@ -67,7 +67,7 @@ func (a *Authorities) Verify(signed []byte) (Statement, error) {
 	jsonErr := json.Unmarshal(last, &s)
 	leaf, err := x509.ParseCertificate(s.Certificate)
 	if jsonErr != nil || err != nil {
-		return Statement{}, errors.New("the last line is not a signature; the file is cut off or text was added to it")
+		return Statement{}, errors.New("the last line is not a signature; the file was truncated or text was added to it")
 	}
 	// Check the signature before the certificate chain, so that a modified file is reported as modified regardless of
 	// the CA file.

@@ -103,20 +103,20 @@ func raftSamples() []raftMetric {
 		},
 		{
 			"raft.thread.main.saturation", "domicile_raft_main_saturation_ratio",
-			"Share of time that raft's main goroutine is busy.", 1, ratio,
+			"Fraction of time that Raft's main goroutine is busy.", 1, ratio,
 		},
 		{
 			"raft.thread.fsm.saturation", "domicile_raft_fsm_saturation_ratio",
-			"Share of time that raft's FSM goroutine is busy.", 1, ratio,
+			"Fraction of time that Raft's FSM goroutine is busy.", 1, ratio,
 		},
 		{
 			"raft.boltdb.storeLogs", "domicile_raft_boltdb_store_seconds",
-			"Time to write entries to the log store, fsync included.", milli, fast,
+			"Time to write entries to the log store, including fsync.", milli, fast,
 		},
 		{"raft.boltdb.logsPerBatch", "domicile_raft_boltdb_batch_entries", "Entries per write to the log store.", 1, size},
 		{
 			"raft.boltdb.writeCapacity", "domicile_raft_boltdb_write_capacity",
-			"Entries per second that the log store could write.", 1, rate,
+			"Estimated write capacity of the log store, in entries per second.", 1, rate,
 		},
 	}
 }

@@ -75,7 +75,7 @@ func (s *Service) Logout(ctx context.Context, session string, values url.Values)
 	switch {
 	case verified && id != "" && id != hint.Audience:
 		return LogoutResult{}, authserver.NewError(authserver.CodeInvalidRequest,
-			"client_id is not the application of id_token_hint")
+			"client_id does not match the audience of id_token_hint")
 	case verified:
 		id = hint.Audience
 	}

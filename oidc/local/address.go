@@ -169,7 +169,7 @@ func (s *Service) SendAddressChangeNotice(ctx context.Context, org directory.Org
 	}
 	move, ok := s.findAddressChange(o.Record(), seq)
 	if !ok {
-		return directory.Errorf(directory.KindNotFound, "", "this change of the root user's address can no longer be undone")
+		return directory.Errorf(directory.KindNotFound, "", "the root user's address change can no longer be undone")
 	}
 	token, err := s.box.SealJSON(undoLink{undoLinkFormat, org, seq}, []byte(undoLinkLabel))
 	if err != nil {

@@ -107,7 +107,7 @@ func (l *lexer) scanString() (v any, text string, err error) {
 			l.pos++
 			decoded, err := schema.DecodeJSON([]byte(l.text[start:l.pos]))
 			if err != nil {
-				return nil, "", l.errorfAt(start, "the value is not a JSON string; check its escapes")
+				return nil, "", l.errorfAt(start, "the value is not a JSON string; check its escape sequences")
 			}
 			text, _ = decoded.(string)
 			return text, text, nil

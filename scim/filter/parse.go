@@ -51,7 +51,7 @@ func (p *parser) parseFilter() (Node, error) {
 	}
 	p.skipSpace()
 	if p.atEnd() {
-		return nil, schema.NewError(schema.InvalidFilter, "", `the filter is empty; an example is userName eq "jo@example.com"`)
+		return nil, schema.NewError(schema.InvalidFilter, "", `the filter is empty; use an expression such as userName eq "jo@example.com"`)
 	}
 	n, err := p.parseOr()
 	if err != nil {
@@ -59,7 +59,7 @@ func (p *parser) parseFilter() (Node, error) {
 	}
 	p.skipSpace()
 	if !p.atEnd() {
-		return nil, p.errorf("expected and, or, or the end of the filter, but found %s", schema.Quote(p.text[p.pos:]))
+		return nil, p.errorf("expected \"and\", \"or\" or the end of the filter, but found %s", schema.Quote(p.text[p.pos:]))
 	}
 	return n, nil
 }
@@ -152,7 +152,7 @@ func (p *parser) parseTerm() (Node, error) {
 	start := p.pos
 	name := p.scanName(p.typeForNames())
 	if name == "" {
-		return nil, p.errorf("an attribute name is expected")
+		return nil, p.errorf("expected an attribute name")
 	}
 	ref, err := p.resolve(start, name)
 	if err != nil {
@@ -272,7 +272,7 @@ func (p *parser) parseComparison(start int, ref schema.Ref) (Node, error) {
 	}
 	op := slices.IndexFunc(opNames[:], func(name string) bool { return strings.EqualFold(name, word) })
 	if op < 0 {
-		return nil, p.errorfAt(opStart, "an operator is expected (eq, ne, co, sw, ew, pr, gt, ge, lt, le), not %s",
+		return nil, p.errorfAt(opStart, "expected an operator (eq, ne, co, sw, ew, pr, gt, ge, lt, le), but found %s",
 			schema.Quote(word))
 	}
 	p.skipSpace()

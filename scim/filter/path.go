@@ -46,7 +46,7 @@ func (p *parser) parsePath(rt *schema.ResourceType) (Path, error) {
 	}
 	name := p.scanName(rt)
 	if name == "" {
-		return Path{}, p.errorf("an attribute name is expected")
+		return Path{}, p.errorf("expected an attribute name")
 	}
 	ref, ok := p.Find(rt, name)
 	if !ok {

@@ -74,7 +74,7 @@ func (s *Service) Decide(ctx context.Context, values url.Values) (location strin
 		return "", err
 	}
 	if values.Has(FieldDeny) {
-		return "", s.withRedirect(q, authserver.NewError(authserver.CodeAccessDenied, "the owner did not approve"))
+		return "", s.withRedirect(q, authserver.NewError(authserver.CodeAccessDenied, "the owner did not approve the request"))
 	}
 	var a approval
 	err = openForClient(s.approvals, q.client, values.Get(FieldApproval), &a)
@@ -115,7 +115,7 @@ func (s *Service) validateAuthorization(view *state.View, values url.Values) (*C
 	if len(values.Get("state")) > maxState {
 		q.Parameters.Del("state")
 		return nil, s.withRedirect(q,
-			authserver.NewError(authserver.CodeInvalidRequest, "state must have at most %d characters", maxState))
+			authserver.NewError(authserver.CodeInvalidRequest, "state must be at most %d characters", maxState))
 	}
 	if oauthErr := validateResponseTypeAndPKCE(values); oauthErr != nil {
 		return nil, s.withRedirect(q, oauthErr)

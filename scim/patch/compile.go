@@ -201,7 +201,7 @@ func (c *compiler) compileSchemas(s step, value any) error {
 		urn, _ := item.(string)
 		switch ref, ok := c.reader.Find(c.rt, urn); {
 		case !ok || ref.Attr != nil:
-			return schema.NewError(schema.InvalidValue, "schemas", "schemas contains %s, which is not a schema of %s",
+			return schema.NewError(schema.InvalidValue, "schemas", "schemas contains %s, which is not a valid schema for %s",
 				schema.Quote(urn), c.rt.Name)
 		case ref.URN == c.rt.Core.ID:
 			core = true

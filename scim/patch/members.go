@@ -87,7 +87,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 	}
 	if s.verb == remove && !byID {
 		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
-			return &LimitError{Items: "comparisons other than value eq in member filters", Limit: maxMemberTerms}
+			return &LimitError{Items: "comparisons in member filters that do not select by ID", Limit: maxMemberTerms}
 		}
 		c.steps = append(c.steps, s)
 		return nil

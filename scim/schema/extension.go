@@ -42,7 +42,7 @@ func ParseExtension(document []byte) (*Schema, error) {
 		return nil, f.err
 	case !isExtensionURN(s.ID):
 		return nil, errorAt("id",
-			"must be a URN, such as urn:example:scim:schemas:Badge:1.0:User, of at most %d characters; use only letters, digits and -._~:", maxURN)
+			"must be a URN such as urn:example:scim:schemas:Badge:1.0:User, with at most %d characters; use only letters, digits and -._~:", maxURN)
 	case isStandardURN(s.ID):
 		return nil, errorAt("id", "%s is reserved by the SCIM standard", s.ID)
 	case len(list) == 0:
@@ -182,13 +182,13 @@ func checkExtensionAttribute(location string, a *Attribute, subs int, sub bool) 
 		{sub && isComplex, "type", "a sub-attribute cannot be complex"},
 		{
 			a.Required, "required",
-			"must be false, because an identity provider that does not know this schema could not provision any user",
+			"must be false; otherwise an identity provider that does not know this schema could not provision any users",
 		},
 		{a.Uniqueness != UniqueNone, "uniqueness", "must be none; only userName and displayName can be unique"},
 		{sub && a.Mutability == WriteOnly, "mutability", "a sub-attribute cannot be writeOnly"},
 		{
 			a.Mutability != WriteOnly && a.Returned == ReturnedNever, "returned",
-			"can be never only for writeOnly attributes, whose values are not stored",
+			"can be \"never\" only for writeOnly attributes, whose values are not stored",
 		},
 		{a.Mutability == WriteOnly && a.Returned != ReturnedNever, "returned", "must be \"never\" for a writeOnly attribute"},
 		{
@@ -275,7 +275,7 @@ func compactAttributes(list []Attribute) []compactAttribute {
 // else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "cannot change id from %s to %s, not even in capitalization", old.ID, next.ID)
+		return NewError(Mutability, "id", "cannot change id from %s to %s; even its capitalization must stay the same", old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
 }
@@ -321,7 +321,7 @@ func CheckConflict(s, other *Schema) error {
 		short, long := pair[0], pair[1]
 		for i := range short.Attributes {
 			if name := short.ID + ":" + short.Attributes[i].Name; strings.EqualFold(name, long.ID) {
-				return NewError(Uniqueness, "id", "%s is both a schema and the attribute %s of %s", long.ID,
+				return NewError(Uniqueness, "id", "%s is ambiguous: it names both a schema and the attribute %s of %s", long.ID,
 					short.Attributes[i].Name, short.ID)
 			}
 		}

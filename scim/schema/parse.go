@@ -165,7 +165,7 @@ func CheckLinks(path string, raw any) error {
 		o, isObject := item.(Object)
 		if _, old := lookup(o, "operation"); old {
 			return NewError(InvalidValue, path,
-				"%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application, which changes members with PATCH operations", path)
+				"%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application and change members with PATCH operations", path)
 		}
 		if id, _ := lookup(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
 			return NewError(InvalidValue, path, "every element of %s must have a \"value\" with the ID of the member", path)

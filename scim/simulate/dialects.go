@@ -82,7 +82,7 @@ func entra() Dialect {
 	m.contentType, m.spaceAsPlus = mediaSCIM+charsetUTF8, true
 	return Dialect{
 		Name: "entra", Title: "Microsoft Entra ID with the default settings of a new application", Concurrency: 16,
-		Quirks:       "capitalizes operations, sends \"False\" for false, uses filtered paths for values that do not exist yet, sends no User-Agent, removes members by a list of values, sends one PATCH per membership, looks up resources before creating them and reads them before updating them",
+		Quirks:       "capitalizes operations; sends \"False\" for false; uses filtered paths for values that do not exist yet; sends no User-Agent; removes members with a list of values; sends one PATCH per membership; looks up each resource before creating or updating it",
 		httpBehavior: m, connectionTest: probeEntra,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("work")},
@@ -114,7 +114,7 @@ func entraCompliant() Dialect {
 	d := entra()
 	d.Name = "entra-compliant"
 	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
-	d.Quirks = "uses lowercase operations and JSON booleans, sends one object without a path whose keys are dotted names and URNs, removes members by a filtered path"
+	d.Quirks = "uses lowercase operations and JSON booleans; sends updates without a path, as one object keyed by dotted names and URNs; removes members with a filtered path"
 	d.users.update = patchEntraCompliantUser
 	d.groups.update = updateEntraCompliantGroup
 	return d
@@ -123,7 +123,7 @@ func entraCompliant() Dialect {
 func okta() Dialect {
 	return Dialect{
 		Name: "okta", Title: "Okta, catalog application", Concurrency: 8,
-		Quirks: "sends a placeholder password on every create, uses PUT for the profile and a PATCH without a path for the status, never deletes users, includes the group name in every Group Push update, imports page by page, understands Retry-After only in whole seconds",
+		Quirks: "sends a placeholder password with every new user; updates the profile with PUT, and the status with a PATCH that has no path; never deletes users; includes the group name in every Group Push update; imports page by page; accepts Retry-After only in whole seconds",
 		httpBehavior: httpBehavior{
 			userAgent:         "Okta SCIM Client 1.0.0",
 			accept:            mediaSCIM,
@@ -167,7 +167,7 @@ func oktaWizard() Dialect {
 	d := okta()
 	d.Name = "okta-wizard"
 	d.Title = "Okta, application from the integration wizard"
-	d.Quirks = "makes every change, including deactivation, with a GET and then a PUT of the whole user, or of the whole group with all its members"
+	d.Quirks = "makes every change, including deactivation, with a GET followed by a PUT; the PUT contains the whole user, or the whole group with all its members"
 	d.users.update, d.users.read = replaceUser, readsByID
 	d.groups.update, d.groups.readsFirst = replaceGroup, true
 	return d
@@ -180,7 +180,7 @@ func oneLogin() Dialect {
 	m.spaceAsPlus = true
 	return Dialect{
 		Name: "onelogin", Title: "OneLogin, SCIM v2 with a JSON template", Concurrency: 8,
-		Quirks:       "uses a template with \"true\" for true, \"\" for missing values, a null id and SCIM 1 schema URNs; sends plain application/json, leaves a trailing ? in PUT URLs, lists all groups first",
+		Quirks:       "uses a template that sends \"true\" for true, \"\" for missing values, a null id and SCIM 1 schema URNs; sends plain application/json; leaves a trailing ? in PUT URLs; lists all groups first",
 		httpBehavior: m, connectionTest: probeOneLogin,
 		users: userBehavior{
 			mapping: slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(),
@@ -212,7 +212,7 @@ func decorateOneLoginUser(r resource) {
 func jumpCloud() Dialect {
 	return Dialect{
 		Name: "jumpcloud", Title: "JumpCloud, custom SCIM", Concurrency: 8,
-		Quirks:       "creates and deletes a user and a group in its connection test, sends one operation per attribute, adds existing members again, deactivates users before deleting them",
+		Quirks:       "creates and deletes a user and a group in its connection test; sends one operation per attribute; re-adds existing members; deactivates users before deleting them",
 		httpBehavior: defaultHTTPBehavior("JumpCloud"), connectionTest: probeJumpCloud,
 		users: userBehavior{
 			mapping:      slices.Concat(identityAttrs(), []attribute{emailAttr("work")}, profileAttrs(), employmentAttrs()),
@@ -248,7 +248,7 @@ func google() Dialect {
 func keycloak() Dialect {
 	return Dialect{
 		Name: "keycloak", Title: "Keycloak with a SCIM client extension", Concurrency: 8,
-		Quirks: "creates resources without looking them up first, sends \"true\" as a string in PATCH, uses relative references in members, replaces all members at once, times out after 5 seconds and makes up to ten attempts",
+		Quirks: "creates resources without looking them up first; sends \"true\" as a string in PATCH; uses relative references in members; replaces all members at once; times out after 5 seconds and makes up to ten attempts",
 		httpBehavior: httpBehavior{
 			userAgent: "Apache-HttpClient/4.5.14 (Java/21)", accept: mediaSCIM, contentType: mediaSCIM, spaceAsPlus: true,
 			timeout: 5 * time.Second, maxAttempts: 10, retryDelay: 500 * time.Millisecond, ignoresRetryAfter: true,
@@ -277,7 +277,7 @@ func authentik() Dialect {
 	m.accept, m.contentType = "*/*", mediaJSON
 	return Dialect{
 		Name: "authentik", Title: "authentik, SCIM provider", Concurrency: 8,
-		Quirks:       "reads ServiceProviderConfig first and relies on it, sends emails of type \"other\", looks up resources only after a 409, sends one operation per member, puts schemas inside a PATCH value, compares a group's members before adding any",
+		Quirks:       "reads ServiceProviderConfig first and relies on it; sends emails of type \"other\"; looks up resources only after a 409; sends one operation per member; puts schemas inside a PATCH value; checks a group's current members before adding new ones",
 		httpBehavior: m, connectionTest: probeServiceProviderConfig,
 		users: userBehavior{
 			mapping:    slices.Concat(identityAttrs(), []attribute{formattedNameAttr(), emailAttr("other")}),

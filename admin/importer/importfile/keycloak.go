@@ -164,7 +164,7 @@ func (r *realmImport) addAll() {
 				owners[link.Alias] = providerOwner{o, org}
 			} else if first.target != o {
 				r.addNote(Source{r.file, link.Alias},
-					fmt.Sprintf("an identity provider can serve only one organization and was assigned to %s; create a separate connection for %s", first.target.What, o.What))
+					fmt.Sprintf("an identity provider can serve only one organization, and this one was assigned to %s; create a separate connection for %s", first.target.What, o.What))
 			}
 		}
 	}
@@ -197,7 +197,7 @@ func (r *realmImport) addAll() {
 			r.addNote(source, "service accounts are not imported; create API keys for programs instead")
 		case user.FederationLink != "" && !r.options.LDAPUsers:
 			r.addNote(source,
-				"users from LDAP or another user storage are not imported, because that storage could no longer revoke their access; provision them through SCIM, or import with --ldap-users")
+				"users from LDAP or another user storage provider are not imported, because that provider would no longer be able to revoke their access; provision them through SCIM, or import with --ldap-users")
 		case len(memberships) == 0:
 			r.reject(source, err)
 		default:
@@ -242,7 +242,7 @@ func (r *realmImport) noteOmissions() {
 	}
 	if n := len(r.FederatedUsers); n > 0 {
 		r.addNote(source,
-			fmt.Sprintf("%d users from LDAP or another user storage are not imported, because the export has neither their names nor their email addresses", n))
+			fmt.Sprintf("%d users from LDAP or another user storage provider are not imported, because the export has neither their names nor their email addresses", n))
 	}
 	if len(r.Clients) > 0 {
 		r.addNote(source, "clients are not imported; register your applications with domicile app create")
@@ -361,12 +361,12 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 		}
 		if added {
 			r.addNote(source,
-				"in each additional organization, the user gets a new sub and keeps the old one as the reference ID")
+				"in each additional organization, the user gets a new sub claim, and the old one becomes the reference ID")
 		}
 		added = true
 	}
 	if added && user.FederationLink != "" {
-		r.addNote(source, "LDAP or the other user storage no longer controls this user's access")
+		r.addNote(source, "after the import, LDAP (or another user storage provider) no longer controls this user's access")
 	}
 	if added && len(user.Credentials) > 0 {
 		r.addNote(source,

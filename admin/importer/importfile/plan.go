@@ -173,7 +173,7 @@ func (p *Plan) addNote(source Source, reason string) {
 	p.Findings = append(p.Findings, Finding{source, false, reason})
 }
 
-var errNoOrganization = errors.New("it belongs to no organization; specify --organization")
+var errNoOrganization = errors.New("no organization is given for this item; specify --organization")
 
 // defaultOrganization returns the organization for rows that do not specify one.
 func (p *Plan) defaultOrganization() (*Organization, error) {
@@ -297,7 +297,7 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			(other.SCIMID == "") == (next.SCIMID == ""):
 			other.mergeRestrictions(next) // The row's restrictions must apply even though the row is rejected.
 			other.deactivate()
-			return nil, fmt.Errorf("%s is the same user, but only one of the two is active; a new user is imported as inactive", other.Where)
+			return nil, fmt.Errorf("%s describes the same user as this row, but only one of the two is active; if the user is new, they are imported as inactive", other.Where)
 		default:
 			match = other
 		}

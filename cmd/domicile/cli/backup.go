@@ -34,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 var backupWarnings = map[string]string{
 	api.BackupOnDataVolume:              backup.DataVolumeWarning,
 	string(backup.ReasonUnchecked):      "backups are stopped because the leader cannot check the backup location; run domicile backup probe on the leader",
-	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; restore that region with domicile restore, or continue without its data with domicile backup start-over",
+	string(backup.ReasonEarlierBackups): "backups are stopped because the backup location contains backups of an earlier region; run domicile restore to restore that region, or domicile backup start-over to continue without its data",
 }
 
 func warningRows(last *api.LastBackup) (rows [][]string) {
@@ -65,7 +65,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 	var file, keyring string
 	cmd := &cobra.Command{
 		Use: "create", Short: "Write an encrypted backup of a running region to a file", Args: ValidateArgs(cobra.NoArgs),
-		Long: "Writes an encrypted backup that includes every change acknowledged so far. The file is created, or an existing one\nreplaced, only after the backup is complete and on disk. With --keyring, the backup is verified first.\nWith --out -, the backup is written to standard output. A pipe or device receives the backup as it is downloaded,\nso use it only if the exit status is 0.\nStore the backup separately from the keyring, and do not lose the keyring: the backup cannot be decrypted without it.",
+		Long: "Writes an encrypted backup that includes every change acknowledged so far. The output file is not created or\nreplaced until the backup is complete and on disk. With --keyring, the backup is verified first.\nWith --out -, the backup is written to standard output. A pipe or device receives the data during the download,\nso use the result only if the exit status is 0.\nStore the backup separately from the keyring, and do not lose the keyring: the backup cannot be decrypted without it.",
 		Example: "domicile backup create --out us.backup --keyring keyring.json\n" +
 			"domicile backup create --out - | ssh store 'cat >us.backup'",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -151,7 +151,7 @@ func newBackupVerifyCommand(t *target) *cobra.Command {
 		Use:   "verify FILE|NAME|TIME|latest",
 		Short: "Verify that a backup can be restored, and summarize its contents",
 		Args:  ValidateArgs(cobra.ExactArgs(1)),
-		Long:  "Reads a whole backup and restores it into memory. This does not need a running region, but uses as much memory as\na node of the region. With --keyring, the argument is a file, or - for standard input. With --config, it selects a\nbackup in the backup location; a time selects the last backup before that time.",
+		Long:  "Reads a whole backup and restores it into memory. This does not need a running region, but uses as much memory as\na node of the region. With --keyring, the argument is a file, or - for standard input. With --config, the argument\nselects a backup in the backup location. If it is a time, the last backup before that time is used.",
 		Example: "domicile backup verify us.backup --keyring keyring.json\n" +
 			"domicile backup verify latest --config /etc/domicile/domicile.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {

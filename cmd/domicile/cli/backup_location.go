@@ -165,7 +165,7 @@ func newBackupGetCommand(t *target) *cobra.Command {
 		Use:     "get NAME|TIME|latest",
 		Short:   "Copy a backup from the backup location to a file",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "Copies a backup from the directory or bucket in a node's configuration. This works even if the region is down.\nA time selects the last backup before that time. The backup is verified while it is copied, which uses as much\nmemory as a node, and the file is created only if the backup is valid. With --out -, the backup is written to\nstandard output; use it only if the exit status is 0.",
+		Long:    "Copies a backup from the directory or bucket in a node's configuration. This works even if the region is down.\nIf you specify a time, the last backup before that time is used. The backup is verified during the copy, which uses\nas much memory as a node. The file is created only if the backup is valid. With --out -, the backup is written to\nstandard output; use the result only if the exit status is 0.",
 		Example: "domicile backup get latest --config /etc/domicile/domicile.yaml --out us.backup",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
@@ -249,7 +249,7 @@ func newBackupStartOverCommand(t *target) *cobra.Command {
 		Use:   "start-over",
 		Short: "Allow an empty region to start despite existing backups, and keep those backups forever",
 		Args:  ValidateArgs(cobra.NoArgs),
-		Long:  "Nodes without data do not bootstrap while the backup location contains backups of their cluster. To recover the\ndata, use domicile restore. Use this command only to continue WITHOUT that data. It writes a .keep file next to\neach backup. Such backups are never deleted and no longer block bootstrapping, so waiting nodes start within\nseconds. New backups have no .keep file, so the protection applies again if all disks are lost later.",
+		Long:  "Nodes without data do not bootstrap while the backup location contains backups of their cluster. To recover the\ndata, use domicile restore. Use this command only to continue WITHOUT that data. It writes a .keep file next to\neach backup. Marked backups are never deleted and no longer block bootstrapping, so waiting nodes start within\nseconds. New backups are not marked, so they block bootstrapping again if all disks are lost later.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {

@@ -70,7 +70,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	}
 	fields := addFieldFlags(cmd, reflect.TypeFor[api.NewConnection]())
 	id := cmd.Flags().String("id", "",
-		"ID of the connection to replace (default: the connection with the same issuer and client ID, or else a new one)")
+		"ID of the connection to replace (default: the one with the same issuer and client ID; if none exists, a new one is created)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := fields.checkRequired(cmd); err != nil {

@@ -25,7 +25,7 @@ func newCredentialsCommand() *cobra.Command {
 func newCredentialsDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete ORGANIZATION CREDENTIALS-ID|EMAIL",
-		Short: "Delete the passkeys and recovery codes of an email address and end its sessions",
+		Short: "Delete all passkeys and recovery codes for an email address, and end its sessions",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, path, err := t.resolvePath(cmd, api.Do.ListCredentials.Spec, args[:1])

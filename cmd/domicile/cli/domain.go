@@ -22,7 +22,7 @@ func newDomainCommand() *cobra.Command {
 		newShowCommand(res, "get", do.GetDomain, "Show a domain and its DNS verification record"), newDomainVerifyCommand(res),
 		newActionCommand(t, "delete", do.DeleteDomain, "Delete a domain", "Deleted domain %s."),
 		newShowCommand(resource[api.DomainLookup]{target: t, firstRows: "name, known"}, "lookup", do.LookUpDomain,
-			"Show whether this region knows a domain, and which organization it belongs to"))
+			"Show whether a domain belongs to an organization in this region, and to which one"))
 }
 
 func newDomainClaimCommand(res resource[api.Domain]) *cobra.Command {

@@ -42,7 +42,7 @@ var skippedInExport = map[string]string{
 	api.Do.SaveAudit.ID:              csvOfLog,
 	api.Do.SaveSignIns.ID:            csvOfLog,
 	api.Do.SaveSyncLog.ID:            csvOfLog,
-	api.Do.ListEvents.ID:             "events are kept only for a few days, for applications; the logs record who made each change",
+	api.Do.ListEvents.ID:             "events are meant for applications and expire after a few days; the logs record who made each change",
 	api.Do.GetConnectionSetup.ID:     "describes a connection that does not exist yet",
 	api.Do.CheckConnectionRequest.ID: "queries the identity provider and returns no stored data",
 }
@@ -72,10 +72,10 @@ func newOrgExportCommand(t *target) *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use: "export SLUG|ID", Short: "Export all of an organization's data to files", Args: ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "Exports all data that the region stores for an organization as JSON files, for example for a departing customer.\nThe export includes users, groups, teams, settings and logs, but no secrets. index.json describes each file.\nThe directory must be new or empty. If the export fails, no files are left in it.",
+		Long:    "Exports all of an organization's data as JSON files, for example when a customer leaves. The export includes users,\ngroups, teams, settings and logs, but no secrets. index.json describes each file.\nThe directory must be new or empty. If the export fails, no files are left in the directory.",
 		Example: "domicile org export acme --out acme",
 	}
-	cmd.Flags().StringVar(&dir, "out", "", "output directory (mode 0700, with files of mode 0600)")
+	cmd.Flags().StringVar(&dir, "out", "", "output directory; the directory gets mode 0700 and its files get mode 0600")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if dir == "" {
 			return Usagef("--out DIR is required")

@@ -60,7 +60,7 @@ func newImportCommand() *cobra.Command {
 	f.BoolVar(&flags.CreateOrganizations, "create-organizations", false,
 		"create the organizations named in a CSV file if they do not exist")
 	f.StringArrayVar(&flags.columns, "column", nil,
-		"map a field to a CSV column, as `FIELD=HEADER`; NAME= skips the field or column with that name")
+		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= with no header to skip a field or column")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
 		"treat email addresses as verified even if the files mark them as unverified")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
@@ -73,7 +73,7 @@ func newImportCommand() *cobra.Command {
 	f.StringVar(&flags.SCIM.TokenSHA256, "scim-token-sha256", "",
 		"SHA-256 hash of the organization's SCIM token, in hex or base64")
 	f.BoolVar(&flags.SCIMReferences, "scim-ids-are-yours", false,
-		"also use the IDs in SCIM lists as reference IDs, if they come from your own database")
+		"also use the IDs in SCIM lists as reference IDs; set this if the IDs come from your own database")
 	return cmd
 }
 

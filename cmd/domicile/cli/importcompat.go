@@ -58,7 +58,7 @@ func upgradeReason(person api.ImportPerson) string {
 	case person.EmailUnverified != nil && *person.EmailUnverified:
 		return "the email address is unverified, which the region cannot record yet"
 	case person.ProviderPending:
-		return "the user's identity provider has no connection, so the region would let them sign in with an email code"
+		return "the user's identity provider has no connection, so the user could sign in with an email code instead"
 	}
 	return ""
 }

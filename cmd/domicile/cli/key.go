@@ -74,7 +74,7 @@ func newSetupLinkCommand() *cobra.Command {
 		firstRows: "url",
 	}
 	return newCommandGroup("setup-link",
-		"Manage setup links, which let administrators without an account connect their identity provider", t,
+		"Manage setup links, which let outside administrators connect their identity provider without an account", t,
 		newShowCommand(res, "create", do.CreateSetupLink, "Create a setup link and show it once",
 			"domicile setup-link create acme --name it@acme.example --step sign-in --step domains"),
 		newListCommand(res, "list", do.ListSetupLinks, ""),

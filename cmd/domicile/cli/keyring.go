@@ -17,7 +17,7 @@ func NewKeyringCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rotate-keyring",
 		Short: "Add a key to a keyring file, activate it, and retire the old key",
-		Long:  "Rotates a region's encryption keys in steps, so that no node encounters a key that it does not have. First, run the\ncommand without --activate. This adds a new key and leaves the old one active. Copy the file to every node; nodes\nload it without a restart. Then run the command with --activate KEY and distribute the file again.\nThe flags --reseal, --status and --remove need a running region.",
+		Long:  "Rotates a region's encryption keys in steps, so that no node ever needs a key that it does not have yet. First, run\nthe command without --activate. This adds a new key and leaves the old one active. Copy the file to every node; nodes\nload it without a restart. Then run the command with --activate KEY and distribute the file again.\nThe flags --reseal, --status and --remove need a running region.",
 		Args:  ValidateArgs(cobra.NoArgs),
 	}
 	t, f := new(target), cmd.Flags()

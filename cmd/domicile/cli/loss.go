@@ -24,7 +24,7 @@ func newLossCommand() *cobra.Command {
 
 func newLossGetCommand(t *target) *cobra.Command {
 	o := api.Do.GetLoss.Spec
-	return newOperationCommand("get", o, "Show which users lost which access, and when, why and by whom it was removed",
+	return newOperationCommand("get", o, "Show the access that each user lost, including when, why and who removed it",
 		func(cmd *cobra.Command, args []string, _ any) error {
 			c, path, err := t.resolvePath(cmd, o, args)
 			if err != nil {
@@ -84,7 +84,7 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
 		Short:   "Restore lost access for all affected users, or only for the specified ones",
-		Long:    "Restored group memberships apply in addition to those from the identity provider, until it adds the user to the\ngroup again or you run loss end. Teams and roles that were lost for other reasons are restored as manual\nassignments. Deactivated users are not reactivated. To restore deleted users, run domicile user restore.",
+		Long:    "Restored group memberships apply in addition to those from the identity provider. They last until the identity\nprovider adds the user to the group again, or until you run domicile loss end. Teams and roles that were lost for\nother reasons are restored as manual assignments. Deactivated users are not reactivated.\nTo restore deleted users, run domicile user restore.",
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
 		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}

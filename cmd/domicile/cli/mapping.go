@@ -60,7 +60,7 @@ func mappingsTable(a *api.Access) table {
 func formatMappedGroup(name string, state api.GroupState) string {
 	switch name = cmp.Or(name, "unknown group"); {
 	case state.Now != "":
-		return name + " (deleted; a new group has the same name, see domicile mapping take-over)"
+		return name + " (deleted; to use the new group with the same name, run domicile mapping take-over)"
 	case state.Gone:
 		return name + " (deleted)"
 	}
@@ -99,7 +99,7 @@ func newMappingExportCommand(t *target) *cobra.Command {
 func newMappingPreviewCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "preview ORGANIZATION FILE",
-		Short: "Show who would gain or lose access with the group mappings in a file",
+		Short: "Show who would gain or lose access if the group mappings in a file were applied",
 		Args:  ValidateArgs(cobra.ExactArgs(2)),
 	}
 	convert := addConvertFlag(cmd)
@@ -151,7 +151,7 @@ func addApplyFlags(cmd *cobra.Command) *applyFlags {
 	flags := &applyFlags{convert: addConvertFlag(cmd)}
 	cmd.Flags().BoolVar(&flags.yes, "yes", false, "do not ask for confirmation")
 	cmd.Flags().StringVar(&flags.confirm, "confirm", "",
-		"confirm the new default role; required if it gives all users a higher role than member")
+		"confirm the new default role; required if the default role is higher than member")
 	return flags
 }
 
@@ -293,7 +293,7 @@ func mappingPreviewTable(p *api.AccessPreview) table {
 		t.rows = append(t.rows, []string{"note", warning})
 	}
 	for _, person := range p.Collisions {
-		note := " already exists, so the identity provider could not create the user; use --convert to let it take over"
+		note := " already exists, so the identity provider could not create the user; use --convert to let it manage the existing user"
 		if person.Converted {
 			note = " will be managed by the identity provider"
 		}

@@ -24,8 +24,8 @@ func newMemberCommand() *cobra.Command {
 	allow := newActionCommand(t, "allow", do.AllowMember, "", "Node %s can now rejoin with an empty data directory.")
 	allow.Long = "Allows a removed node, specified by name, to rejoin the region. Start the node with an empty data directory."
 	keep := newActionCommand(t, "keep", do.KeepMember, "",
-		"The region continues with the data of %s. Replace the nodes that domicile member list shows as excluded.")
-	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. That node becomes the leader, and\nwrites resume. Nodes with different data are excluded: they serve no requests, and keep their data directories until\nyou replace them."
+		"The region now uses the data of %s. Run domicile member list and replace the nodes that are shown as excluded.")
+	keep.Long = "Keeps one node's data when the nodes have diverged and no version has a majority. The chosen node becomes the leader,\nand writes resume. Nodes with different data are excluded. They serve no requests, and their data directories are\nkept until you replace the nodes."
 	return newCommandGroup("member", "Manage the nodes of a region", t,
 		newListCommand(res, "list", do.ListMembers, "List the region's nodes, as seen by the node that responds"), remove,
 		newMemberRemovedCommand(t), allow, newMemberTransferCommand(t),

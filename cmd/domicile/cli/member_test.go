@@ -44,7 +44,7 @@ func TestMember(t *testing.T) {
 	}
 	s.run("member", "remove", "us-2-1")
 	s.expectError(1, "has the only vote", "member", "remove", "us-3")
-	s.expectError(1, "no other member has a vote", "member", "transfer")
+	s.expectError(1, "no other node is a voter", "member", "transfer")
 }
 
 func TestFormatMemberRole(t *testing.T) {

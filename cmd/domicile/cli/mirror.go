@@ -89,7 +89,7 @@ func newMirrorStatusCommand(t *target, schema *mirrorSchema) *cobra.Command {
 	var limit time.Duration
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show how far behind the tables are", Args: ValidateArgs(cobra.NoArgs),
-		Long:    "Queries only the database. A running mirror records every ten seconds that it is up to date, even if there are no\nnew events.",
+		Long:    "Queries only the database. Every ten seconds, a running mirror records that the tables are up to date, even if there\nare no new events.",
 		Example: "domicile mirror status --to-file postgres-url --max-behind 1m",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			database, err := schema.openDatabase()
@@ -150,7 +150,7 @@ func (f eventFeed) Source(ctx context.Context, organization string) (source api.
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
 	switch status := errorStatus(err); {
 	case status == http.StatusForbidden && organization == "":
-		err = fmt.Errorf("%w (a mirror needs the events:read permission, and --of if its API key is limited to one organization)", err)
+		err = fmt.Errorf("%w (a mirror needs the events:read permission; if its API key is limited to one organization, also specify --of)", err)
 	case status == http.StatusNotFound && organization == "":
 		err = fmt.Errorf("%w (the region may be running an older release than this mirror)", err)
 	case err == nil && source.Cluster == "":

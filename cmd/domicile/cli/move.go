@@ -22,14 +22,14 @@ func newMoveCommand() *cobra.Command {
 	return newCommandGroup("move", "Move an organization to another cluster step by step; org move runs all steps for you", t,
 		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
-		newMoveStepCommand(res, "request", do.RequestMove, "to", "`file` written by move destination on the destination cluster"),
+		newMoveStepCommand(res, "request", do.RequestMove, "to", "output `file` of the move destination command, run on the destination cluster"),
 		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(res, "freeze", do.FreezeMove, ""),
 		newShowCommand(res, "unfreeze", do.UnfreezeMove,
 			"Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
-		newMoveStepCommand(res, "finish", do.FinishMove, "receipt", "`file` written by move import on the destination cluster"),
+		newMoveStepCommand(res, "finish", do.FinishMove, "receipt", "receipt `file` that the move import command wrote on the destination cluster"),
 		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "Discarded the uploaded archive parts of %s."),
 	)
 }
@@ -119,7 +119,7 @@ func newMoveArchiveCommand(t *target) *cobra.Command {
 	since := cmd.Flags().String("since", "",
 		"earlier archive `file` that the destination cluster has already imported; only the changes since then are written")
 	copyFor := cmd.Flags().String("copy-for", "",
-		"write a copy without personal data for the test region described by this destination `file`")
+		"write a copy without personal data for a test region, given that region's destination `file`")
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		var order api.ArchiveOrder
 		if *out == "" {
@@ -176,7 +176,7 @@ func newMoveImportCommand(t *target) *cobra.Command {
 		Use:     "import FILE",
 		Short:   "Upload an archive, and create the organization if the archive is final or a test copy",
 		Args:    ValidateArgs(cobra.ExactArgs(1)),
-		Long:    "An archive that was created before the organization was frozen is only uploaded and checked. If the command is\ninterrupted, run it again.",
+		Long:    "If the archive was created before the organization was frozen, the archive is only uploaded and checked. If the\ncommand is interrupted, run it again.",
 		Example: "domicile move import final.archive --receipt acme.receipt",
 	}
 	slug := cmd.Flags().String("slug", "", slugUsage)

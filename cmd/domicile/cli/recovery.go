@@ -51,7 +51,7 @@ func newOrgRestoreCommand(t *target) *cobra.Command {
 				cmd.PrintErrf("%d steps done, %d left\n", total.Done, total.Left)
 			}
 		})
-	cmd.Long = "Restores what was manually deleted or changed since the backup, including invited users, teams, group mappings, roles\nand connections. Changes made by the identity provider are kept. Anything that was revoked, replaced, disabled or\nwithheld also stays that way, unless you pass its ID with --also. A preview is shown first.\nA deleted organization, specified by slug or ID, is first restored to its state at the time of deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
+	cmd.Long = "Restores what was manually deleted or changed since the backup, including invited users, teams, group mappings, roles\nand connections. Changes made by the identity provider are kept. Anything that was revoked, replaced, disabled or\nwithheld is not restored, unless you pass its ID with --also. A preview is shown first.\nA deleted organization, specified by slug or ID, is first restored to its state at the time of deletion.\nIf the command is interrupted, run it again to apply the remaining steps."
 	cmd.Example = "domicile org restore acme --from 2026-12-22T20:00:00Z --dry-run\n" +
 		"domicile org restore acme --from us-20261222T200000Z.backup --only teams --only rules\n" +
 		"domicile org restore acme"
@@ -146,7 +146,7 @@ func (t *target) printRecovery(cmd *cobra.Command, r *api.Recovered, doneLabel s
 		cmd.PrintErrln("  - " + sanitize(doubt))
 	}
 	if r.Left > 0 {
-		cmd.PrintErrf("The preview is INCOMPLETE: it timed out before trying %d steps, which are not included in the counts. Use --only to preview one part at a time.\n", r.Left)
+		cmd.PrintErrf("The preview is INCOMPLETE: it timed out with %d steps left to try. The counts do not include those steps. Use --only to preview one part at a time.\n", r.Left)
 	}
 	return nil
 }

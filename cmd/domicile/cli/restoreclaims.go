@@ -56,7 +56,7 @@ func (g *claimGuard) check(ctx context.Context) error {
 		}
 	}
 	if len(existing) > 0 {
-		return fmt.Errorf("nothing was restored, because other nodes still have volume claims (%s) and could keep running the old region alongside the restored one; after a rollback, keep the claims and start the region again", strings.Join(existing, ", "))
+		return fmt.Errorf("nothing was restored, because other nodes still have volume claims (%s) and could keep running the old region alongside the restored one; if this restore was started by a rollback, keep the claims and start the region again", strings.Join(existing, ", "))
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func newSchemaPutCommand(t *target) *cobra.Command {
 	var resource string
 	cmd := &cobra.Command{
 		Use: "put ORGANIZATION FILE", Short: "Create or extend an extension schema", Args: ValidateArgs(cobra.ExactArgs(2)),
-		Long: "Reads a schema in the format of RFC 7643 section 7 from a file, or from standard input if FILE is -. You can add\nattributes to an existing schema, but you cannot remove any, because users or groups may have values for them.",
+		Long: "Reads a schema in the format of RFC 7643 section 7 from a file, or from standard input if FILE is -. You can add\nattributes to an existing schema. You cannot remove attributes, because users or groups may have values for them.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			document, err := readDocument(args[1], cmd.InOrStdin())
 			if err != nil {

@@ -31,7 +31,7 @@ func newSessionCommand() *cobra.Command {
 
 func newSessionListCommand(res resource[api.PersonSession]) *cobra.Command {
 	cmd := newListCommand(res, "list", api.Do.ListSessions, "List sessions")
-	user := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address")
+	user := cmd.Flags().String("user", "", "list only the sessions of this user, specified by ID, user name or email address")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := make(url.Values)
 		if *user != "" {
@@ -53,7 +53,7 @@ func newSessionEndCommand(t *target) *cobra.Command {
 		Use:   "end ORGANIZATION [SESSION-ID|NAME|EMAIL]",
 		Short: "End one session, all sessions of a user, or all sessions in the organization",
 		Args:  ValidateArgs(cobra.RangeArgs(1, 2)),
-		Long:  "Ends one session, specified by its ID or, if the user has only one session, by user name or email address.\nWith --user, ends all sessions of that user. With --all, ends all sessions in the organization.",
+		Long:  "Ends the session with the given ID. If a user has only one session, you can give their user name or email address\ninstead. With --user, ends all sessions of that user. With --all, ends all sessions in the organization.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch hasSession := len(args) == 2; {
 			case hasSession && user == "" && !all:
@@ -64,11 +64,11 @@ func newSessionEndCommand(t *target) *cobra.Command {
 			case all && !hasSession && user == "":
 				return t.sendAndReport(cmd, api.Do.EndAllSessions.Spec, args, nil, "Signed out all users of %s.", args[0])
 			default:
-				return Usagef("specify exactly one of a session, --user ID or --all")
+				return Usagef("specify exactly one of the following: a session, --user ID or --all")
 			}
 		},
 	}
-	cmd.Flags().StringVar(&user, "user", "", "end all sessions of this user, by ID, user name or email address")
+	cmd.Flags().StringVar(&user, "user", "", "end all sessions of this user, specified by ID, user name or email address")
 	cmd.Flags().BoolVar(&all, "all", false, "sign out all users of the organization")
 	return cmd
 }
@@ -134,7 +134,7 @@ func newLinkCommand() *cobra.Command {
 
 func newLinkListCommand(res resource[api.Link]) *cobra.Command {
 	cmd := newListCommand(res, "list", api.Do.ListLinks, "List links")
-	user := cmd.Flags().String("user", "", "list only this user's sessions, by ID, user name or email address")
+	user := cmd.Flags().String("user", "", "list only the links of this user, specified by ID, user name or email address")
 	listAllLinks := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *user == "" {
@@ -148,7 +148,7 @@ func newLinkListCommand(res resource[api.Link]) *cobra.Command {
 func newLinkDeleteCommand(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete ORGANIZATION ID|NAME|EMAIL [LINK-ID]",
-		Short: "Unlink one or all identities from a user, so that the next sign-in can link a new one",
+		Short: "Unlink one or all of a user's identities, so that the next sign-in can link a new one",
 		Args:  ValidateArgs(cobra.RangeArgs(2, 3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {

@@ -72,7 +72,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 	cmd.Flags().StringVar(&after, "after", "",
 		"earlier export `file`; also verifies that the log has not been rewritten since then")
 	cmd.Flags().StringVar(&afterCA, "after-ca", "",
-		"CA `file` for the earlier export, if the CA has been replaced or the organization has moved since then")
+		"CA `file` for the earlier export; needed if the CA has been replaced or the organization has moved since that export")
 	return cmd
 }
 
@@ -138,7 +138,7 @@ func readStatement(cmd *cobra.Command, caFlag, ca, file string) (s seal.Statemen
 	case errors.Is(err, seal.ErrUnknownAuthority):
 		return s, fmt.Errorf("%s: signed under a CA that is not in %s; if the CA has been replaced, pass the ca.pem from the time of signing with %s", file, ca, caFlag)
 	case errors.Is(err, seal.ErrRevoked):
-		return s, fmt.Errorf("%s: %w; if you received the file before the revocation, pass the ca.pem from that time with %s", file, err, caFlag)
+		return s, fmt.Errorf("%s: %w; if you received the file before the revocation, use %s to pass the ca.pem from that time", file, err, caFlag)
 	}
 	return s, fmt.Errorf("%s: %w", file, err)
 }
@@ -152,7 +152,7 @@ func describeFirstChange(data []byte) string {
 	case err != nil:
 		return ": " + sanitize(err.Error())
 	}
-	return ": the hashes do not show where; rows were removed from the start or end, rows without a hash were changed, or the hashes were also replaced"
+	return ": the hashes do not show where the change is; either rows were removed from the start or end, rows without a hash were changed, or the hashes were also replaced"
 }
 
 func readAuditLog(cmd *cobra.Command, caFlag, ca, file string) (seal.Statement, *auditfile.Log, error) {

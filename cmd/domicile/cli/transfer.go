@@ -25,7 +25,7 @@ type orgTransfer struct {
 func newOrgMoveCommand(t *target) *cobra.Command {
 	return newTransferCommand(t, (*orgTransfer).move, &cobra.Command{
 		Use: "move ORGANIZATION", Short: "Move an organization to another cluster or region",
-		Long:    "The first run requests consent from the organization's owners and exits with status 1. After they have consented,\nthe next run copies the organization while it stays in use, blocks writes to it, copies the remaining changes, and\ndeletes it from this cluster. If the command is interrupted, run it again to resume.",
+		Long:    "The first run requests consent from the organization's owners and exits with status 1. After they have consented,\nrun the command again. It copies the organization while the organization stays in use. It then blocks writes, copies\nthe remaining changes, and deletes the organization from this cluster.\nIf the command is interrupted, run it again to resume.",
 		Example: "domicile org move acme --to-url https://eu.example.com --to-token-file eu-token",
 	})
 }
@@ -94,7 +94,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 		return o.print(o.cmd.OutOrStdout(), &move, moveTable(&move))
 	case "requested":
 		return errors.Join(o.print(o.cmd.OutOrStdout(), &move, moveTable(&move)),
-			errors.New("the move is waiting for consent; ask an owner to consent under Hosting region in the console, then run this command again"))
+			errors.New("the move is waiting for consent; ask an owner to give consent in the console under Hosting region, then run this command again"))
 	case "consented":
 		o.cmd.PrintErrln("Copying the organization while it stays in use")
 		if _, err := o.copyAndImport(ctx, api.ArchiveOrder{}); err != nil {

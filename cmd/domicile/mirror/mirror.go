@@ -154,7 +154,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 		return false, m.loadSnapshot(ctx, "the schema was created by an older release")
 	case !same && m.syncedAttributes != nil && slices.Equal(m.syncedAttributes, m.source.Attributes):
 		// Stop here, or the two mirrors would keep replacing each other's snapshot.
-		return false, permanentErrorf("another mirror whose API key has different attributes has taken over schema %s",
+		return false, permanentErrorf("another mirror has taken over schema %s, and its API key has different attributes",
 			m.Database.schema)
 	case !same:
 		return false, m.loadSnapshot(ctx, "the API key has different attributes")
