@@ -106,7 +106,7 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 	ten.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
 	other := ten.addSubsidiary("new.example")
 	ten.checkConsolePage(b, "/sign-in", []string{
-		"No one has signed in through this connection yet", "when these domains are verified: new.example",
+		"No one has signed in through this connection yet", "once these domains are verified: new.example",
 	}, nil)
 	ten.checkConsolePage(b, "", []string{
 		"No one has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
@@ -125,7 +125,7 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 		reason oidc.Reason
 		text   string
 	}{
-		"it@acme.example":  {oidc.ReasonNewcomerReserved, "the root user must first change it at /account/keys"},
+		"it@acme.example":  {oidc.ReasonNewcomerReserved, "The root user can do this at /account/keys"},
 		"far@else.example": {oidc.ReasonNewcomerDomain, "not in a verified domain of this connection"},
 	} {
 		other := e.browser()
@@ -297,7 +297,7 @@ func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
 	}
 	ten.propose(&command.PutConnection{ID: "second", Issuer: ten.provider.Issuer(), ClientID: "second", Enabled: true})
 	body := ten.env.get(b, "/console/acme/sign-in").body
-	if !strings.Contains(body, "This connection is not used, because all your domains belong to ") ||
+	if !strings.Contains(body, "not in use, because all your domains are assigned to ") ||
 		strings.Count(body, "all verified domains") != 1 {
 		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}

@@ -29,7 +29,7 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	env.wantPage(env.getPage(b, "/account/address"), http.StatusOK, "Change address")
 	code := env.extractFromEmail("it@acme.example", emailCodePattern)
 	env.wantPage(env.post(b, "/account/address", url.Values{"code": {"1"}}), http.StatusBadRequest, "code is incorrect")
-	env.wantPage(env.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK, "now has the address it@acme.example")
+	env.wantPage(env.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK, "email address is now it@acme.example")
 	env.wantSignedOut(b)
 	env.wantRedirect(env.post(b, "/account/address", url.Values{"code": {code}}), "/login/local?return_to=%2Faccount%2Fkeys")
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")

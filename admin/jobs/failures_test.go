@@ -237,7 +237,7 @@ func TestFailureEmail_listsNewestFailures(t *testing.T) {
 		t.Errorf("unexpected email: %+v", l)
 	}
 	for _, want := range []string{
-		"14 changes by your identity provider were refused", "The latest 10:",
+		"14 changes from your identity provider were rejected", "The latest 10:",
 		"Nov 22, 2026, 12:00 PM UTC · Change g1: value 11. Correct the value",
 		"Nov 22, 2026, 12:00 PM UTC · Request: The request was refused. This is an error on our side",
 		"\n    https://us.example.com/console/acme/directory-sync\n",

@@ -39,7 +39,7 @@ var (
 	webhookPage       = pageLink{"/console/{slug}/webhooks/{subject}", "View responses"}
 	movePage          = pageLink{"/console/{slug}/move", "Review the move"}
 	reviewsPage       = pageLink{"/region/reviews", "View pending reviews"}
-	emergencyPage     = pageLink{"/login/emergency", "Sign in with emergency access"}
+	emergencyPage     = pageLink{"/login/emergency", "Sign in with a break-glass account"}
 )
 
 // audience returns the recipients of a message, in order.
@@ -207,10 +207,10 @@ var notices = [...]notice{
 		advice:  "Review what the move means for you. No data is moved until an owner consents.",
 	}, {
 		kind: directory.MessageBreakGlass, to: toOwnerAndBreakGlass, page: peoplePage,
-		subject:   "Emergency access to {organization} was used",
-		summary:   "{subject} signed in with emergency access. The session lasts an hour at most, and can only change the sign-in settings.",
+		subject:   "Break-glass access to {organization} was used",
+		summary:   "{subject} signed in with break-glass access. The session lasts an hour at most, and can only change the sign-in settings.",
 		advice:    "If you did not expect this, end the session, and replace the passkeys and recovery codes of that address.",
-		actorText: "You signed in with emergency access. The owner and the other break-glass addresses of {organization} were notified. If this wasn’t you, contact the owner immediately.",
+		actorText: "You signed in with break-glass access. The owner and the other break-glass addresses of {organization} were notified. If this wasn’t you, contact the owner immediately.",
 	}, {
 		kind: directory.MessageBreakGlassList, to: toOwnerAndBreakGlass, page: signInPage,
 		subject:   "The break-glass addresses of {organization} were changed",
@@ -247,7 +247,7 @@ var notices = [...]notice{
 		kind: directory.MessageRootEmailReverted, to: toOwnerAndOperators,
 		subject: "Someone may have taken over the root account of {organization}",
 		summary: "The account’s address was changed to {detail}, and the previous address {subject} reported that the change was not authorized. The address has been reset to {subject}. The account’s passkeys and recovery codes were deleted, so no one can sign in to it.",
-		advice:  "The operator of the service should verify who owns {subject}, check the audit log for other changes, and send a new setup link to that address (domicile credentials mail).",
+		advice:  "The operator of the service should verify who owns {subject}, check the audit log for other changes, and send a new enrollment link to that address (domicile credentials mail).",
 	},
 }
 

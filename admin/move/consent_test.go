@@ -38,7 +38,7 @@ func TestConsent_acceptsExistingKeysCreatedByOwner(t *testing.T) {
 			return us.consent(t.Context(), api.Call{Caller: caller, Organization: acme}, api.MoveConsent{Region: "eu"})
 		}
 		for _, key := range []string{"c", "d", "e"} {
-			wantError(t, "an API key that an owner created")(consent(key))
+			wantError(t, "an API key created by an owner")(consent(key))
 		}
 		if move, err := consent("b"); err != nil || move.State != "consented" {
 			t.Errorf("level %d: the move is %s: %v", level, move.State, err)

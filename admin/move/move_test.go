@@ -310,7 +310,7 @@ func TestMove_needsConsent(t *testing.T) {
 	wantError(t, "must consent to the move first")(us.createArchive(ctx, operator, api.ArchiveOrder{}))
 	wantError(t, "must consent to the move first")(us.freeze(ctx, operator, none))
 	wantError(t, "must consent to the move first")(us.unfreeze(ctx, operator, none))
-	wantError(t, "not from the operator")(us.consent(ctx, operator, api.MoveConsent{Region: "eu"}))
+	wantError(t, "the operator's API keys cannot")(us.consent(ctx, operator, api.MoveConsent{Region: "eu"}))
 	wantError(t, "no move to")(us.consent(ctx, owner, api.MoveConsent{Region: "ch"}))
 	us.approveMove(eu)
 	wantError(t, "cancel it first")(us.request(ctx, operator, toAPIDestination(newCluster(t, "ch", "three").localCluster())))

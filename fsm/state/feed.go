@@ -255,7 +255,7 @@ func (c *checker) checkFeed(v *View, o *Organization) {
 		size += row.Size()
 		if isDeletionEvent(row) {
 			deletions++
-			assertIndexed(c, "events about what is gone", o.feed.deletions, row)
+			assertIndexed(c, "deletion events", o.feed.deletions, row)
 		}
 		assertIndexed(c, "events of the region", v.events.rows, row)
 		c.assert(row.Seq <= v.seq && row.Organization == o.record.ID,

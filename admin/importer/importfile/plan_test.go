@@ -183,7 +183,7 @@ func TestKeycloak_importsRealm(t *testing.T) {
 		t.Error(sent)
 	}
 	if findings := fmt.Sprint(p.Findings); !strings.Contains(findings, "github") ||
-		!strings.Contains(findings, "bob} true it belongs to no organization") {
+		!strings.Contains(findings, "bob} true no organization is given for this item") {
 		t.Error(findings)
 	}
 }

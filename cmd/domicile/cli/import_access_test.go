@@ -279,7 +279,7 @@ func TestMove_reportsUsersImportedInBothClusters(t *testing.T) {
 	one.runImport(0, realm, "--organization", "acme")
 	two.run("import", realm, "--organization", "beta")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
-	one.expectError(1, "ask an owner to consent", move...)
+	one.expectError(1, "ask an owner to give consent", move...)
 	one.consentToMove("us")
 	one.expectError(1, bobID+" (in beta)", move...)
 	two.run("user", "delete", "beta", bobID, "--erase", "--yes")

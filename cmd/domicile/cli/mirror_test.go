@@ -309,7 +309,7 @@ func testMirrorMoves(f *mirrorFixture) {
 	f.catchUp()
 	f.catchUp("--of", "acme", "--schema", "acme")
 	f.withCluster(eu).catchUp("--schema", "eu")
-	f.expectError(1, "ask an owner to consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
+	f.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.consentToMove("eu")
 	f.run("org", "move", "acme", "--to-url", eu.url, "--to-token-file", eu.tokenFile)
 	f.catchUpFromEvents()

@@ -177,7 +177,7 @@ func TestSessionAndLink(t *testing.T) {
 	s.expectError(1, `session "nothing" not found`, "session", "end", "acme", "nothing")
 	s.expectError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody")
 	for _, args := range [][]string{{"acme"}, {"acme", "x", "--all"}, {"acme", "--user", "x", "--all"}} {
-		s.expectError(2, "specify exactly one of a session", append([]string{"session", "end"}, args...)...)
+		s.expectError(2, "specify exactly one of the following: a session", append([]string{"session", "end"}, args...)...)
 	}
 	s.expectError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "nothing")
 	s.expectError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody")

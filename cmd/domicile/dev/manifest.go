@@ -185,7 +185,7 @@ func (m *Manifest) print(w io.Writer, dir string) {
       -H 'Content-Type: application/scim+json' \
       -d '{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"rosa@acme.example","displayName":"Rosa"}'
 
-  See what somebody may do, and which group gives it:
+  See what a user can access, and which group grants it:
 
     bin/domicile explain %s %s --dev %s
 

@@ -45,7 +45,7 @@ func TestCheck_onlyWarnsAboutBackupsAndMail(t *testing.T) {
 		"backup: {to: DIR/missing}": {"no such file or directory"},
 		"backup: {to: /proc/sys}":   {"backups will fail"},
 		bucket: {
-			"backup.s3.allow_private: 127.0.0.0/8 has no effect", "add it to backup.s3.allow_private",
+			"backup.s3.allow_private: 127.0.0.0/8 has no effect", "add the network to backup.s3.allow_private",
 		},
 		mail: {
 			"mail.oauth.allow_private: 127.0.0.0/8 has no effect", "must be in mail.oauth.allow_private",
