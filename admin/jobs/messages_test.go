@@ -373,6 +373,6 @@ func TestNotices_linkToAccessiblePages(t *testing.T) {
 		}
 	}
 	if emergencyPage.path != local.EmergencyPath {
-		t.Errorf("emergency access is at %s", local.EmergencyPath)
+		t.Errorf("break-glass sign-in is at %s", local.EmergencyPath)
 	}
 }

@@ -114,7 +114,7 @@ var notices = [...]notice{
 		kind: directory.MessageConnectionRequest, detail: "active", to: toOwner, page: requestPage,
 		subject: "Single sign-on through {issuer} is enabled for {organization}",
 		summary: "People in {organization} now sign in through this identity provider.",
-		advice:  "Sign in to check that it works. If it does not, use emergency access to fix the connection, or ask the operator of the service to disable it.",
+		advice:  "Sign in to check that it works. If it does not, use a break-glass account to fix the connection, or ask the operator of the service to disable it.",
 	}, {
 		kind: directory.MessageConnectionRequest, detail: "disabled", to: toOwner, page: requestPage,
 		subject: "Single sign-on through {issuer} is disabled for {organization}",
