@@ -25,7 +25,7 @@ help: ## show this list
 
 .PHONY: build
 # With less frequent garbage collection, the compiler needs more memory and less time.
-build: export GOGC ?= 300
+build: export GOGC ?= 500
 build: ## build bin/domicile
 	@mkdir -p bin
 	$(GO) build -ldflags "$(LDFLAGS)" -o $(BIN) ./cmd/domicile

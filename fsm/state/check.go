@@ -133,7 +133,7 @@ func (c *checker) checkUsers(o *Organization) {
 		_, taken = o.GroupByNumber(u.Number)
 		c.assert(!taken, "number %d is used by both a user and a group", u.Number)
 	}
-	err := o.users.Check()
+	err := tree.CheckRecords(&o.users)
 	c.assert(err == nil, "users %v", err)
 	c.assertCount("users by name", o.usersByName.Len(), o.users.Len())
 	c.assertCount("users by external ID", o.usersByExternalID.Len(), externals)
@@ -150,7 +150,7 @@ func (c *checker) checkGroups(o *Organization) {
 		}
 		c.checkNumber(o, g.ID, g.Number)
 	}
-	err := o.groups.Check()
+	err := tree.CheckRecords(&o.groups)
 	c.assert(err == nil, "groups %v", err)
 	c.assertCount("groups by name", o.groupsByName.Len(), o.groups.Len())
 	c.assertCount("groups by external ID", o.groupsByExternalID.Len(), externals)

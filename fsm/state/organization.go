@@ -208,9 +208,9 @@ func (o *Organization) Number(id directory.ResourceID) (directory.Number, bool) 
 // that were not found.
 func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.Number, unknown []directory.ResourceID) {
 	for len(ids) > 0 {
-		found := o.users.LookupRun(ids)
+		found := tree.LookupRun(&o.users, ids)
 		if len(found) == 0 {
-			found = o.groups.LookupRun(ids[:1])
+			found = tree.LookupRun(&o.groups, ids[:1])
 		}
 		if len(found) == 0 {
 			unknown = append(unknown, ids[0])
@@ -225,8 +225,8 @@ func (o *Organization) Numbers(ids []directory.ResourceID) (numbers []directory.
 func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Number {
 	var existing []directory.Number
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
-		existing = slices.Concat(existing, o.users.FilterNumbers(source, numbers, false),
-			o.groups.FilterNumbers(source, numbers, false))
+		existing = slices.Concat(existing, tree.FilterNumbers(&o.users, source, numbers, false),
+			tree.FilterNumbers(&o.groups, source, numbers, false))
 	}
 	slices.Sort(existing)
 	return existing
@@ -237,7 +237,7 @@ func (o *Organization) FilterExisting(numbers []directory.Number) []directory.Nu
 func (o *Organization) FilterProvisioned(numbers []directory.Number) (provisioned []directory.Number) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if o.access.rules.GroupsApplyTo(&directory.User{Source: source}) {
-			provisioned = append(provisioned, o.users.FilterNumbers(source, numbers, true)...)
+			provisioned = append(provisioned, tree.FilterNumbers(&o.users, source, numbers, true)...)
 		}
 	}
 	slices.Sort(provisioned)

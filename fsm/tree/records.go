@@ -10,6 +10,8 @@ import (
 
 // Records holds the users or the groups of an organization. It indexes them by ID, and by creation order within each
 // source.
+//
+// The larger operations are functions rather than methods, to keep the build fast. See Of.
 type Records[T any] struct {
 	ids    Of[idRow[T]]
 	order  Of[orderRow[T]]
@@ -136,7 +138,7 @@ func (r *Records[T]) findAmongCollisions(id directory.ResourceID) (*T, bool) {
 // LookupRun returns the record numbers for a prefix of ids. It continues as long as the records follow each other in
 // creation order, with at most small gaps. The members of a large group are typically in that order, and advancing to
 // the next record is much faster than a lookup.
-func (r *Records[T]) LookupRun(ids []directory.ResourceID) (numbers []directory.Number) {
+func LookupRun[T any](r *Records[T], ids []directory.ResourceID) (numbers []directory.Number) {
 	const maxGap = 3
 	first, ok := r.ByID(ids[0])
 	if !ok {
@@ -170,7 +172,9 @@ func (r *Records[T]) ByNumber(n directory.Number) (*T, bool) {
 // FilterNumbers returns the numbers that belong to records from the given source. If activeOnly is true, it omits
 // inactive records. numbers must be sorted in ascending order. FilterNumbers reads only the index and does not
 // dereference any record.
-func (r *Records[T]) FilterNumbers(source directory.Source, numbers []directory.Number, activeOnly bool) []directory.Number {
+func FilterNumbers[T any](
+	r *Records[T], source directory.Source, numbers []directory.Number, activeOnly bool,
+) []directory.Number {
 	if r.counts[source] == 0 || len(numbers) == 0 {
 		return nil
 	}
@@ -201,8 +205,8 @@ func (r *Records[T]) FilterNumbers(source directory.Source, numbers []directory.
 // Count returns the number of records from one source.
 func (r *Records[T]) Count(source directory.Source) int { return r.counts[source] }
 
-// Check returns an error if the indexes do not match a scan of the records.
-func (r *Records[T]) Check() error {
+// CheckRecords returns an error if the indexes do not match a scan of the records.
+func CheckRecords[T any](r *Records[T]) error {
 	var counts [len(r.counts)]int
 	for record := range r.All() {
 		keys := r.keysOf(record)

@@ -28,7 +28,7 @@ func TestRecords_checkDetectsInconsistentIndexes(t *testing.T) {
 		users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 		users.Set(&directory.User{ID: "ada", Number: 1, Source: directory.SourceSCIM}, nil)
 		corrupt(&users)
-		if err := users.Check(); (err == nil) != (name == "nothing") {
+		if err := CheckRecords(&users); (err == nil) != (name == "nothing") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -54,8 +54,8 @@ func TestRecords_filtersNumbersBySourceAndStatus(t *testing.T) {
 		"past the last record": {[]directory.Number{3000, 3001}, "[]", "[]"},
 		"another source":       {[]directory.Number{4}, "[]", "[]"},
 	} {
-		all := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, false))
-		active := fmt.Sprint(users.FilterNumbers(directory.SourceSCIM, c.numbers, true))
+		all := fmt.Sprint(FilterNumbers(&users, directory.SourceSCIM, c.numbers, false))
+		active := fmt.Sprint(FilterNumbers(&users, directory.SourceSCIM, c.numbers, true))
 		if all != c.all || active != c.active {
 			t.Errorf("%s: %s, active %s", name, all, active)
 		}
@@ -91,7 +91,7 @@ func TestRecords_resolvesRunOfNearbyIDs(t *testing.T) {
 		for _, id := range ids {
 			list = append(list, directory.ResourceID(id))
 		}
-		if got := fmt.Sprint(users.LookupRun(list)); got != want {
+		if got := fmt.Sprint(LookupRun(&users, list)); got != want {
 			t.Errorf("%s: %s, want %s", ids, got, want)
 		}
 	}

@@ -32,18 +32,25 @@ func (p *Patch[T]) UnmarshalJSON(data []byte) (err error) {
 
 // Apply returns a copy of current with the patch applied. The result shares no memory with current.
 func (p Patch[T]) Apply(current T) (next T, err error) {
+	err = applyFields(p.fields, current, &next)
+	return next, err
+}
+
+// applyFields decodes current, merged with patch, into the value that next points to. It is not generic, so it is
+// compiled only once.
+func applyFields(patch map[string]any, current, next any) error {
 	data, err := json.Marshal(current)
 	if err != nil {
-		return next, err
+		return err
 	}
 	fields, err := decodeObject(data)
 	if err != nil {
-		return next, err
+		return err
 	}
-	if data, err = json.Marshal(merge(fields, p.fields)); err != nil {
-		return next, err
+	if data, err = json.Marshal(merge(fields, patch)); err != nil {
+		return err
 	}
-	return next, json.Unmarshal(data, &next)
+	return json.Unmarshal(data, next)
 }
 
 // FieldNames returns the sorted JSON names of the top-level fields that the patch sets.

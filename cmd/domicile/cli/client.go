@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -327,34 +328,41 @@ func (c *client) downloadOnce(ctx context.Context, method, path string, in any) 
 	return nil, parseErrorResponse(resp, body)
 }
 
-// listPages returns an iterator over the pages of a list, using the largest page size that the region allows. The items
-// are read from the given field of each response.
+// eachPage decodes the pages of a list, using the largest page size that the region allows. For each page, it decodes
+// the given field of the response into the slice that items points to, and calls visit. It stops if visit returns false.
+// It is not generic, so it is compiled only once.
+func (c *client) eachPage(ctx context.Context, path, field string, query url.Values, items any, visit func() bool) error {
+	query = maps.Clone(query)
+	if query == nil {
+		query = make(url.Values)
+	}
+	query.Set("page_size", "200")
+	for {
+		var page map[string]json.RawMessage
+		if err := c.call(ctx, http.MethodGet, path+"?"+query.Encode(), nil, &page); err != nil {
+			return err
+		}
+		reflect.ValueOf(items).Elem().SetZero() // Unmarshal would merge the page into the previous items.
+		if err := json.Unmarshal(page[field], items); err != nil {
+			return fmt.Errorf("read the response from %s: %w", c.base, err)
+		}
+		if !visit() {
+			return nil
+		}
+		var next string
+		if token := page["next_page_token"]; token != nil && json.Unmarshal(token, &next) != nil || next == "" {
+			return nil
+		}
+		query.Set("page_token", next)
+	}
+}
+
+// listPages returns an iterator over the pages of a list.
 func listPages[T any](ctx context.Context, c *client, path, field string, query url.Values) iter.Seq2[[]T, error] {
 	return func(yield func([]T, error) bool) {
-		query := maps.Clone(query)
-		if query == nil {
-			query = make(url.Values)
-		}
-		query.Set("page_size", "200")
-		for {
-			var page map[string]json.RawMessage
-			if err := c.call(ctx, http.MethodGet, path+"?"+query.Encode(), nil, &page); err != nil {
-				yield(nil, err)
-				return
-			}
-			var rows []T
-			if err := json.Unmarshal(page[field], &rows); err != nil {
-				yield(nil, fmt.Errorf("read the response from %s: %w", c.base, err))
-				return
-			}
-			if !yield(rows, nil) {
-				return
-			}
-			var next string
-			if token := page["next_page_token"]; token != nil && json.Unmarshal(token, &next) != nil || next == "" {
-				return
-			}
-			query.Set("page_token", next)
+		var rows []T
+		if err := c.eachPage(ctx, path, field, query, &rows, func() bool { return yield(rows, nil) }); err != nil {
+			yield(nil, err)
 		}
 	}
 }
@@ -362,13 +370,16 @@ func listPages[T any](ctx context.Context, c *client, path, field string, query 
 // listAll fetches the items of a list from all of its pages. If limit is positive, it returns at most limit items.
 func listAll[T any](ctx context.Context, c *client, path, field string, query url.Values, limit int) ([]T, error) {
 	all := []T{}
-	for rows, err := range listPages[T](ctx, c, path, field, query) {
-		if err != nil {
-			return nil, err
-		}
-		if all = append(all, rows...); limit > 0 && len(all) >= limit {
-			return all[:limit], nil
-		}
+	var rows []T
+	err := c.eachPage(ctx, path, field, query, &rows, func() bool {
+		all = append(all, rows...)
+		return limit <= 0 || len(all) < limit
+	})
+	if err != nil {
+		return nil, err
+	}
+	if limit > 0 {
+		all = all[:min(limit, len(all))]
 	}
 	return all, nil
 }

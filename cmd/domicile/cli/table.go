@@ -15,30 +15,37 @@ import (
 // listTable formats a list as a table. The columns argument is a comma-separated list. Each entry is a header, followed
 // by the JSON path of a field of T. If an entry has no path, its cells come from the computed map.
 func listTable[T any](rows []T, columns string, computed map[string]func(*T) string, emptyText string) table {
+	compute := func(column string, row int) string { return computed[column](&rows[row]) }
+	return sliceTable(reflect.ValueOf(rows), columns, compute, emptyText)
+}
+
+// sliceTable implements listTable. It is not generic, so it is compiled only once.
+func sliceTable(rows reflect.Value, columns string, compute func(column string, row int) string, emptyText string) table {
 	t := table{emptyText: emptyText}
-	fields := api.FieldsOf(reflect.TypeFor[T](), expandAll)
-	var formatters []func(*T) string
+	fields := api.FieldsOf(rows.Type().Elem(), expandAll)
+	var formatters []func(row int) string
 	for column := range strings.SplitSeq(columns, ", ") {
 		parts := strings.Fields(column)
 		last := len(parts) - 1
 		i := slices.IndexFunc(fields, func(f api.Field) bool { return f.Path == parts[last] })
 		if i < 0 {
-			t.headers, formatters = append(t.headers, column), append(formatters, computed[column])
+			t.headers = append(t.headers, column)
+			formatters = append(formatters, func(row int) string { return compute(column, row) })
 			continue
 		}
 		t.headers = append(t.headers, strings.Join(parts[:last], " "))
-		formatters = append(formatters, func(row *T) string {
-			text := formatCell(fieldValue(reflect.ValueOf(row).Elem(), &fields[i]), &fields[i])
+		formatters = append(formatters, func(row int) string {
+			text := formatCell(fieldValue(rows.Index(row), &fields[i]), &fields[i])
 			if fields[i].Type.Kind() == reflect.Slice { // omit spaces, for scripts that split rows on white space
 				text = strings.ReplaceAll(text, ", ", ",")
 			}
 			return text
 		})
 	}
-	for i := range rows {
+	for i := range rows.Len() {
 		cells := make([]string, len(formatters))
 		for j := range formatters {
-			cells[j] = formatters[j](&rows[i])
+			cells[j] = formatters[j](i)
 		}
 		t.rows = append(t.rows, cells)
 	}
