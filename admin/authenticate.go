@@ -181,6 +181,7 @@ func (s *Service) RedeemLink(ctx context.Context, secret string) (link Link, coo
 	if !link.Once && key.Expires.UTC().Before(expiry) {
 		expiry = key.Expires.UTC()
 	}
-	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix())) // the Unix time is never negative
+	// the Unix time is never negative
+	payload := binary.BigEndian.AppendUint64(slices.Clone(key.Hash[:]), uint64(expiry.Unix()))
 	return link, s.cookies.SealText(payload, nil), expiry.Sub(now), nil
 }

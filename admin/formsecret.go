@@ -13,7 +13,8 @@ const formSecretLifetime = time.Hour
 // resubmitted. The scope identifies the caller, the page and the field. The same scope is required to decrypt the
 // result.
 func (s *Service) SealFormSecret(secret string, scope ...string) string {
-	expiry := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(formSecretLifetime).Unix())) // the Unix time is never negative
+	// the Unix time is never negative
+	expiry := binary.BigEndian.AppendUint64(nil, uint64(s.deps.Now().Add(formSecretLifetime).Unix()))
 	return s.formSecrets.SealText(append(expiry, secret...), encodeScope(scope))
 }
 
@@ -21,7 +22,8 @@ func (s *Service) SealFormSecret(secret string, scope ...string) string {
 // sealed for another scope.
 func (s *Service) OpenFormSecret(sealed string, scope ...string) string {
 	text, err := s.formSecrets.OpenText(sealed, encodeScope(scope))
-	if err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) { // the Unix time is never negative
+	if err != nil || len(text) < 8 || uint64(s.deps.Now().Unix()) >= binary.BigEndian.Uint64(text) {
+		// the Unix time is never negative
 		return ""
 	}
 	return string(text[8:])

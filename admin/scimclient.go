@@ -74,7 +74,9 @@ func (s *Service) listSCIMClients(_ context.Context, _ api.Call, o *state.Organi
 		return cmp.Compare(a.Created, b.Created)
 	})
 	return api.ScimClients{
-		Clients: collections.Map(all, func(scimclient *directory.SCIMClient) api.ScimClient { return s.toAPISCIMClient(o, scimclient) }),
+		Clients: collections.Map(all, func(scimclient *directory.SCIMClient) api.ScimClient {
+			return s.toAPISCIMClient(o, scimclient)
+		}),
 	}, nil
 }
 

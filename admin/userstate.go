@@ -15,7 +15,8 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	case u.Source == directory.SourceRoot:
 		return directory.Errorf(directory.KindConflict, "active", "the root user cannot be activated or deactivated")
 	case emailChanged:
-		return directory.Errorf(directory.KindInvalid, "active", "cannot change active and email in the same request; send separate requests")
+		return directory.Errorf(directory.KindInvalid, "active",
+			"cannot change active and email in the same request; send separate requests")
 	case u.Active:
 		return s.access.CheckNotLastOwner(o, call, u.ID)
 	}

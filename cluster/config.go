@@ -73,7 +73,8 @@ type Config struct {
 
 // Timing holds the node's timeouts and intervals. Zero fields get defaults that suit nodes within one region.
 type Timing struct {
-	Heartbeat time.Duration // a follower without leader contact starts an election after 1–2 times this duration; default 200 ms
+	// a follower without leader contact starts an election after 1–2 times this duration; default 200 ms
+	Heartbeat time.Duration
 	Election  time.Duration // a candidate without a majority retries after 1–2 times this duration; default 200 ms
 	Lease     time.Duration // a leader steps down after this long without a majority; not used for reads; defaults to Heartbeat
 	Commit    time.Duration // an idle leader sends a new commit index after 1–2 times this duration; default 1 ms

@@ -41,7 +41,8 @@ func (q *quorumMonitor) check(ctx context.Context) {
 		q.probeVoters(ctx) // These calls let the link detect whether a certificate is the cause.
 	case age >= unreachableAfter:
 		unreachable, voters := q.probeVoters(ctx)
-		if len(unreachable) <= (voters-1)/2 { // An election is in progress, or the leader's disk is hung. Both are logged elsewhere.
+		if len(unreachable) <= (voters-1)/2 {
+			// An election is in progress, or the leader's disk is hung. Both are logged elsewhere.
 			return
 		}
 		q.lostAt = time.Now().Add(-age)

@@ -343,7 +343,8 @@ func TestSurvey_reportsDownNodes(t *testing.T) {
 	}
 	clustertest.Eventually(t, "the removed node is not ready", func() bool {
 		err := c.Node(removed).Ready()
-		return err != nil && (strings.Contains(err.Error(), "removed") || strings.Contains(err.Error(), "no confirmation from a leader"))
+		return err != nil &&
+			(strings.Contains(err.Error(), "removed") || strings.Contains(err.Error(), "no confirmation from a leader"))
 	}, func() any { return c.Node(removed).Ready() })
 }
 

@@ -61,7 +61,8 @@ func arrive(tx *txn, arr *command.Arrive) (command.Result, *directory.Error) {
 	tx.state.Reseal(tx.organizationID, arr.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
-		if webhook.Cursor == (directory.EventPosition{}) { // a zero cursor means that no events were missed; any other cursor requires a new snapshot
+		if webhook.Cursor == (directory.EventPosition{}) {
+			// a zero cursor means that no events were missed; any other cursor requires a new snapshot
 			webhook.Cursor = o.EventsBefore(0)
 		}
 	}

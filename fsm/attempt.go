@@ -44,7 +44,8 @@ func tooManyAttempts() *directory.Error {
 // validateAttempt checks the number of keys, their limits and the expiry time, and rejects duplicate keys.
 func validateAttempt(tx *txn, ca *command.CountAttempt) *directory.Error {
 	if len(ca.Counts) < 1 || len(ca.Counts) > directory.MaxAttemptCounts {
-		return directory.Errorf(directory.KindInvalid, "counts", "an attempt must be counted against at least 1 and at most %d keys",
+		return directory.Errorf(directory.KindInvalid, "counts",
+			"an attempt must be counted against at least 1 and at most %d keys",
 			directory.MaxAttemptCounts)
 	}
 	if ca.Expires <= tx.now || ca.Expires > tx.now+directory.MaxAttemptTTL {

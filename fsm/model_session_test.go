@@ -333,7 +333,8 @@ func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, ols *command
 	glass := !root && slices.Contains(o.record.BreakGlass, ols.Email)
 	user := o.users[ols.User]
 	if !root && !glass {
-		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != ols.Email, directory.KindForbidden)
+		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != ols.Email,
+			directory.KindForbidden)
 		for _, c := range o.connections {
 			rejectIf(o.record.SignIn.RequireSSO && c.Enabled &&
 				slices.Contains(o.record.Domains, directory.EmailDomain(ols.Email)), directory.KindForbidden)

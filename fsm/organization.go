@@ -49,7 +49,8 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 			tx.notifyProvisioningState(next.SCIM)
 		}
 	}
-	if next.RootEmail == old.RootEmail { // if the operator changes the address, the history is dropped, so that the change cannot be reverted
+	if next.RootEmail == old.RootEmail {
+		// if the operator changes the address, the history is dropped, so that the change cannot be reverted
 		next.RootMoves = old.RootMoves
 	}
 	changed := organizationChanges(old, next)

@@ -115,7 +115,9 @@ func (gen *generator) team(org directory.OrganizationID) directory.TeamID {
 }
 
 func (gen *generator) putTeam(org directory.OrganizationID) *command.PutTeam {
-	p := &command.PutTeam{ID: directory.TeamID(gen.name("team", 4)), TeamFields: directory.TeamFields{Name: gen.name("Group", 8)}}
+	p := &command.PutTeam{
+		ID: directory.TeamID(gen.name("team", 4)), TeamFields: directory.TeamFields{Name: gen.name("Group", 8)},
+	}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(2) == 0 {
 		p.ID = gen.team(org)
 		if team, ok := o.StoredTeam(p.ID); ok {

@@ -37,7 +37,8 @@ func (gen *generator) connectionCommand(org directory.OrganizationID) command.Pa
 func (gen *generator) putProvider() *command.PutProvider {
 	p := &command.PutProvider{
 		Issuer: gen.name("https://idp", 3), Document: directory.ProviderDocument(1 + gen.IntN(2)),
-		Fetched: gen.now + 60_000_000 - directory.Time(gen.IntN(60))*120_000_000, TTL: directory.Time(gen.IntN(3)) * 300_000_000,
+		Fetched: gen.now + 60_000_000 - directory.Time(gen.IntN(60))*120_000_000,
+		TTL:     directory.Time(gen.IntN(3)) * 300_000_000,
 	}
 	if stored, ok := gen.view.Provider(p.Issuer); ok && gen.IntN(5) > 0 {
 		p.Seen = stored.CachedCopy(p.Document).Hash()
@@ -46,7 +47,9 @@ func (gen *generator) putProvider() *command.PutProvider {
 		p.Text = gen.name("document", 3)
 	}
 	if gen.IntN(2) == 0 {
-		p.Moves = append(p.Moves, directory.ProviderMove{Endpoint: "jwks_uri", From: gen.name("host", 3), To: gen.name("host", 3)})
+		p.Moves = append(p.Moves, directory.ProviderMove{
+			Endpoint: "jwks_uri", From: gen.name("host", 3), To: gen.name("host", 3),
+		})
 	}
 	return p
 }

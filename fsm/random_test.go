@@ -163,7 +163,9 @@ func (gen *generator) versions(
 }
 
 // preferExisting usually returns the IDs of an existing user and group, and otherwise returns the given IDs.
-func (gen *generator) preferExisting(org directory.OrganizationID, user, group directory.ResourceID) (u, g directory.ResourceID) {
+func (gen *generator) preferExisting(
+	org directory.OrganizationID, user, group directory.ResourceID,
+) (u, g directory.ResourceID) {
 	o, ok := gen.view.Organization(org)
 	if !ok || gen.IntN(3) == 0 {
 		return user, group
@@ -251,7 +253,9 @@ func (gen *generator) payload(org directory.OrganizationID) command.Payload {
 	case n < 20:
 		return &command.DeleteConnection{ID: connection}
 	case n < 36:
-		return &command.CreateUser{ID: gen.resource(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.userFields()}
+		return &command.CreateUser{
+			ID: gen.resource(), Source: directory.Source(1 + gen.IntN(26)/8), UserFields: gen.userFields(),
+		}
 	case n < 47:
 		return &command.ReplaceUser{ID: user, ExpectVersion: gen.expectedVersion(userVersion), UserFields: gen.userFields()}
 	case n < 51:
@@ -286,7 +290,8 @@ func (gen *generator) putConnection(
 ) *command.PutConnection {
 	p := &command.PutConnection{
 		ID: id, ExpectVersion: expect, Issuer: gen.name("https://idp", 2), ClientID: gen.name("client", 4),
-		ClientSecret: seal.Sealed(gen.name("sealed", 9)), ConnectionSettings: gen.connectionSettings(), Enabled: gen.IntN(5) > 0,
+		ClientSecret: seal.Sealed(gen.name("sealed", 9)), ConnectionSettings: gen.connectionSettings(),
+		Enabled:       gen.IntN(5) > 0,
 		SecretExpires: gen.secretExpires(), PreviousSecret: gen.secret(), Domains: gen.domains(),
 	}
 	if o, ok := gen.view.Organization(org); ok && gen.IntN(3) > 0 {
@@ -315,7 +320,8 @@ func (gen *generator) updateGroup(org directory.OrganizationID, id directory.Res
 func (gen *generator) organizationFields() command.OrganizationFields {
 	f := command.OrganizationFields{Slug: gen.name("slug", 4), Name: gen.name("Name ", 2), Profile: directory.ProfileStrict}
 	f.SCIM, f.DeletePolicy = directory.ProvisioningState(gen.IntN(25)/6), directory.DeletePolicy(gen.IntN(20)/9)
-	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.name("plan", 3), gen.name("idp", 2)
+	f.SCIMPaused, f.SingleToken, f.Plan, f.Principal = gen.IntN(5) == 0, gen.IntN(4) == 0, gen.name("plan",
+		3), gen.name("idp", 2)
 	if gen.IntN(4) > 0 {
 		f.RootEmail = gen.name("mail", 3) + "@d0.example"
 	}
@@ -354,7 +360,8 @@ func (gen *generator) userFields() command.UserFields {
 func (gen *generator) groupFields() command.GroupFields {
 	name := gen.name("Group", 8)
 	f := command.GroupFields{
-		DisplayName: name, DisplayNameKey: directory.Fold(name), Attributes: gen.name(`{"n":`, 2) + gen.extensionAttributes() + "}",
+		DisplayName: name, DisplayNameKey: directory.Fold(name),
+		Attributes: gen.name(`{"n":`, 2) + gen.extensionAttributes() + "}",
 	}
 	if gen.IntN(2) == 0 {
 		f.ExternalID = gen.name("ext", 3)

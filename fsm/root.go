@@ -77,7 +77,8 @@ func revertRootAddress(tx *txn, o *state.Organization, seq uint64) (command.Resu
 		return command.Result{}, directory.Errorf(directory.KindStale, "",
 			"this change cannot be reverted because it is more than a week old or no longer applies")
 	}
-	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail}) // needed even if the revert leaves the address unchanged
+	// needed even if the revert leaves the address unchanged
+	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail})
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
 	setRootAddress(tx, old, moves[i].From, moves[:i])
 	tx.audit("root.taken_back", moves[i].From, "")

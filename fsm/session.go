@@ -35,7 +35,9 @@ func openSession(tx *txn, o *state.Organization, os *command.OpenSession) (comma
 	}
 	tx.state.UseTransaction(os.Transaction, os.TransactionExpiry)
 	pinSignInAlgorithm(tx, o, connection, os.Algorithm)
-	session := directory.Session{ID: os.ID, Hash: os.Hash, Connection: os.Connection, Expires: tx.now + directory.Time(os.Lifetime)}
+	session := directory.Session{
+		ID: os.ID, Hash: os.Hash, Connection: os.Connection, Expires: tx.now + directory.Time(os.Lifetime),
+	}
 	if tx.state.Level() >= command.SecondLevel {
 		setSessionDetails(&session, &os.SessionDetails)
 		session.Subject = os.Subject
@@ -173,7 +175,8 @@ func validateSessionSelector(e *command.EndSessions) *directory.Error {
 		return directory.Errorf(directory.KindInvalid, "connection",
 			"a connection is required to select sessions by subject or identity provider session")
 	case e.All == hasFilter:
-		return directory.Errorf(directory.KindInvalid, "", "specify a session, a user or a connection, or else select all sessions")
+		return directory.Errorf(directory.KindInvalid, "",
+			"specify a session, a user or a connection, or else select all sessions")
 	}
 	return nil
 }

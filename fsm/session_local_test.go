@@ -119,14 +119,20 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		"outsider":       {func(ols *command.OpenLocalSession) { ols.Email = "eve@acme.example" }, directory.KindForbidden},
 		"empty address":  {func(ols *command.OpenLocalSession) { ols.Email = "" }, directory.KindForbidden},
 		"provisioned": {
-			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "user.0@acme.example", userID(0) }, directory.KindForbidden,
+			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "user.0@acme.example", userID(0) },
+			directory.KindForbidden,
 		},
 		"wrong user ID": {
-			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "ann@acme.example", userID(0) }, directory.KindForbidden,
+			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "ann@acme.example", userID(0) },
+			directory.KindForbidden,
 		},
-		"unknown recovery code": {func(ols *command.OpenLocalSession) { ols.Recovery = testHash(501) }, directory.KindForbidden},
-		"another's code":        {func(ols *command.OpenLocalSession) { ols.Recovery = testHash(500) }, directory.KindForbidden},
-		"unknown passkey":       {func(ols *command.OpenLocalSession) { ols.Passkey = "key" }, directory.KindForbidden},
+		"unknown recovery code": {
+			func(ols *command.OpenLocalSession) { ols.Recovery = testHash(501) }, directory.KindForbidden,
+		},
+		"another's code": {
+			func(ols *command.OpenLocalSession) { ols.Recovery = testHash(500) }, directory.KindForbidden,
+		},
+		"unknown passkey": {func(ols *command.OpenLocalSession) { ols.Passkey = "key" }, directory.KindForbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ols := l.localSignIn(1, "root@acme.example")

@@ -145,7 +145,9 @@ func TestConsole_showsBackupWarnings(t *testing.T) {
 		"en": {"same volume as the data of us-1, us-3,", "run this on us-2:", "backups of an earlier region"},
 		"de": {"wie die Daten von us-1, us-3 und", "dieser Befehl auf us-2:", "Backups einer früheren Region"},
 	} {
-		page := env.do(adminRequest{method: "GET", path: "/region", linkCookie: env.signInAsOperator(), language: language}).body
+		page := env.do(adminRequest{
+			method: "GET", path: "/region", linkCookie: env.signInAsOperator(), language: language,
+		}).body
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
 				t.Errorf("the page does not contain %q", text)

@@ -175,7 +175,9 @@ func TestProviders_listsStoredMetadata(t *testing.T) {
 	for _, session := range []string{f.owner, f.breakGlass, f.member} {
 		env.wantProblem(adminRequest{method: "GET", path: "/api/v1/providers", session: session}, http.StatusUnauthorized, "")
 	}
-	if got := env.do(adminRequest{method: "GET", path: "/api/v1/providers", token: "-"}); got.status != http.StatusUnauthorized {
+	if got := env.do(adminRequest{
+		method: "GET", path: "/api/v1/providers", token: "-",
+	}); got.status != http.StatusUnauthorized {
 		t.Errorf("without a token: status %d, want 401", got.status)
 	}
 }

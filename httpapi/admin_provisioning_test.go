@@ -87,7 +87,8 @@ func TestSettings_putKeepsOmittedFields(t *testing.T) {
 			})
 		}
 	}
-	if same := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same, settings) {
+	if same := env.mustDo(http.StatusOK, adminRequest{method: "PUT", path: settingsPath, body: `{}`}); !sameJSON(same,
+		settings) {
 		t.Errorf("an empty PUT returned %v", same)
 	}
 }
@@ -124,7 +125,8 @@ func TestOrganizations_configuresProvisioning(t *testing.T) {
 		changed["scim_token_mode"] != "single" {
 		t.Fatalf("changed to %v", changed)
 	}
-	problem := env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"active"}`}, http.StatusConflict, "scim")
+	problem := env.wantProblem(adminRequest{method: "PATCH", path: path, body: `{"scim":"active"}`},
+		http.StatusConflict, "scim")
 	if !strings.Contains(problem["detail"].(string), "until single sign-on is set up") {
 		t.Fatalf("unexpected error: %v", problem["detail"])
 	}
@@ -272,7 +274,9 @@ type scimOrg struct {
 func newSCIMOrg(t *testing.T) *scimOrg {
 	env := newAdminEnv(t)
 	s := &scimOrg{adminEnv: env, path: env.createOrganization("acme")}
-	created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: s.path + "/scim-tokens", body: `{"name":"IdP"}`})
+	created := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: s.path + "/scim-tokens", body: `{"name":"IdP"}`,
+	})
 	s.token, s.base = "Bearer "+created["token"].(string), strings.TrimPrefix(created["scim_base"].(string),
 		"https://us.example.com")
 	return s

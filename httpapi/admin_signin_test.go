@@ -291,7 +291,8 @@ func TestSessionsAndLinks(t *testing.T) {
 		t.Fatalf("sessions of the user = %v", userSessions)
 	}
 	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sessions?user=nobody"}, http.StatusNotFound, "")
-	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sessions?page_token=AAAA"}, http.StatusBadRequest, "page_token")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sessions?page_token=AAAA"}, http.StatusBadRequest,
+		"page_token")
 	env.wantProblem(adminRequest{method: "GET", path: f.path + "/links?page_size=0x"}, http.StatusBadRequest, "page_size")
 
 	links := env.mustDo(http.StatusOK, adminRequest{
@@ -357,7 +358,8 @@ func TestConnections_secretRotation(t *testing.T) {
 	if !strings.HasPrefix(put["jwks_uri"].(string), "https://us.example.com/") || put["response_mode"] != "query" {
 		t.Fatalf("put %v", put)
 	}
-	env.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x"}`}, http.StatusConflict, "")
+	env.wantProblem(adminRequest{method: "POST", path: path + "/secret", body: `{"client_secret":"x"}`},
+		http.StatusConflict, "")
 }
 
 // A connection lists the URLs to register with the identity provider. Each of them must match one of our routes.

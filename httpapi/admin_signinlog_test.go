@@ -78,7 +78,8 @@ func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
 	if len(paged) != len(all) {
 		t.Errorf("got %d rows with page size 1, but %d in a single page", len(paged), len(all))
 	}
-	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest, "page_token")
+	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_token=AAAA"}, http.StatusBadRequest,
+		"page_token")
 	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?page_size=201"}, http.StatusBadRequest, "page_size")
 	env.wantProblem(adminRequest{method: "GET", path: f.path + "/sign-ins?outcome=late"}, http.StatusBadRequest, "outcome")
 	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "/nowhere/sign-ins"}, http.StatusNotFound, "")

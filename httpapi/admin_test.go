@@ -92,7 +92,8 @@ func TestOrganizations_list(t *testing.T) {
 		t.Fatalf("found %v", found)
 	}
 	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=201"}, http.StatusBadRequest, "page_size")
-	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest, "page_size")
+	env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_size=many"}, http.StatusBadRequest,
+		"page_size")
 	for _, token := range []string{"%25", "zz", "AAAA", "e30", "AA=="} {
 		env.wantProblem(adminRequest{method: "GET", path: organizationsPath + "?page_token=" + token},
 			http.StatusBadRequest, "page_token")
@@ -121,8 +122,12 @@ func TestOrganizations_concurrentCreatesConflict(t *testing.T) {
 func TestTokens(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme") + "/scim-tokens"
-	created := env.do(adminRequest{method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`})
-	token := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`})
+	created := env.do(adminRequest{
+		method: "POST", path: path, body: `{"name":"Okta","expires_at":"2099-01-31T12:00:00+02:00"}`,
+	})
+	token := env.mustDo(http.StatusCreated, adminRequest{
+		method: "POST", path: path, body: `{"name":"Entra","expires_at":null}`,
+	})
 	if created.status != http.StatusCreated || !strings.HasPrefix(created.header.Get("Location"), path+"/") {
 		t.Fatalf("%d at %q: %s", created.status, created.header.Get("Location"), created.body)
 	}
@@ -143,7 +148,8 @@ func TestTokens(t *testing.T) {
 	if !strings.Contains(list.body, `"2099-01-31T10:00:00Z"`) || !strings.Contains(list.body, "Entra") {
 		t.Fatalf("listed %s", list.body)
 	}
-	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) || strings.Contains(env.logs.String(), text) {
+	if strings.Contains(list.body, text) || strings.Contains(list.body, `"token"`) ||
+		strings.Contains(env.logs.String(), text) {
 		t.Fatal("the token appears in the list or in the logs")
 	}
 	tokenPath := path + "/" + token["id"].(string)

@@ -270,7 +270,8 @@ func TestForwardAuth_redirectsOnlyToTrustedURLs(t *testing.T) {
 		}
 	}
 	a := env.get(env.browser(), apps.PathVerify+"/app/x?a=1&b=2")
-	if start := a.header.Get(apps.HeaderStart); start != env.server.URL+apps.PathStart+"?rd="+url.QueryEscape("/app/x?a=1&b=2") {
+	if start := a.header.Get(apps.HeaderStart); start != env.server.URL+apps.PathStart+"?rd="+
+		url.QueryEscape("/app/x?a=1&b=2") {
 		t.Errorf("with the original path appended to the verify path, start URL = %q", start)
 	}
 	env.ledger.SetUnavailable(true)

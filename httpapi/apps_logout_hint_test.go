@@ -96,7 +96,8 @@ func TestApps_logoutEndsHintedAndCurrentSessionOfSameUser(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	b := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)
-	env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, hiddenFields(env.get(b, appLogoutPath(hint)).body)))
+	env.wantIdPLogoutRedirect(b,
+		env.do(b, http.MethodPost, apps.PathLogout, hiddenFields(env.get(b, appLogoutPath(hint)).body)))
 	env.wantSignedIn(phone, false)
 	env.wantSignedIn(laptop, true)
 }

@@ -114,7 +114,8 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("other state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
 		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
-		if a := env.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK || a.header.Get("Location") != "" {
+		if a := env.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK ||
+			a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
 	})

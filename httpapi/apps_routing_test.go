@@ -64,7 +64,8 @@ func (ten *tenant) wantIdPRedirect(a reply) url.Values {
 	ten.env.t.Helper()
 	location := a.header.Get("Location")
 	if !strings.HasPrefix(location, ten.provider.Issuer()+"/") {
-		ten.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", ten.slug, a.status, location, a.body)
+		ten.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", ten.slug, a.status,
+			location, a.body)
 	}
 	return mustURL(ten.env.t, location).Query()
 }
@@ -172,7 +173,8 @@ func TestDirectSignIn_showsPageIfAmbiguous(t *testing.T) {
 	sub := env.addSubsidiary("sub.example")
 	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "login_hint", "bob@sub.example"))
 	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "sub.example"))
-	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "acme.example", "login_hint", "bob@sub.example"))
+	sub.wantIdPRedirect(env.requestAuthorization(env.browser(), "organization", "acme.example", "login_hint",
+		"bob@sub.example"))
 	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme"), "Work email")
 	env.wantPageContaining(env.requestAuthorization(env.browser(), "organization", "acme", "login_hint",
 		"guest@else.example"), "Sign in to Org acme", "/login/local?organization=acme")
@@ -251,7 +253,8 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 	env.wantPageContaining(page, "<strong>The &lt;shop&gt;</strong> requires you to sign in as <strong>"+colleagueEmail,
 		"<strong>"+appUserEmail)
 	env.wantCodeFor(env.clickLink(b, page, "Continue as "+appUserEmail), appUserEmail)
-	if params := env.appCallbackParams(env.clickLink(b, page, "Back to the application")); params.Get("error") != "access_denied" {
+	if params := env.appCallbackParams(env.clickLink(b, page,
+		"Back to the application")); params.Get("error") != "access_denied" {
 		t.Errorf("returning to the application: %v", params)
 	}
 

@@ -179,7 +179,9 @@ func TestApps_tokenEndpointReturnsOAuthErrors(t *testing.T) {
 			tokenRequestForm(env.obtainCode(b), "client_id", "x"), http.StatusUnauthorized, authserver.CodeInvalidClient,
 		},
 		"unknown grant": {
-			tokenRequestForm(env.obtainCode(b), "grant_type", "password"), http.StatusBadRequest, authserver.CodeUnsupportedGrant,
+			tokenRequestForm(env.obtainCode(b), "grant_type", "password"),
+			http.StatusBadRequest,
+			authserver.CodeUnsupportedGrant,
 		},
 		"empty form": {url.Values{}, http.StatusUnauthorized, authserver.CodeInvalidClient},
 		"huge": {
@@ -247,7 +249,8 @@ func TestApps_deactivationRevokesAccessToken(t *testing.T) {
 		return env.doFromBackend(http.MethodGet, apps.PathUserinfo, nil, header...)
 	}
 	bearer := []string{"Authorization", "Bearer " + access}
-	if a := getUserinfo(bearer...); a.status != http.StatusOK || !strings.Contains(a.body, `"sub":"`+string(env.appUserID)+`"`) {
+	if a := getUserinfo(bearer...); a.status != http.StatusOK ||
+		!strings.Contains(a.body, `"sub":"`+string(env.appUserID)+`"`) {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 	env.ledger.SetUnavailable(true)

@@ -13,10 +13,12 @@ import (
 // useSharedRedirect switches the tenant's connection to the shared redirect URI.
 func (ten *tenant) useSharedRedirect(namesIssuer bool) {
 	ten.env.t.Helper()
-	ten.settings.SharedRedirect, ten.settings.NamesIssuer = true, namesIssuer
+	ten.settings.SharedRedirect = true
+	ten.settings.NamesIssuer = namesIssuer
 	ten.putConnection(true)
 	ten.provider.SetClient(oidctest.Client{
-		ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug, RedirectURIs: []string{ten.env.server.URL + "/signin-oidc"},
+		ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug,
+		RedirectURIs: []string{ten.env.server.URL + "/signin-oidc"},
 	})
 }
 

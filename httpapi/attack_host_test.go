@@ -113,7 +113,8 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 	started := e.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
 	e.checkNoForgedHost(started, "start")
 	idpURL := started.header.Get("Location")
-	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustURL(e.t, idpURL).Query().Get("redirect_uri") != want {
+	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustURL(e.t,
+		idpURL).Query().Get("redirect_uri") != want {
 		e.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
 	}
 	callback := e.authenticateAtIdP(b, idpURL, appUserEmail)

@@ -266,7 +266,10 @@ func TestOIDF_config(t *testing.T) {
 				t.Errorf("%s %s", r.Method, r.URL)
 			}
 		}},
-		{name: "oidcc-client-test-discovery-jwks-uri-keys", check: func(t *testing.T, env *oidfEnv) { env.onlyRequestTo("/keys") }},
+		{
+			name:  "oidcc-client-test-discovery-jwks-uri-keys",
+			check: func(t *testing.T, env *oidfEnv) { env.onlyRequestTo("/keys") },
+		},
 		{
 			name: "oidcc-client-test-idtoken-sig-none", faults: []oidctest.Fault{oidctest.AlgNone},
 			want: oidc.ReasonTokenAlgorithm,

@@ -119,7 +119,8 @@ func (e *testEnv) returnURLInputs(ten *tenant) []returnURLInput {
 		}},
 		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
 			return finish(b,
-				e.initiate(b, http.MethodGet, "/login/initiate/"+string(ten.connection), url.Values{"target_link_uri": {target}}))
+				e.initiate(b, http.MethodGet, "/login/initiate/"+string(ten.connection),
+					url.Values{"target_link_uri": {target}}))
 		}},
 		{
 			name: "callback of a sign-in started by a faulty node", maxLen: 2 << 10,

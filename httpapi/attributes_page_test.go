@@ -16,7 +16,8 @@ func TestAttributesPage_keepsAllCustomAttributesWithheld(t *testing.T) {
 	urn := f.params["urn"]
 	wantList := func(want ...string) {
 		t.Helper()
-		if got := fetchJSON[api.Organization](env, adminRequest{method: "GET", path: f.path}).Withheld; !slices.Equal(got, want) {
+		if got := fetchJSON[api.Organization](env,
+			adminRequest{method: "GET", path: f.path}).Withheld; !slices.Equal(got, want) {
 			t.Fatalf("%q are withheld, want %q", got, want)
 		}
 	}

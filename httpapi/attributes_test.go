@@ -59,7 +59,8 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 		t.Helper()
 		for what, got := range map[string]map[string]json.RawMessage{
 			"event": f.lastUserEvent(ada, key).User.Attributes,
-			"user":  fetchJSON[api.User](env, adminRequest{method: "GET", path: f.path + "/users/" + ada, token: key}).Attributes,
+			"user": fetchJSON[api.User](env,
+				adminRequest{method: "GET", path: f.path + "/users/" + ada, token: key}).Attributes,
 			"list": fetchJSON[api.Users](env, adminRequest{
 				method: "GET", path: f.path + "/users?named=ada@acme.example", token: key,
 			}).Users[0].Attributes,

@@ -160,7 +160,8 @@ func isReadRoute(r *openapi.Route) bool { return r.Method == http.MethodGet }
 // must never reach the ledger.
 func TestAuthz_everyRouteRejectsUnauthorizedCallers(t *testing.T) {
 	env := newAdminEnv(t)
-	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
+	mine := env.newOrgFixture("mine")
+	theirs := env.newOrgFixture("theirs")
 	for _, r := range apiRoutes() {
 		t.Run(r.Method+" "+r.Path, func(t *testing.T) {
 			env.t = t
@@ -245,7 +246,8 @@ func TestAuthz_rejectsCrossSiteRequests(t *testing.T) {
 // respond with 404.
 func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	env := newAdminEnv(t)
-	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
+	mine := env.newOrgFixture("mine")
+	theirs := env.newOrgFixture("theirs")
 	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // their IDs are only unique within an organization
 	for _, r := range apiRoutes() {
 		if !api.Owner.AtLeast(r.MinAuthority) || strings.Count(r.Path, ":") < 2 || slices.Contains(skipped, r.ID) {
@@ -370,7 +372,8 @@ func TestAuthz_restrictsOrganizationFields(t *testing.T) {
 			}
 		}
 	}
-	for field := range ownerFields { // includes the break-glass list, so that a one-hour session cannot grant itself permanent access
+	for field := range ownerFields {
+		// includes the break-glass list, so that a one-hour session cannot grant itself permanent access
 		if got := change(f.breakGlass, field, ownerFields[field]); got.status != http.StatusForbidden {
 			t.Errorf("break-glass, %s: status %d: %s", field, got.status, got.body)
 		}

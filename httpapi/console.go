@@ -300,7 +300,8 @@ func (ser *server) withLayout(
 	content.Operator = req.Caller.Authority == api.Operator
 	content.Guest = req.Caller.Guest
 	content.Suspended = req.Organization.Suspended
-	content.Call, content.Closed = req.APIEndpoint(page, ser.Region.URL), pages.ForbiddenFunc(all, req.Caller, req.Organization.Slug)
+	content.Call, content.Closed = req.APIEndpoint(page, ser.Region.URL), pages.ForbiddenFunc(all, req.Caller,
+		req.Organization.Slug)
 	return content
 }
 
@@ -349,7 +350,8 @@ func (ser *server) popFlash(c *gin.Context) (text, undo string) {
 
 // language returns the language that the user selected, or else the browser's preferred language.
 func (ser *server) language(c *gin.Context) *ui.Language {
-	return ser.pages.LanguageFor(cookieValue(c.Request, ser.cookieName(languageCookie)), c.Request.Header.Get("Accept-Language"))
+	return ser.pages.LanguageFor(cookieValue(c.Request, ser.cookieName(languageCookie)),
+		c.Request.Header.Get("Accept-Language"))
 }
 
 // setLanguage handles POST /language, the target of the language form in the page footer.

@@ -163,7 +163,8 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	guest := e.browser()
 	address, _ := url.Parse(string(link.URL))
 	e.do(guest, http.MethodPost, address.Path, nil)
-	ten.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"}, []string{">ready", "sign-in not set up yet", "Disable"})
+	ten.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"},
+		[]string{">ready", "sign-in not set up yet", "Disable"})
 }
 
 // The warning about a rejected client secret stays until the secret is replaced. If the most recent sign-in was
@@ -173,7 +174,8 @@ func TestConsole_warningsStayUntilResolved(t *testing.T) {
 	e, ten, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
 	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-		"do": {"replace-secret"}, "connection": {string(ten.connection)}, "client_secret": {"wrong"}, "replace_newest": {"true"},
+		"do": {"replace-secret"}, "connection": {string(ten.connection)}, "client_secret": {"wrong"},
+		"replace_newest": {"true"},
 	})
 	for range 2 {
 		ten.checkConsolePage(b, "/sign-in", []string{secretWarning}, nil)

@@ -82,7 +82,8 @@ func (ser *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 	if err != nil {
 		return err
 	}
-	return ser.render(c, http.StatusOK, ser.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
+	return ser.render(c, http.StatusOK,
+		ser.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
 }
 
 // restoreFormSecrets fills in the secrets that the user entered in an earlier, rejected submission of the form. Newly

@@ -17,7 +17,9 @@ func TestConsole_restoreShowsFieldsAndChoices(t *testing.T) {
 	env.enableBackups()
 	acme := env.createOrganization("acme")
 	name := parseBackupName(t, env.do(createBackupRequest))
-	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: acme, body: `{"name":"Emca","withheld_attributes":["title"]}`})
+	env.mustDo(http.StatusOK, adminRequest{
+		method: "PATCH", path: acme, body: `{"name":"Emca","withheld_attributes":["title"]}`,
+	})
 	operator := env.signInAsOperator()
 	page := env.do(adminRequest{method: "GET", path: "/console/acme/recovery?backup=" + name, linkCookie: operator}).body
 	for _, text := range []string{

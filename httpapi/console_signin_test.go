@@ -144,7 +144,8 @@ func TestConsole_showsBreakGlassReadiness(t *testing.T) {
 		contentType: "application/x-www-form-urlencoded", body: "do=stop-requiring",
 	})
 	if got.status != http.StatusOK ||
-		env.mustDo(http.StatusOK, adminRequest{method: "GET", path: f.path})["sign_in"].(map[string]any)["require_sso"] != false {
+		env.mustDo(http.StatusOK,
+			adminRequest{method: "GET", path: f.path})["sign_in"].(map[string]any)["require_sso"] != false {
 		t.Errorf("a break-glass session could not turn off the SSO requirement: %d\n%s", got.status, got.body)
 	}
 	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"break_glass":["new@acme.example"]}`})

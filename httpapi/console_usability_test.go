@@ -226,7 +226,9 @@ func TestConsole_rejectedFormShowsErrorsAndKeepsSecret(t *testing.T) {
 	f := env.newOrgFixture("acme")
 	settings := withFormValues(defaultFormValues(t, f.openPage("/settings"), "save"), "name", "Mine", "scim_principal",
 		"My own")
-	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: f.path, body: `{"name":"Theirs","scim_principal":"Their own"}`})
+	env.mustDo(http.StatusOK, adminRequest{
+		method: "PATCH", path: f.path, body: `{"name":"Theirs","scim_principal":"Their own"}`,
+	})
 	got := f.submitAsOwner("/settings", settings)
 	for text, times := range map[string]int{
 		`<a href="#name">`: 1, `<a href="#scim_principal">`: 1, `aria-invalid="true"`: 2, `autofocus`: 1, "“Theirs”": 2,

@@ -40,7 +40,8 @@ func (env *adminEnv) followLink(method, path, wantLocation string) string {
 	got := env.do(a)
 	cookie, err := http.ParseSetCookie(got.header.Get("Set-Cookie"))
 	if err != nil || got.status != http.StatusSeeOther || got.header.Get("Location") != wantLocation {
-		env.t.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.status, got.header.Get("Location"), err, got.body)
+		env.t.Fatalf("%s %s: status %d to %q, cookie %v: %s", method, path, got.status, got.header.Get("Location"), err,
+			got.body)
 	}
 	if cookie.Name != "__Host-domicile_visit" || !cookie.HttpOnly || !cookie.Secure || cookie.MaxAge < 12*3600-5 ||
 		cookie.MaxAge > 12*3600 {
@@ -135,7 +136,8 @@ func TestConsoleLink_concurrentRequestsUseItOnce(t *testing.T) {
 // An API key works only for its own permissions and scope, and only until it is revoked.
 func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	env := newAdminEnv(t)
-	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
+	mine := env.newOrgFixture("mine")
+	theirs := env.newOrgFixture("theirs")
 	createKey := func(path, body string) (id, token string) {
 		t.Helper()
 		created := env.mustDo(http.StatusCreated, adminRequest{method: "POST", path: path, body: body})
@@ -189,13 +191,15 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 	env.wantProblem(adminRequest{method: "DELETE", path: keysPath + "/" + id}, http.StatusNotFound, "")
 	env.wantProblem(adminRequest{method: "DELETE", path: theirs.path + "/keys/" + orgKeyID}, http.StatusNotFound, "")
 
-	list := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
+	list := env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
 	if last := list[len(list)-1].(map[string]any); len(list) != 3 || last["created_by"] != "key:"+orgKeyID ||
 		last["creator_left"] != false {
 		t.Errorf("keys %v", list)
 	}
 	env.mustDo(http.StatusNoContent, adminRequest{method: "DELETE", path: mine.path + "/keys/" + orgKeyID})
-	list = env.mustDo(http.StatusOK, adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
+	list = env.mustDo(http.StatusOK,
+		adminRequest{method: "GET", path: mine.path + "/keys", session: mine.owner})["keys"].([]any)
 	if len(list) != 2 || list[1].(map[string]any)["creator_left"] != true {
 		t.Errorf("keys %v", list)
 	}
@@ -398,7 +402,8 @@ func TestSetupLinks_rejectInvalidRequests(t *testing.T) {
 // matters because anyone can send a setup link to an owner.
 func TestSetupLinks_doNotReplaceExistingSession(t *testing.T) {
 	env := newAdminEnv(t)
-	mine, theirs := env.newOrgFixture("mine"), env.newOrgFixture("theirs")
+	mine := env.newOrgFixture("mine")
+	theirs := env.newOrgFixture("theirs")
 	cookie := env.followLink("GET", linkPath(t, env.mustDo(http.StatusCreated, adminRequest{
 		method: "POST", path: theirs.path + "/setup-links", body: `{"steps":["domains"]}`,
 	})), "/console/theirs/domains")

@@ -29,14 +29,16 @@ func TestLocal_changesRootEmailAndUndoesIt(t *testing.T) {
 	env.wantPage(env.getPage(b, "/account/address"), http.StatusOK, "Change address")
 	code := env.extractFromEmail("it@acme.example", emailCodePattern)
 	env.wantPage(env.post(b, "/account/address", url.Values{"code": {"1"}}), http.StatusBadRequest, "code is incorrect")
-	env.wantPage(env.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK, "email address is now it@acme.example")
+	env.wantPage(env.post(b, "/account/address", url.Values{"code": {code}}), http.StatusOK,
+		"email address is now it@acme.example")
 	env.wantSignedOut(b)
 	env.wantRedirect(env.post(b, "/account/address", url.Values{"code": {code}}), "/login/local?return_to=%2Faccount%2Fkeys")
 	env.wantRedirect(env.signInWithPasskey(b, "/login/local", key), "/")
 	env.addUser(directory.SourceSCIM, "founder", rootEmail)
 
 	o, _ := env.ledger.FSM.View().Organization(env.id)
-	if err := env.nodes[0].services().Local.SendAddressChangeNotice(t.Context(), env.id, o.Record().RootMoves[0].Seq); err != nil {
+	if err := env.nodes[0].services().Local.SendAddressChangeNotice(t.Context(), env.id,
+		o.Record().RootMoves[0].Seq); err != nil {
 		t.Fatal(err)
 	}
 	link := env.extractFromEmail(rootEmail, undoLinkPattern)

@@ -43,7 +43,8 @@ func (ser *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo 
 		response = refusals.NoCookiesPage()
 	}
 	page := response.Message
-	page.Frame, page.Reference = ser.frame(page.Heading), refusal.Reference
+	page.Frame = ser.frame(page.Heading)
+	page.Reference = refusal.Reference
 	if page.Action != "" && page.Link == "" {
 		page.Link = ser.brandedLink(c, withReturnTo(back, returnTo))
 	}

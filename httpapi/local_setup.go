@@ -43,7 +43,8 @@ func (ser *server) enrollPasskey(c *gin.Context) error {
 	if handled {
 		return err
 	}
-	enrolled, err := ser.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), ser.clientInfo(c), passkeyFromForm(formValue))
+	enrolled, err := ser.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), ser.clientInfo(c),
+		passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
 		return ser.renderEnrollmentPage(c, http.StatusBadRequest, passkeyErrorNotice(err))

@@ -56,7 +56,9 @@ func TestAttack55_breakGlassRequiresEmailCode(t *testing.T) {
 	env.wantRedirect(env.signInWithPasskey(b, "/login/emergency", key), "/login/emergency/code")
 	env.wantSignedOut(b)
 	env.wantPage(env.getPage(b, "/login/emergency/code"), http.StatusOK, "eight-digit")
-	signedIn := env.post(b, "/login/emergency/code", url.Values{"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)}})
+	signedIn := env.post(b, "/login/emergency/code", url.Values{
+		"code": {env.extractFromEmail(breakGlassEmail, emailCodePattern)},
+	})
 	env.wantRedirect(signedIn, "/")
 	if record := env.sessionOf(b); record == nil || record.Kind != directory.SessionBreakGlass ||
 		record.Email != breakGlassEmail ||
@@ -227,7 +229,8 @@ func TestAttack55_challenges(t *testing.T) {
 		t.Fatal(err)
 	}
 	form := url.Values{"response": {string(response)}}
-	env.wantPage(env.post(env.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required") // no challenge
+	// no challenge
+	env.wantPage(env.post(env.browser(), "/login/local/passkey", form), http.StatusBadRequest, "Cookies are required")
 	other := env.browser()
 	env.getPage(other, "/login/local")
 	// this browser has a different challenge
@@ -342,10 +345,12 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	env.wantPage(env.post(b, "/account/keys/codes", nil), http.StatusOK, "replace all previous ones")
 	org, _ := env.ledger.FSM.View().Organization(env.id)
 	credentials, _ := org.Credentials(rootEmail)
-	env.wantRedirect(env.post(b, "/account/keys/remove", url.Values{"id": {encodeID(credentials.Passkeys[0].ID)}}), "/account/keys")
+	env.wantRedirect(env.post(b, "/account/keys/remove", url.Values{"id": {encodeID(credentials.Passkeys[0].ID)}}),
+		"/account/keys")
 	env.wantPage(env.post(b, "/account/keys/remove", url.Values{"id": {"?"}}), http.StatusBadRequest,
 		"Invalid passkey ID")
-	env.wantPage(env.signInWithPasskey(env.browser(), "/login/local", key), http.StatusForbidden, "not valid, or no longer valid")
+	env.wantPage(env.signInWithPasskey(env.browser(), "/login/local", key), http.StatusForbidden,
+		"not valid, or no longer valid")
 	env.wantRedirect(env.signInWithPasskey(env.browser(), "/login/local", second), "/")
 
 	env.ledger.Advance(16 * time.Minute)

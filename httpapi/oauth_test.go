@@ -57,7 +57,9 @@ func (env *oauthEnv) propose(p command.Payload) {
 
 func (env *oauthEnv) approve() string {
 	env.t.Helper()
-	approval, err := env.service.Approve(env.t.Context(), api.Call{Organization: string(env.org), ID: string(env.client)}, api.None{})
+	approval, err := env.service.Approve(env.t.Context(), api.Call{
+		Organization: string(env.org), ID: string(env.client),
+	}, api.None{})
 	if err != nil {
 		env.t.Fatal(err)
 	}

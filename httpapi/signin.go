@@ -55,7 +55,10 @@ func (ser *server) newLoginPage(c *gin.Context, notice string) ui.Login {
 // newLoginPageWithReturn is like newLoginPage, but takes the return path as an argument.
 func (ser *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
-		Frame: ser.frame("Sign in"), Regions: ser.regionLinks(c, "", returnTo), Remembered: ser.isRegionRemembered(c), Notice: notice,
+		Frame:      ser.frame("Sign in"),
+		Regions:    ser.regionLinks(c, "", returnTo),
+		Remembered: ser.isRegionRemembered(c),
+		Notice:     notice,
 	}
 	if target := oidc.SanitizeReturnTo(returnTo); target != "/" {
 		page.ReturnTo = target

@@ -110,7 +110,8 @@ func (ten *tenant) putConnection(enabled bool) {
 		ten.env.t.Fatal(err)
 	}
 	ten.propose(&command.PutConnection{
-		ID: ten.connection, Issuer: ten.provider.Issuer(), ClientID: "client-" + ten.slug, ClientSecret: secret, Enabled: enabled,
+		ID: ten.connection, Issuer: ten.provider.Issuer(), ClientID: "client-" + ten.slug, ClientSecret: secret,
+		Enabled: enabled,
 		Domains: ten.domains, ConnectionSettings: ten.settings,
 	})
 }

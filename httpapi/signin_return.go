@@ -197,7 +197,8 @@ func (ser *server) findApplication(c *gin.Context, match func(*apps.Link) bool) 
 func (ser *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
-		if app, err := ser.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil && app.URL != "" {
+		if app, err := ser.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil &&
+			app.URL != "" {
 			return redirectExternal(c, app.URL)
 		}
 	}

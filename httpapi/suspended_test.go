@@ -51,7 +51,8 @@ func TestSuspended_blocksApplications(t *testing.T) {
 		t.Errorf("an owner's session: %d %s", a.status, a.body)
 	}
 	for _, path := range []string{"/", "/console/acme"} {
-		if a := env.get(owner, path); a.status != http.StatusOK || !strings.Contains(a.body, "This organization is suspended.") {
+		if a := env.get(owner, path); a.status != http.StatusOK ||
+			!strings.Contains(a.body, "This organization is suspended.") {
 			t.Errorf("%s does not show the suspension notice: %d\n%s", path, a.status, a.body)
 		}
 	}

@@ -197,15 +197,18 @@ func TestSend_reportsFailuresWithoutPersonalData(t *testing.T) {
 		rejected bool
 		want     string
 	}{
-		"unknown recipient":  {mail.Config{Security: mail.None, Server: plain(replyWith(550))}, "", true, "550 5.1.1"},
-		"temporary failure":  {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
-		"connection refused": {mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "connect to the mail server"},
-		"no STARTTLS":        {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
+		"unknown recipient": {mail.Config{Security: mail.None, Server: plain(replyWith(550))}, "", true, "550 5.1.1"},
+		"temporary failure": {mail.Config{Security: mail.None, Server: plain(replyWith(450))}, "", false, "450 4.1.1"},
+		"connection refused": {
+			mail.Config{Security: mail.None, Server: closedAddress(t)}, "", false, "connect to the mail server",
+		},
+		"no STARTTLS": {mail.Config{Security: mail.StartTLS, Server: plain(nil)}, "", false, "STARTTLS"},
 		"unknown authority": {
 			mail.Config{Security: mail.StartTLS, Server: serve(t, unnamed, false)}, "", false, "certificate",
 		},
 		"wrong password": {mail.Config{Security: mail.StartTLS, RootCAs: pool, Server: serve(t, locked, false), Username: "u",
-			Password: seal.NewSecret("p4ssword")}, "", false, "authenticate with the mail server: the mail server responded with 535"},
+			Password: seal.NewSecret("p4ssword")}, "", false,
+			"authenticate with the mail server: the mail server responded with 535"},
 		"ASCII only": {mail.Config{Security: mail.None, Server: serve(t, ascii, false)}, "rösa@acme.example", true, "ASCII"},
 	} {
 		t.Run(name, func(t *testing.T) {

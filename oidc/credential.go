@@ -84,7 +84,9 @@ func (s *Service) RejectsSecrets(ctx context.Context, connection *directory.Conn
 }
 
 // ClientSecretScope returns the seal.Scope that binds an encrypted client secret to its connection.
-func ClientSecretScope(identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID) seal.Scope {
+func ClientSecretScope(
+	identity state.Identity, organization directory.OrganizationID, connection directory.ConnectionID,
+) seal.Scope {
 	return connection.SecretRow().SealContext(identity.Region, identity.Cluster, organization)
 }
 

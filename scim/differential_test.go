@@ -68,7 +68,9 @@ func (env *randomEnv) randomUser(i int) string {
 		o[name] = list
 	}
 	if env.IntN(3) == 0 {
-		o[schema.EnterpriseURN] = schema.Object{"department": env.randomWord(), "manager": schema.Object{"value": env.randomWord()}}
+		o[schema.EnterpriseURN] = schema.Object{
+			"department": env.randomWord(), "manager": schema.Object{"value": env.randomWord()},
+		}
 	}
 	o["schemas"] = []any{schema.UserURN}
 	return string(schema.Marshal(env.types[scim.Users], o))
@@ -269,7 +271,9 @@ func (env *randomEnv) runQuery(kinds []scim.Kind, q scim.Query) (scim.Response, 
 
 // naiveList is the reference implementation of a query. It examines every resource, and sorts the matches as specified
 // in RFC 7644 §3.4.2.3.
-func (env *randomEnv) naiveList(t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string) (ids []string, queryErr error) {
+func (env *randomEnv) naiveList(
+	t testing.TB, kinds []scim.Kind, text, sortBy, sortOrder string,
+) (ids []string, queryErr error) {
 	t.Helper()
 	types := make([]*schema.ResourceType, len(kinds))
 	for i, kind := range kinds {
@@ -399,7 +403,9 @@ func TestList_substringFiltersMatchFullScan(t *testing.T) {
 				schema.Object{"value": env.randomTrickyString(1)}, schema.Object{"value": env.randomTrickyString(1) + "@x"},
 			}
 		}
-		o[schema.EnterpriseURN] = schema.Object{"manager": schema.Object{"value": "m", "displayName": env.randomTrickyString(1)}}
+		o[schema.EnterpriseURN] = schema.Object{
+			"manager": schema.Object{"value": "m", "displayName": env.randomTrickyString(1)},
+		}
 		env.create(t, scim.Users, string(schema.Marshal(env.types[scim.Users], o)))
 	}
 	all, found := env.allResources(t, scim.Users), 0

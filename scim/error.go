@@ -83,7 +83,8 @@ var errorMappings = map[directory.Kind]errorMapping{
 	directory.KindTooLarge:        {statusTooLarge, ""},
 	directory.KindUnavailable:     {statusUnavailable, ""},
 	directory.KindExpired:         {statusUnavailable, ""},
-	directory.KindMoved:           {statusUnavailable, ""}, // the organization moved during this request; a retry gets the new location
+	// the organization moved during this request; a retry gets the new location
+	directory.KindMoved: {statusUnavailable, ""},
 }
 
 const (

@@ -102,7 +102,8 @@ func TestCustomSchemas_behaveLikeStandardAttributes(t *testing.T) {
 	body := fmt.Sprintf(`{"schemas":[%q,%q,%q],"userName":"anna",%[2]q:{"number":7,"since":"2020-01-01T00:00:00Z","pin":"secret-pin","note":"hush"},%[3]q:{"floors":["1","2"]}}`,
 		userURN, badgeURN, deskURN)
 	id := env.create(t, scim.Users, body)
-	g := env.create(t, scim.Groups, fmt.Sprintf(`{"schemas":[%q,%q],"displayName":"g",%[2]q:{"city":"Bern"}}`, groupURN, siteURN))
+	g := env.create(t, scim.Groups,
+		fmt.Sprintf(`{"schemas":[%q,%q],"displayName":"g",%[2]q:{"city":"Bern"}}`, groupURN, siteURN))
 
 	r, err := env.Get(t.Context(), env.actor, scim.Users, id, scim.Query{}, scim.Conditions{})
 	if err != nil {
@@ -191,7 +192,8 @@ func TestCustomSchemas_requireTokenForDiscovery(t *testing.T) {
 			!strings.Contains(string(all.Body), userURN) {
 			t.Errorf("Schemas: %v, %.300s", err, all.Body)
 		}
-		if _, err := env.Schema(t.Context(), env.org, c.actor, strings.ToUpper(badgeURN), scim.Query{}); (err == nil) != c.want {
+		if _, err := env.Schema(t.Context(), env.org, c.actor, strings.ToUpper(badgeURN),
+			scim.Query{}); (err == nil) != c.want {
 			t.Errorf("Schema: %v", err)
 		}
 		kind, err := env.ResourceType(t.Context(), env.org, c.actor, "User", scim.Query{})

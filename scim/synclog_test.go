@@ -315,7 +315,9 @@ func TestReplay(t *testing.T) {
 	id := env.create(t, scim.Users, userJSON("anna"))
 	env.patch(t, scim.Users, id, `{"op":"Replace","path":"title","value":"A"}`)
 	_, _ = env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Anna")), scim.Query{})
-	_, _ = env.List(t.Context(), env.actor, scim.Users, scim.Query{Filter: `userName zz "&="`, HasFilter: true, SortBy: "title"})
+	_, _ = env.List(t.Context(), env.actor, scim.Users, scim.Query{
+		Filter: `userName zz "&="`, HasFilter: true, SortBy: "title",
+	})
 	_, _ = env.tryPatch(scim.Users, id, `{"op":"replace","path":"title","value":"B"}`, scim.Conditions{IfMatch: `W/"0"`})
 	_, _ = env.replace(scim.Users, id, userJSON("berta"), scim.Conditions{})
 	_, _ = env.Delete(t.Context(), env.actor, scim.Users, id, scim.Conditions{})

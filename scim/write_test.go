@@ -84,7 +84,9 @@ func TestMembers_changesByIDDoNotConflict(t *testing.T) {
 	a := env.create(t, scim.Users, userJSON("a"))
 	b := env.create(t, scim.Users, userJSON("b"))
 	g := env.create(t, scim.Groups, groupJSON("g"))
-	env.injectConcurrentWrite(func() { env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+b+`"}]}`) })
+	env.injectConcurrentWrite(func() {
+		env.patch(t, scim.Groups, g, `{"op":"add","path":"members","value":[{"value":"`+b+`"}]}`)
+	})
 	before := env.ledger.FSM.View().Seq()
 	r := env.patch(t, scim.Groups, g, `{"op":"Add","path":"members","value":[{"value":"`+a+`"}]}`)
 	if n := env.ledger.FSM.View().Seq() - before; n != 2 { // the concurrent write and this one
@@ -272,7 +274,8 @@ func TestPatch_responseDependsOnSizeAndPrefer(t *testing.T) {
 		t.Errorf("return=minimal: %d, %v", r.Status, err)
 	}
 	body := []byte(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + add + `]}`)
-	r, err = env.Patch(t.Context(), env.actor, scim.Groups, g, body, scim.Query{Excluded: []string{"members"}}, scim.Conditions{})
+	r, err = env.Patch(t.Context(), env.actor, scim.Groups, g, body, scim.Query{Excluded: []string{"members"}},
+		scim.Conditions{})
 	if err != nil || r.Status != 200 || bytes.Contains(r.Body, []byte("members")) {
 		t.Errorf("without members: %d, %v", r.Status, err)
 	}

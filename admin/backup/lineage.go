@@ -114,7 +114,8 @@ func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err != nil || lineage.Restored || len(lis.withoutKeepFile()) == 0 {
 		return lis, lineage, err
 	}
-	upgraded := lineage.Founded.IsZero() // An upgraded ledger is blocked only if it is known to have replaced an earlier ledger.
+	// An upgraded ledger is blocked only if it is known to have replaced an earlier ledger.
+	upgraded := lineage.Founded.IsZero()
 	var earlierErr, readErr error
 	for _, b := range lis.backups {
 		header, err := s.readHeader(ctx, b.Name)

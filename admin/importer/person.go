@@ -157,7 +157,8 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:
 		return nil, rejectf("the email address is the root user's address or a break-glass address")
-	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending: // the user must sign in through an identity provider, even if its connection does not exist yet
+	case r.ProviderOnly && len(r.Accounts) > 0, r.ProviderPending:
+		// the user must sign in through an identity provider, even if its connection does not exist yet
 		cmd.Source = directory.SourceJIT
 	case directory.EmailDomain(r.UserName) == "" || !slices.Equal(r.Emails, []string{r.UserNameKey}):
 		return nil, rejectf("the user would not be able to sign in: the user name must equal their only email address")
@@ -179,7 +180,8 @@ func noteDifferences(user *directory.User, r *personRow, row *api.ImportOutcome)
 		addNote(row,
 			"the existing user is active and was not deactivated; to end their access, deactivate them again at the identity provider")
 	case user.Active:
-		addNote(row, "the existing user is active and was not deactivated; to end their access, run domicile user update --active false")
+		addNote(row,
+			"the existing user is active and was not deactivated; to end their access, run domicile user update --active false")
 	default:
 		addNote(row, "the existing user is inactive and was not reactivated")
 	}

@@ -140,7 +140,9 @@ var adviceTable = [...]advice{
 	{
 		404, "", "The identity provider tried to change a user or group that no longer exists here. Restart the full sync in the identity provider.",
 	},
-	{412, "", "The same resource was changed by another request at the same time. Most identity providers retry automatically."},
+	{
+		412, "", "The same resource was changed by another request at the same time. Most identity providers retry automatically.",
+	},
 	{
 		413, "", "The request was too large. Split the group, or configure the identity provider to send its members in smaller batches.",
 	},

@@ -70,7 +70,8 @@ func (env *testEnv) deps() Deps {
 		env.Fatal(err)
 	}
 	return Deps{
-		Viewer: env, Proposer: env, IsLeader: env.isLeader.Load, Mailer: sender, Now: env.Now, Logger: slog.New(slog.DiscardHandler),
+		Viewer: env, Proposer: env, IsLeader: env.isLeader.Load, Mailer: sender, Now: env.Now,
+		Logger:   slog.New(slog.DiscardHandler),
 		Region:   directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
 		Language: ui.New().Languages()[0], Metrics: NewMetrics(prometheus.NewRegistry()),
 	}

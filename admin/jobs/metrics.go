@@ -23,9 +23,10 @@ type Metrics struct {
 const (
 	kindSyncFailures = "sync_failures"
 
-	outcomeSent    = "sent"
-	outcomeRefused = "refused" // the receiver rejected this message, for example because of an unknown address or with a 4xx response to a logout
-	outcomeFailed  = "failed"  // the receiver is unreachable or requested a retry
+	outcomeSent = "sent"
+	// the receiver rejected this message, for example because of an unknown address or with a 4xx response to a logout
+	outcomeRefused = "refused"
+	outcomeFailed  = "failed" // the receiver is unreachable or requested a retry
 
 	outcomeDelivered = "delivered"
 	outcomeGivenUp   = "given_up" // still rejected after two days

@@ -52,7 +52,8 @@ func TestOutbox_rejectedLogoutIsRetriedForTwoDays(t *testing.T) {
 			env.pendingMessages(), n)
 	}
 	runForMinutes(58)
-	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 || env.pendingMessages() != 0 {
+	if n := counterValue(t, o.Metrics.messages.WithLabelValues("logout", outcomeGivenUp)); n != 2 ||
+		env.pendingMessages() != 0 {
 		t.Errorf("after two days, %v messages were abandoned and %d are pending", n, env.pendingMessages())
 	}
 }

@@ -39,7 +39,8 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, deprovision
 		s = s.requireOptIn("the identity provider may have deleted this user")
 	case slices.ContainsFunc(addressesOf(user), func(address string) bool { return deprovisioned[address] }):
 		s = s.requireOptIn("the identity provider deactivated or deleted a user with this address")
-	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup): // An erasure also removes the record of who deleted the erased user.
+	case slices.ContainsFunc(addressesOf(user), p.erasedSinceBackup):
+		// An erasure also removes the record of who deleted the erased user.
 		s = s.requireOptIn("a user with this address was erased")
 	}
 	p.applyStep(s)

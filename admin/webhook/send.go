@@ -17,12 +17,13 @@ import (
 
 const (
 	requestTimeout = 15 * time.Second // per attempt
-	minRetryDelay  = time.Second      // the retry delay equals the time since the first failure, clamped to the minimum and maximum
-	maxRetryDelay  = 10 * time.Minute
-	maxRetryAfter  = time.Hour        // limits Retry-After, because it also delays events that end access
-	batchSize      = 100              // events read and acknowledged together
-	ackInterval    = time.Second      // time after which a partial batch is acknowledged
-	idleTimeout    = 30 * time.Second // longest wait for new events
+	// the retry delay equals the time since the first failure, clamped to the minimum and maximum
+	minRetryDelay = time.Second
+	maxRetryDelay = 10 * time.Minute
+	maxRetryAfter = time.Hour        // limits Retry-After, because it also delays events that end access
+	batchSize     = 100              // events read and acknowledged together
+	ackInterval   = time.Second      // time after which a partial batch is acknowledged
+	idleTimeout   = 30 * time.Second // longest wait for new events
 )
 
 // typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired before they

@@ -221,7 +221,9 @@ func TestHealthy_reportsLowSpace(t *testing.T) {
 	pollUntil(t, "low storage", func() bool { return s.Healthy() != nil })
 	assertErrorContains(t, s.Healthy(), "storage_low", bench.dir, "make room")
 	broken.Store(true)
-	pollUntil(t, "a failed measurement", func() bool { return strings.Contains(bench.log.String(), "cannot measure free disk space") })
+	pollUntil(t, "a failed measurement", func() bool {
+		return strings.Contains(bench.log.String(), "cannot measure free disk space")
+	})
 	if !errors.Is(s.Healthy(), ErrLowSpace) {
 		t.Error("a failed measurement cleared the low space error")
 	}

@@ -29,7 +29,8 @@ var fifthLevelSamples = []command.Payload{
 	}},
 	&command.PutWebhook{ID: "hook-1", WebhookFields: directory.WebhookFields{
 		Name: "Product", URL: "https://product.example/events", Types: []string{"user.", "role.changed"},
-	}, Secret: []byte("sealed"), Previous: []byte("before"), SetCursor: true, From: directory.EventPosition{Seq: 3, Ordinal: 1}},
+	}, Secret: []byte("sealed"), Previous: []byte("before"), SetCursor: true,
+		From: directory.EventPosition{Seq: 3, Ordinal: 1}},
 	&command.AckWebhook{
 		ID: "hook-1", Before: directory.EventPosition{Seq: 3, Ordinal: 1}, Cursor: directory.EventPosition{Seq: 4},
 		Failing: start,

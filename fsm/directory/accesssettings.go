@@ -171,7 +171,8 @@ func (r *AccessRules) validateFilter(field string) error {
 		}
 	}
 	if len(r.Filter) > MaxFilterNames || patterns > MaxFilterPatterns {
-		return Errorf(KindTooLarge, field, "the filter can have at most %d names, and at most %d of them can contain the wildcard *",
+		return Errorf(KindTooLarge, field,
+			"the filter can have at most %d names, and at most %d of them can contain the wildcard *",
 			MaxFilterNames, MaxFilterPatterns)
 	}
 	return nil

@@ -50,9 +50,10 @@ type Key struct {
 
 // KeyFields holds the fields that are set when a key is created.
 type KeyFields struct {
-	Name          string
-	Hint          string           // last four characters of the key, to help users identify it
-	Rights        []string         // permissions; may be empty only for a console link, which then has its creator's permissions
+	Name string
+	Hint string // last four characters of the key, to help users identify it
+	// permissions; may be empty only for a console link, which then has its creator's permissions
+	Rights        []string
 	Organizations []OrganizationID // organizations that a region-level key is restricted to; empty means all
 	ReturnURL     string           // where a setup link redirects when setup is complete; optional
 	Expires       Time

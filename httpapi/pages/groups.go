@@ -23,6 +23,9 @@ func showGroups(req *Request) (any, error) {
 	}
 	mappings, err := runOp(req, api.Do.GetAccess, api.None{})
 	return groupList{
-		Groups: found, Search: req.Query.Get("search"), Next: req.nextPageURL("/groups", found.NextPage), Waiting: mappings.Waiting,
+		Groups:  found,
+		Search:  req.Query.Get("search"),
+		Next:    req.nextPageURL("/groups", found.NextPage),
+		Waiting: mappings.Waiting,
 	}, err
 }

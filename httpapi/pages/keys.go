@@ -56,7 +56,9 @@ func confirmRevokeKey(
 		case err != nil:
 			return Result{}, err
 		case len(created.Descendants) > 0:
-			return Result{File: "revoke-key", Data: keyToRevoke{created, id, req.Form.Get("name"), req.Organization.ID == ""}}, nil
+			return Result{
+				File: "revoke-key", Data: keyToRevoke{created, id, req.Form.Get("name"), req.Organization.ID == ""},
+			}, nil
 		}
 		return withConfirmation(revokeKeyPrompt, revokeKey(revoke, false))(req)
 	}

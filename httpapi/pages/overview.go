@@ -170,7 +170,8 @@ func (o *overviewData) checkAlerts(req *Request) error {
 	}
 	for _, loss := range losses.Losses {
 		if loss.Much && loss.Restored == 0 && withinLastDay(&loss.Last) != nil {
-			o.warn("Many people have lost access. If this was a mistake, you can restore their access.", req.URL("/restore/"+loss.ID))
+			o.warn("Many people have lost access. If this was a mistake, you can restore their access.",
+				req.URL("/restore/"+loss.ID))
 		}
 	}
 	webhooks, err := runOp(req, api.Do.ListWebhooks, api.None{})

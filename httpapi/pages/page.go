@@ -31,7 +31,8 @@ type Page struct {
 
 	Download func(*Request) (api.Download, error) // serves the page's list at Path + ".csv"; nil if there is no download
 
-	CallsExternalHost bool // whether any action contacts an identity provider or DNS; such actions are rate limited per organization
+	// whether any action contacts an identity provider or DNS; such actions are rate limited per organization
+	CallsExternalHost bool
 }
 
 // Operation is the part of an API operation that pages need: its permission check and its endpoint.
@@ -45,15 +46,16 @@ type Action func(*Request) (Result, error)
 
 // Result is the outcome of an Action.
 type Result struct {
-	Text         string           // English success message, which is also the translation key
-	Args         []any            // format arguments for Text; an APIMessage is translated too
-	Redirect     string           // path of the next page, in the same format as Page.Path; empty to stay on the same page
-	UndoPath     string           // path of the page that undoes the action, if any
-	ConflictPath string           // page path of the resource that a rejected form conflicts with, if any
-	Data         any              // if set, File is rendered once with this data instead of redirecting
-	File         string           // template for Data
-	Created      bool             // whether the action created the resource in Data; if so, resubmitting the form must not create another
-	TestSignIn   *TestSignInSetup // if set, a test sign-in to start at the identity provider
+	Text         string // English success message, which is also the translation key
+	Args         []any  // format arguments for Text; an APIMessage is translated too
+	Redirect     string // path of the next page, in the same format as Page.Path; empty to stay on the same page
+	UndoPath     string // path of the page that undoes the action, if any
+	ConflictPath string // page path of the resource that a rejected form conflicts with, if any
+	Data         any    // if set, File is rendered once with this data instead of redirecting
+	File         string // template for Data
+	// whether the action created the resource in Data; if so, resubmitting the form must not create another
+	Created    bool
+	TestSignIn *TestSignInSetup // if set, a test sign-in to start at the identity provider
 }
 
 // APIMessage is an English message from the API, which is translated before it is shown.

@@ -66,7 +66,9 @@ func showTeam(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := teamData{Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), All: api.Do.ListTeams.Allows(req.Caller)}
+	data := teamData{
+		Team: found, Next: req.nextPageURL("/teams/"+req.ID, members.NextPage), All: api.Do.ListTeams.Allows(req.Caller),
+	}
 	for _, m := range members.Members {
 		isFromGroup := func(r api.Reason) bool { return r.Group != nil }
 		isManual := func(r api.Reason) bool { return r.Kind == "grant" || r.Kind == "override" }

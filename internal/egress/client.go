@@ -81,12 +81,13 @@ func New(cfg Config) *Client {
 		TLSHandshakeTimeout:    cfg.ConnectTimeout,
 		ResponseHeaderTimeout:  cfg.HeaderTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
-		ForceAttemptHTTP2:      true, // no per-host connection limit, because tenants share hosts; callers apply per-tenant limits
-		HTTP2:                  &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
-		MaxIdleConns:           idleConnections,
-		MaxIdleConnsPerHost:    idlePerHost,
-		IdleConnTimeout:        30 * time.Second,
-		DisableCompression:     true, // so that size limits apply to the uncompressed size
+		// no per-host connection limit, because tenants share hosts; callers apply per-tenant limits
+		ForceAttemptHTTP2:   true,
+		HTTP2:               &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingAfter},
+		MaxIdleConns:        idleConnections,
+		MaxIdleConnsPerHost: idlePerHost,
+		IdleConnTimeout:     30 * time.Second,
+		DisableCompression:  true, // so that size limits apply to the uncompressed size
 	}
 	c.http = &http.Client{
 		Transport:     guardedTransport{c},

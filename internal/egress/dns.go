@@ -20,7 +20,8 @@ const (
 
 // DNSConfig configures a Resolver.
 type DNSConfig struct {
-	Servers []string      // recursive resolvers, as host:port; if empty, the system's name servers are used as a single resolver
+	// recursive resolvers, as host:port; if empty, the system's name servers are used as a single resolver
+	Servers []string
 	Timeout time.Duration // for a lookup on all servers; default 5s
 }
 

@@ -51,7 +51,8 @@ func (p *parser) parseFilter() (Node, error) {
 	}
 	p.skipSpace()
 	if p.atEnd() {
-		return nil, schema.NewError(schema.InvalidFilter, "", `the filter is empty; use an expression such as userName eq "jo@example.com"`)
+		return nil, schema.NewError(schema.InvalidFilter, "",
+			`the filter is empty; use an expression such as userName eq "jo@example.com"`)
 	}
 	n, err := p.parseOr()
 	if err != nil {

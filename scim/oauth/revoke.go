@@ -53,7 +53,8 @@ func (s *Service) revokeGrant(ctx context.Context, client *directory.SCIMClient,
 	if err := s.revokeToken(ctx, client, refresh); err != nil {
 		return err
 	}
-	view, err := s.confirmedView(ctx) // read after the refresh token is revoked, so that the view includes all its access tokens
+	// read after the refresh token is revoked, so that the view includes all its access tokens
+	view, err := s.confirmedView(ctx)
 	if err != nil {
 		return err
 	}

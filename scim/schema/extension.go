@@ -275,7 +275,8 @@ func compactAttributes(list []Attribute) []compactAttribute {
 // else may be changed or removed. The error is an *Error that names the attribute.
 func CheckCompatible(old, next *Schema) error {
 	if old.ID != next.ID {
-		return NewError(Mutability, "id", "cannot change id from %s to %s; even its capitalization must stay the same", old.ID, next.ID)
+		return NewError(Mutability, "id", "cannot change id from %s to %s; even its capitalization must stay the same",
+			old.ID, next.ID)
 	}
 	return checkCompatibleAttributes("", old.Attributes, next.Attributes)
 }

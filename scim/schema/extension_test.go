@@ -115,7 +115,10 @@ func TestParseExtension_errors(t *testing.T) {
 		{"unknown member", `{"id":"urn:example:x","atributes":[]}`, "atributes", "not a valid schema field"},
 		{"twice", `{"id":"urn:example:x","ID":"urn:example:y","attributes":[{"name":"a"}]}`, "id", "twice"},
 		{"attribute is not an object", one(`"a"`), "attributes[0]", "object"},
-		{"unknown characteristic", one(`{"name":"a","multivalue":true}`), "attributes[0].multivalue", "not a valid schema field"},
+		{
+			"unknown characteristic", one(`{"name":"a","multivalue":true}`), "attributes[0].multivalue",
+			"not a valid schema field",
+		},
 		{"no name", one(`{"type":"string"}`), "attributes[0].name", "letter"},
 		{"bad name", one(`{"name":"a b"}`), "attributes[0].name", "letter"},
 		{"digit first", one(`{"name":"1a"}`), "attributes[0].name", "letter"},

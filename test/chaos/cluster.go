@@ -203,7 +203,8 @@ func (tc *testCluster) unhealthyReason(ctx context.Context) string {
 			return fmt.Sprintf("%s is %d commands behind", state.Node, newest-state.Seq)
 		}
 		for _, member := range state.Members {
-			if !member.Voter { // a node with a new disk becomes ready before it is a voter; another fault now would break the quorum
+			if !member.Voter {
+				// a node with a new disk becomes ready before it is a voter; another fault now would break the quorum
 				return member.Node + " is not a voter yet"
 			}
 		}

@@ -277,7 +277,8 @@ type regionFacts map[string]facts
 type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
-	if endsOrganization(e) { // The mirror may never have seen the organization, because this event replaces all its unread events.
+	if endsOrganization(e) {
+		// The mirror may never have seen the organization, because this event replaces all its unread events.
 		delete(r, e.Organization)
 		return nil
 	}

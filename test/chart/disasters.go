@@ -57,7 +57,8 @@ func (s *scenario) loseAllVolumes(ctx context.Context) error {
 	}
 	return retry(ctx, func() (err error) {
 		for n := range 3 {
-			err = errors.Join(err, s.checkOpsResponse(ctx, fmt.Sprint("us-", n), "/readyz", "contains backups of an earlier region"))
+			err = errors.Join(err,
+				s.checkOpsResponse(ctx, fmt.Sprint("us-", n), "/readyz", "contains backups of an earlier region"))
 		}
 		return err
 	})

@@ -114,7 +114,8 @@ func TestRestore_fromTheLastDisk(t *testing.T) {
 		}
 	}
 	wantRestoreError("address already in use", "--yes")
-	seq, before := awaitStableDigest(t, r) // Read the digest as late as possible, because a node may write logs in the background at any time.
+	// Read the digest as late as possible, because a node may write logs in the background at any time.
+	seq, before := awaitStableDigest(t, r)
 	if err := survivor.Kill(); err != nil {
 		t.Fatal(err)
 	}

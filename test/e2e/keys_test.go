@@ -289,7 +289,8 @@ func TestAuditFiles_verifyOffline(t *testing.T) {
 		mustFail(t, verify(f.PKI("ca.pem")), "if the CA has been replaced, pass the ca.pem from the time of signing with --ca")
 		want := "changed after it was signed; use the original file"
 		if command == "audit" {
-			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKI("ca.pem")), "from the time of signing with --after-ca")
+			mustFail(t, verify(earlierCA, "--after", file, "--after-ca", f.PKI("ca.pem")),
+				"from the time of signing with --after-ca")
 			want = "was changed: row "
 		}
 		text, err := os.ReadFile(file)

@@ -16,7 +16,8 @@ func (t *transition) checkRevocations() {
 		delete(t.revoked, choice)
 		id, field, _ := strings.Cut(choice, ":")
 		returns := field == "" && t.before.find("connection", id) == nil && t.before.find("webhook", id) == nil
-		if t.action.operation == do.RecoverOrganization.ID && (strings.HasSuffix(field, "secret") || returns || t.deletedWithoutCopy) {
+		if t.action.operation == do.RecoverOrganization.ID &&
+			(strings.HasSuffix(field, "secret") || returns || t.deletedWithoutCopy) {
 			t.forgetSecrets(id) // The caller chose the secret in the backup.
 		}
 	}

@@ -35,7 +35,8 @@ type model struct {
 
 func newModel() model {
 	return model{
-		names: map[string]string{}, removedEmails: map[string]string{}, inactiveOwners: map[string]bool{}, revoked: map[string]bool{},
+		names: map[string]string{}, removedEmails: map[string]string{}, inactiveOwners: map[string]bool{},
+		revoked: map[string]bool{},
 		secrets: map[string][]string{},
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 	}

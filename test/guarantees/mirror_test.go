@@ -112,7 +112,9 @@ func (m *mirror) apply(event object) {
 	case "team.member.removed":
 		delete(facts, fact{"membership", user.id(), team.id()})
 	case "connection.created", "connection.updated":
-		facts[fact{"connection", event.object("connection").id(), "enabled"}] = encode(event.object("connection").getBool("enabled"))
+		facts[fact{
+			"connection", event.object("connection").id(), "enabled",
+		}] = encode(event.object("connection").getBool("enabled"))
 	case "connection.deleted":
 		remove(event.object("connection").id())
 	}

@@ -32,7 +32,9 @@ func (sc *stepContext) actAsUser() bool {
 var peopleSteps = []stepKind{
 	{7, func(sc *stepContext) {
 		email := sc.pickPerson().email()
-		invitation := object{"email": email, "role": pick(sc, roles...), "confirm": sc.chance(30), "expires_at": sc.randomExpiry()}
+		invitation := object{
+			"email": email, "role": pick(sc, roles...), "confirm": sc.chance(30), "expires_at": sc.randomExpiry(),
+		}
 		if invited := sc.withChosen(email).do(do.InviteUser.Spec, invitation); invited.ok() && sc.chance(30) {
 			sc.advance(time.Minute) // An invitation can be sent once a minute.
 			sc.newSubstep().do(do.SendInvitation.Spec, object{}, invited.json().id())

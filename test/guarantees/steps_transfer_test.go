@@ -21,7 +21,8 @@ func (sc *stepContext) move() {
 	sc.require(sc.as(operator).do(do.RequestMove.Spec, sc.admin(to, do.GetDestination.Spec, nil).json()))
 	consent := object{"region": to.ID}
 	if !sc.newSubstep().do(do.ConsentToMove.Spec, consent).ok() {
-		if owner := sc.signedInActor("owner"); owner == nil || !sc.newSubstep().as(owner).do(do.ConsentToMove.Spec, consent).ok() {
+		if owner := sc.signedInActor("owner"); owner == nil ||
+			!sc.newSubstep().as(owner).do(do.ConsentToMove.Spec, consent).ok() {
 			sc.require(sc.do(do.CancelMove.Spec, nil))
 			return
 		}
@@ -123,7 +124,10 @@ func (sc *stepContext) importUnverifiedEmail() {
 	delete(document, "externalId")
 	sc.unique++
 	row := object{"resource": document, "email_unverified": true, "roles": []string{"administrator"}, "accounts": []object{
-		{"issuer": sc.provider.Issuer(), "client_id": connection.str("client_id"), "subject": fmt.Sprint("stranger-", sc.unique)},
+		{
+			"issuer": sc.provider.Issuer(), "client_id": connection.str("client_id"),
+			"subject": fmt.Sprint("stranger-", sc.unique),
+		},
 	}}
 	before := sc.now
 	sc.as(operator).do(do.ImportPart.Spec, object{"organization": object{"known_as": sc.slug}, "people": []object{row}})

@@ -27,10 +27,12 @@ type Options struct {
 	CreateOrganizations bool              // create organizations that appear in table rows but do not exist
 	Columns             map[string]string // custom header by field; an empty header skips the field
 	Realm               string            // realm to import if the export has several
-	SCIMReferences      bool              // the IDs in SCIM lists come from the SaaS application and are imported as reference IDs
-	SCIM                api.ImportSCIM    // the path is the default for all organizations; the token applies only to Options.Organization
-	TrustEmails         bool              // treat all email addresses as verified, regardless of the files
-	LDAPUsers           bool              // import Keycloak's copies of users from LDAP or another user storage
+	// the IDs in SCIM lists come from the SaaS application and are imported as reference IDs
+	SCIMReferences bool
+	// the path is the default for all organizations; the token applies only to Options.Organization
+	SCIM        api.ImportSCIM
+	TrustEmails bool // treat all email addresses as verified, regardless of the files
+	LDAPUsers   bool // import Keycloak's copies of users from LDAP or another user storage
 
 	skipped      []string        // normalized headers to skip; see SetColumn
 	extraColumns []columnMapping // additional columns for state fields that are already in Columns

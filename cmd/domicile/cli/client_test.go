@@ -229,7 +229,9 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 		"no flags": {[]string{"org", "list"}, 2, "specify a region"},
 		"no token": {[]string{"org", "list", "--url", s.url}, 2, "specify a region"},
 		"unsupported URL scheme": {
-			[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile}, 2, "--url must be a URL such as",
+			[]string{"org", "list", "--url", "ftp://us.example.com", "--token-file", s.tokenFile},
+			2,
+			"--url must be a URL such as",
 		},
 		"URL with spaces and API path": {
 			[]string{"org", "list", "--url", " " + s.url + "/api/v1/ ", "--token-file", s.tokenFile}, 0, "",
@@ -249,7 +251,9 @@ func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {
 			[]string{"org", "list", "--url", s.url, "--token-file", worldReadable}, 1, "accessible to all users",
 		},
 		"wrong token": {
-			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")}, 1, "not a valid operator token",
+			[]string{"org", "list", "--url", s.url, "--token-file", writeFile(t, "wrong", "x")},
+			1,
+			"not a valid operator token",
 		},
 		"connection refused": {
 			[]string{"org", "list", "--url", "http://127.0.0.1:1", "--token-file", s.tokenFile}, 1, "refused",

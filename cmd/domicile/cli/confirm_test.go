@@ -88,7 +88,8 @@ func TestConfirm_promptsOnTerminal(t *testing.T) {
 		!strings.Contains(out, "revoked") {
 		t.Errorf("%q, %v", out, err)
 	}
-	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil || !strings.Contains(out, "Deleted organization acme") {
+	if out, err := s.runInteractive("Yes", "org", "delete", "acme"); err != nil ||
+		!strings.Contains(out, "Deleted organization acme") {
 		t.Errorf("%q, %v", out, err)
 	}
 }

@@ -40,7 +40,8 @@ func TestEvents_tail(t *testing.T) {
 func TestWebhookTest_failsUnlessReceiverAccepts(t *testing.T) {
 	for result, wantErr := range map[string]string{
 		`"status": 200`: "", `"status": 204`: "",
-		`"status": 404`: "the receiver did not accept the event: 404", `"status": 410`: "the receiver did not accept the event: 410",
+		`"status": 404`: "the receiver did not accept the event: 404",
+		`"status": 410`: "the receiver did not accept the event: 410",
 		`"status": 500`: "the receiver did not accept the event: 500",
 		`"status": 301, "problem": "the answer leads to https://new.example/"`: "the receiver did not accept the event: 301 the answer leads to https://new.example/",
 		`"status": 0, "problem": "host cannot be reached"`:                     "the receiver did not accept the event: host cannot be reached",

@@ -170,7 +170,9 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 		{nil, []string{"0 of 1 gain", "Dan already exists"}},
 		{
 			[]string{"--convert"},
-			[]string{"1 of 1 gain", "Dan will be managed by the identity provider", "team Sales +1 −0", "Dan member → member, Sales"},
+			[]string{
+				"1 of 1 gain", "Dan will be managed by the identity provider", "team Sales +1 −0", "Dan member → member, Sales",
+			},
 		},
 	} {
 		out := collapseSpaces(s.run(append([]string{"mapping", "preview", "acme", rules}, tc.args...)...))
@@ -213,7 +215,10 @@ func TestExplain_singleTeamOrRole(t *testing.T) {
 	s.run("team", "add", "acme", "Sales", "ivy@acme.example")
 	s.run("user", "give-role", "acme", "ivy@acme.example", "owner")
 	for _, tc := range []struct{ person, teamOrRole, want string }{
-		{"ada", "sales", `ada does not have membership in team Sales: group "Sales" is mapped to it, but the user is not in it`},
+		{
+			"ada", "sales",
+			`ada does not have membership in team Sales: group "Sales" is mapped to it, but the user is not in it`,
+		},
 		{"ada", "administrator", `the role administrator: group "IT" is mapped to it`},
 		{"ada", "billing", "no group is mapped to it, and it was not assigned manually"},
 		{"ada", "by hand", "no group is mapped to it, and it was not assigned manually"},

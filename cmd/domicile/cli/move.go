@@ -22,14 +22,16 @@ func newMoveCommand() *cobra.Command {
 	return newCommandGroup("move", "Move an organization to another cluster step by step; org move runs all steps for you", t,
 		newShowCommand(res, "get", do.GetMove, "Show the status of a move and the tasks to complete afterwards"),
 		newMoveDestinationCommand(t),
-		newMoveStepCommand(res, "request", do.RequestMove, "to", "output `file` of the move destination command, run on the destination cluster"),
+		newMoveStepCommand(res, "request", do.RequestMove, "to",
+			"output `file` of the move destination command, run on the destination cluster"),
 		newShowCommand(res, "consent", do.ConsentToMove, "Consent to a move, using an API key created by an owner"),
 		newActionCommand(t, "cancel", do.CancelMove, "", "Organization %s no longer has a move in progress."),
 		newShowCommand(res, "freeze", do.FreezeMove, ""),
 		newShowCommand(res, "unfreeze", do.UnfreezeMove,
 			"Allow writes to a frozen organization again, if it has not arrived in the destination cluster"),
 		newMoveArchiveCommand(t), newMoveImportCommand(t),
-		newMoveStepCommand(res, "finish", do.FinishMove, "receipt", "receipt `file` that the move import command wrote on the destination cluster"),
+		newMoveStepCommand(res, "finish", do.FinishMove, "receipt",
+			"receipt `file` that the move import command wrote on the destination cluster"),
 		newActionCommand(t, "discard", do.DeleteArchiveParts, "", "Discarded the uploaded archive parts of %s."),
 	)
 }

@@ -118,7 +118,8 @@ func TestOrgMove(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
 	one.expectError(2, "specify the destination", "org", "move", "acme")
-	one.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile)
+	one.expectError(1, "ask an owner to give consent", "org", "move", "acme", "--to-url", two.url, "--to-token-file",
+		two.tokenFile)
 	id := one.consentToMove("us")
 	before := one.exportFiles("index", "audit", "move", "roles") // these files depend on the region
 	var left atomic.Int32                                        // number of requests left before one fails

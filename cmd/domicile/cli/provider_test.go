@@ -60,7 +60,8 @@ func TestConnection_algorithm(t *testing.T) {
 	s.runJSON(&created, "connection", "set", "acme", "--issuer", issuer.URL, "--client-id", "x", "--auth-method",
 		"private_key_jwt")
 	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID)
-	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID, "--any", "--accept", "ES256")
+	s.expectError(2, "exactly one of --accept and --any", "connection", "algorithm", "acme", created.ID, "--any",
+		"--accept", "ES256")
 	s.expectError(1, "has not offered the algorithm ES256", "connection", "algorithm", "acme", created.ID, "--accept", "ES256")
 	if out := collapseSpaces(s.run("connection", "algorithm", "acme", created.ID, "--any")); !strings.Contains(out,
 		"algorithm - algorithm offered - ") {

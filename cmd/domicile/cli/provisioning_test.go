@@ -136,7 +136,8 @@ func TestUser(t *testing.T) {
 	}
 	s.expectError(1, "managed by the organization's identity provider", "user", "delete", "acme", ann.ID)
 	s.run("user", "convert", "acme", ann.ID, "--to", "invited")
-	if out := s.run("user", "rename", "acme", "--dry-run"); out != "Every user name already matches the user's primary email address.\n" {
+	if out := s.run("user", "rename", "acme",
+		"--dry-run"); out != "Every user name already matches the user's primary email address.\n" {
 		t.Fatalf("planned %q", out)
 	}
 	s.run("user", "rename", "acme", "--yes")

@@ -35,14 +35,16 @@ func TestConnectionRequest(t *testing.T) {
 	}
 	out := collapseSpaces(s.run("request", "edit", "acme", created.ID, "--scope", "groups", "--phone-may-change"))
 	for _, row := range []string{"scopes openid profile email groups", "acr values phr", "client secret given",
-		"organization acme connection", "domain corp.example, pending", "phone may be changed", "warning The identity provider"} {
+		"organization acme connection", "domain corp.example, pending", "phone may be changed",
+		"warning The identity provider"} {
 		if !strings.Contains(out, row) {
 			t.Fatalf("no %q in\n%s", row, out)
 		}
 	}
 	s.run("request", "submit", "acme", created.ID)
 	s.expectError(2, "--version is required", "request", "approve", "acme", created.ID)
-	s.expectError(1, "has changed since you last read it", "request", "return", "acme", created.ID, "--version", "1", "--note", "x")
+	s.expectError(1, "has changed since you last read it", "request", "return", "acme", created.ID, "--version", "1",
+		"--note", "x")
 	s.runJSON(&created, "request", "get", "acme", created.ID)
 	s.runJSON(&created, "request", "approve", "acme", created.ID, "--version", fmt.Sprint(created.Version))
 	if list := collapseSpaces(s.run("request", "list", "--state", "approved")); !strings.Contains(list,
@@ -80,7 +82,8 @@ func TestConnectionRequest(t *testing.T) {
 		t.Fatalf("note %q", next.Note)
 	}
 	s.run("request", "delete", "acme", next.ID)
-	s.expectError(1, `connection "nothing" not found in the organization`, "request", "create", "acme", "--connection", "nothing")
+	s.expectError(1, `connection "nothing" not found in the organization`, "request", "create", "acme", "--connection",
+		"nothing")
 
 	var conn api.Connection
 	newer := writeFile(t, "newer", "canary-51c3\n")

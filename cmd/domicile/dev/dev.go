@@ -22,9 +22,10 @@ import (
 
 // Options configures Run.
 type Options struct {
-	Dir        string    // directory for all data and configuration
-	Fresh      bool      // whether to delete Dir first
-	BasePort   int       // first port; offsets 0-99 are for region us, 100-199 for eu, and 200 and up for the IdP, mail and DNS servers
+	Dir   string // directory for all data and configuration
+	Fresh bool   // whether to delete Dir first
+	// first port; offsets 0-99 are for region us, 100-199 for eu, and 200 and up for the IdP, mail and DNS servers
+	BasePort   int
 	Executable string    // path of the domicile binary
 	Out        io.Writer // receives the summary table and later messages
 	Manifest   io.Writer // if not nil, receives the manifest as JSON, and no table is printed

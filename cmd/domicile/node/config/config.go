@@ -127,7 +127,8 @@ type IdP struct {
 // DNS configures the resolvers that are used to verify domains. All of them are queried, and their responses must
 // agree.
 type DNS struct {
-	Servers []string `yaml:"servers"` // up to 8 host:port addresses; if empty, the system's resolvers are used as a single resolver
+	// up to 8 host:port addresses; if empty, the system's resolvers are used as a single resolver
+	Servers []string `yaml:"servers"`
 }
 
 const maxDNSServers = 8
