@@ -90,6 +90,9 @@ func (sc *stepContext) disableConnection() {
 		return
 	}
 	for _, user := range admitted {
+		if len(sc.now.where("link", has("user", user.id()))) > 1 {
+			continue // The user can also sign in through another connection's direct link, which canSignIn does not try.
+		}
 		listed := slices.ContainsFunc(predicted.json().objects("people"), func(p object) bool {
 			return p.id() == user.id() && p.getBool("locked_out")
 		})
