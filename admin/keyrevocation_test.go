@@ -39,8 +39,8 @@ func (k *keyChain) callAs(t *testing.T, key api.CreatedKey) api.Call {
 	return api.Call{Caller: k.authenticateKey(t, key), Organization: k.org}
 }
 
-// wantOnlyUnrelated checks that the whole chain is revoked and only the unrelated key remains.
-func (k *keyChain) wantOnlyUnrelated(t *testing.T) {
+// wantChainRevoked checks that the whole chain is revoked and only the unrelated key remains.
+func (k *keyChain) wantChainRevoked(t *testing.T) {
 	t.Helper()
 	var names []string
 	for key := range k.Ledger.FSM.View().AllKeys() {
@@ -66,7 +66,7 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 			t.Errorf("level %d: descendants of the grandchild %+v", level, got)
 		}
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-		k.wantOnlyUnrelated(t)
+		k.wantChainRevoked(t)
 		apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), directory.KindNotFound,
 			"", cascade)
 	}
@@ -81,7 +81,7 @@ func TestRevokeKey_cascadeFindsDescendantsOfRevokedKeys(t *testing.T) {
 		k.authenticateKey(t, k.grandchild) // Without cascade, the grandchild keeps working.
 		k.reloadFromSnapshot(t)
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-		k.wantOnlyUnrelated(t)
+		k.wantChainRevoked(t)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestRevokeKey_cascadeFindsConcurrentlyCreatedKeys(t *testing.T) {
 			return nil
 		})
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-		k.wantOnlyUnrelated(t)
+		k.wantChainRevoked(t)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
 	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), directory.KindUnavailable,
 		"", cascade)
 	apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-	k.wantOnlyUnrelated(t)
+	k.wantChainRevoked(t)
 }
 
 func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
@@ -139,7 +139,7 @@ func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
 	apitest.WantRejected(t, k.harness, api.Do.CreateOrganizationKey, child, directory.KindUnauthenticated, "", creatorKey)
 }
 
-func TestCreateKey_limitsListOfCreators(t *testing.T) {
+func TestCreateKey_capsCreatorList(t *testing.T) {
 	k := newKeyChain(t, command.MaxLevel)
 	last := k.grandchild
 	for range 3 * directory.MaxKeys {
@@ -152,5 +152,5 @@ func TestCreateKey_limitsListOfCreators(t *testing.T) {
 		t.Errorf("%d creators, the first is %s", len(stored.Creators), stored.Creators[0])
 	}
 	apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
-	k.wantOnlyUnrelated(t)
+	k.wantChainRevoked(t)
 }

@@ -43,7 +43,7 @@ var operationsByAuthority = map[api.Authority]string{
 }
 
 // Every operation rejects callers with insufficient authority and callers from another organization.
-func TestOperations(t *testing.T) {
+func TestOperations_rejectUnauthorizedCallers(t *testing.T) {
 	h := newHarness(t)
 	const mine, theirs = "mine", "theirs" // these organizations need not exist, because authorization comes before any lookup
 	listed := 0

@@ -255,7 +255,7 @@ func (s *Service) updateOrganization(
 			return err
 		}
 		org.Modified = result.Modified
-		return s.endSessionsOfRemovedAddresses(ctx, call, o, &org)
+		return s.endSessionsForRemovedAddresses(ctx, call, o, &org)
 	})
 	if err != nil {
 		return api.Organization{}, err
@@ -277,9 +277,9 @@ func checkOperatorOnlyFields(authority api.Authority, names []string) error {
 	return nil
 }
 
-// endSessionsOfRemovedAddresses ends the sessions that were opened with a root or break-glass address that is no longer
+// endSessionsForRemovedAddresses ends the sessions that were opened with a root or break-glass address that is no longer
 // configured. Both kinds are stored as sessions of the root user.
-func (s *Service) endSessionsOfRemovedAddresses(
+func (s *Service) endSessionsForRemovedAddresses(
 	ctx context.Context, call api.Call, o *state.Organization, next *directory.Organization,
 ) error {
 	root, ok := o.RootUser()

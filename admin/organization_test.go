@@ -120,7 +120,7 @@ func TestUpdateOrganization_preservesConcurrentChanges(t *testing.T) {
 }
 
 // An owner cannot change operator-only fields, but can change the others.
-func TestUpdateOrganization_restrictsOwnersToTheirFields(t *testing.T) {
+func TestUpdateOrganization_ownerCannotChangeOperatorFields(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	allowed := `{"name": "Acme 2", "sign_in": {"require_sso": true}, "break_glass": [], "phone": {"may_change": true}}`

@@ -121,7 +121,7 @@ func convertRequest(to string, ids ...string) request {
 	return newRequest(api.Do.ConvertUsers, api.UserConversion{IDs: ids, To: to})
 }
 
-func requestsThatChangeOwners(t *testing.T) map[string]request {
+func ownerChangingRequests(t *testing.T) map[string]request {
 	do, none := api.Do, api.None{}
 	return map[string]request{
 		"invite an owner": newRequest(do.InviteUser,
@@ -164,7 +164,7 @@ var currentMappings = api.AccessFields{
 
 func TestOwners_changedOnlyByAuthorizedCallers(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.MaxLevel} {
-		for name, r := range requestsThatChangeOwners(t) {
+		for name, r := range ownerChangingRequests(t) {
 			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
 				f := newOwnersFixture(t, level)
 				callers := []api.Caller{callWithAuthority(api.Administrator, f.org).Caller}
@@ -243,7 +243,7 @@ func TestDeleteUser_administratorsCannotErase(t *testing.T) {
 	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOwner(f.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
-func TestOwners_operatorIsNotChecked(t *testing.T) {
+func TestOwners_operatorIsExemptFromOwnerProtection(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	f.Ledger.BeforeApply(func(sent command.Command) error {
 		if sent.ProtectOwners {
@@ -330,7 +330,7 @@ func TestKeys_onlyLegacyKeysCanInviteOwnersWithPeopleWrite(t *testing.T) {
 		api.NewKey{Name: "Wider", Rights: []string{"people:write", "owners:write"}})
 }
 
-func TestKeys_teamsPermissionsCanAssignAndPreviewOwners(t *testing.T) {
+func TestKeys_teamPermissionsAllowAssigningAndPreviewingOwners(t *testing.T) {
 	f := newOwnersFixture(t, command.MaxLevel)
 	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(f,
 		f.newKeyCaller("teams:write")); err != nil {

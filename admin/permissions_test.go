@@ -52,7 +52,7 @@ var guestWriteOperations = []string{
 	"requestDirectorySync", "createScimToken",
 }
 
-func TestPermissions_limitGuestsToSetup(t *testing.T) {
+func TestPermissions_guestsCanRunOnlySetupOperations(t *testing.T) {
 	guest := api.Caller{Authority: api.Owner, Organization: "mine", Guest: true, Rights: []string{
 		"sign-in:set-up", "domains:set-up", "directory-sync:set-up", "organizations:read",
 	}}

@@ -182,7 +182,7 @@ func TestAudit(t *testing.T) {
 }
 
 // Removing a root or break-glass address ends the sessions that were opened with it.
-func TestUpdateOrganization_signsOutRemovedAddresses(t *testing.T) {
+func TestUpdateOrganization_endsSessionsForRemovedAddresses(t *testing.T) {
 	h := newHarness(t)
 	created := apitest.Run(t, h, api.Do.CreateOrganization, apitest.AsOperator(), api.NewOrganization{
 		Slug: "acme",

@@ -180,7 +180,7 @@ func (s *Service) usersAfter(
 	position := func(u *directory.User) string { return directory.FormatPair(uint64(u.Source), uint32(u.Number)) }
 	switch {
 	case q.reference != nil:
-		return userByReference(o, *q.reference), position, nil
+		return userByReferenceID(o, *q.reference), position, nil
 	case q.Filter != access.Filter{}:
 		return q.Candidates(o, directory.Number(number), directory.Time(s.deps.Now().UnixMicro())), position, nil
 	case q.search != "":
@@ -202,7 +202,7 @@ func usersNamed(o *state.Organization, name, prefix string) iter.Seq[*directory.
 	})
 }
 
-func userByReference(o *state.Organization, reference string) iter.Seq[*directory.User] {
+func userByReferenceID(o *state.Organization, reference string) iter.Seq[*directory.User] {
 	return func(yield func(*directory.User) bool) {
 		id, _ := o.ByReferenceID(directory.ReferenceUser, reference)
 		if u, ok := o.User(directory.ResourceID(id)); ok {

@@ -76,7 +76,7 @@ func (c *skewedCluster) checkServing(t *testing.T, number int) (at directory.Tim
 }
 
 // A follower whose clock is off by 90 seconds reports the skew, and no other node does.
-func TestAttack60_follower(t *testing.T) {
+func TestAttack60_skewedFollowerReportsSkew(t *testing.T) {
 	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
 		t.Run(name, func(t *testing.T) {
 			c := newSkewedCluster(t, 0)
@@ -100,7 +100,7 @@ func TestAttack60_follower(t *testing.T) {
 
 // The ledger uses the leader's clock. If that clock is off by 90 seconds, both followers report the skew and the region
 // keeps working. A new leader corrects the time, except that the ledger's time never goes backwards.
-func TestAttack60_leader(t *testing.T) {
+func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
 	t.Run("behind", func(t *testing.T) {
 		c := newSkewedCluster(t, -clockSkew)
 		leader := c.Leader()

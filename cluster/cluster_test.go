@@ -38,7 +38,7 @@ func hasOrganization(t *testing.T, node *cluster.Node, number int) bool {
 	return ok
 }
 
-func TestCluster_writesThroughEveryNodeAreReadOnEveryNode(t *testing.T) {
+func TestCluster_writeOnAnyNodeIsVisibleOnAllNodes(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	for writer := range 3 {
@@ -56,7 +56,7 @@ func TestCluster_writesThroughEveryNodeAreReadOnEveryNode(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-func TestCluster_singleNode(t *testing.T) {
+func TestCluster_worksWithSingleNode(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))

@@ -109,7 +109,7 @@ func (l *writeLoad) wait(t *testing.T, n int) {
 	}, nil)
 }
 
-func TestFailover_killedLeaderUnderLoad(t *testing.T) {
+func TestFailover_killingLeaderUnderLoadLosesNoWrite(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	l := startLoad(t, c, 8)
@@ -147,7 +147,7 @@ func useLongTimeouts(_ int, config *cluster.Config) {
 	config.Timing.Lease = time.Second
 }
 
-func TestFailover_gracefulHandoverFailsNoWrite(t *testing.T) {
+func TestFailover_noWriteFailsDuringGracefulHandover(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: useLongTimeouts})
 	c.WaitReady()
 	l := startLoad(t, c, 8)
@@ -166,7 +166,7 @@ func TestFailover_gracefulHandoverFailsNoWrite(t *testing.T) {
 	}
 }
 
-func TestFailover_rollingRestart(t *testing.T) {
+func TestFailover_survivesRollingRestart(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
@@ -185,7 +185,7 @@ func TestFailover_rollingRestart(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-func TestFailover_lostReplyIsAppliedOnce(t *testing.T) {
+func TestFailover_writeWithLostResponseIsAppliedOnce(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	leader, follower := c.Leader(), c.Followers()[0]
@@ -210,7 +210,7 @@ func TestFailover_lostReplyIsAppliedOnce(t *testing.T) {
 	c.WaitSameDigests()
 }
 
-func TestFailover_partitionHeals(t *testing.T) {
+func TestFailover_recoversAfterPartition(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	old := c.Leader()

@@ -69,7 +69,7 @@ func TestReady_newRegionHasTheHighestLevel(t *testing.T) {
 }
 
 // The full disks prevent the leader from raising the level before the test kills a node.
-func TestReady_downNodeDoesNotBlockANewRegion(t *testing.T) {
+func TestReady_stoppedNodeDoesNotBlockNewRegion(t *testing.T) {
 	c := newFullDiskCluster(t)
 	clustertest.Eventually(t, "a node waits for the level", func() bool {
 		return strings.Contains(fmt.Sprint(c.Node(0).Ready()), "waiting for the level")

@@ -51,12 +51,12 @@ func restoreData(
 	}
 	disk, err := config.openDisk(dir)
 	if err != nil {
-		return summary, wrapOnlyCopyWarning(dir, err)
+		return summary, withOnlyCopyWarning(dir, err)
 	}
 	defer func() { err = errors.Join(err, disk.Close()) }()
 	view, err := replay(disk, config)
 	if err != nil {
-		return summary, wrapOnlyCopyWarning(dir, err)
+		return summary, withOnlyCopyWarning(dir, err)
 	}
 	if view.Seq() == 0 {
 		return summary, fmt.Errorf("%s holds no data to restore, because its node never received a write", dir)
@@ -83,9 +83,9 @@ func restoreData(
 	return summary, nodeFile.Write(dir)
 }
 
-// wrapOnlyCopyWarning wraps an error with a warning not to empty the directory. Storage errors may advise emptying it,
+// withOnlyCopyWarning wraps an error with a warning not to empty the directory. Storage errors may advise emptying it,
 // which is safe only while other nodes still have the data.
-func wrapOnlyCopyWarning(dir string, err error) error {
+func withOnlyCopyWarning(dir string, err error) error {
 	return fmt.Errorf("%s may be the only copy of the region's data; do not empty it: %w", dir, err)
 }
 

@@ -95,7 +95,7 @@ func TestRead_withMinimumSeqWaitsForLocalApply(t *testing.T) {
 
 // Invariant 9: a partitioned node rejects local views. It does so only after Timing.Cutoff, so that an election does
 // not interrupt them.
-func TestRead_cutOffNodeRefusesLocalViews(t *testing.T) {
+func TestRead_partitionedNodeRejectsLocalViews(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.Timing.Cutoff = time.Second
 	}})
@@ -172,7 +172,7 @@ func TestPropose_cancellationDoesNotStopTheWrite(t *testing.T) {
 	}
 }
 
-func TestRestart_fromSnapshotAndCompactedLog(t *testing.T) {
+func TestRestart_recoversFromSnapshotAndCompactedLog(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{Configure: func(_ int, config *cluster.Config) {
 		config.SnapshotThreshold = 20
 		config.SnapshotInterval = 50 * time.Millisecond
@@ -244,7 +244,7 @@ func TestSnapshot_frequencyDependsOnCost(t *testing.T) {
 	}
 }
 
-func TestMembership_joinPromoteWipeRemove(t *testing.T) {
+func TestMembership_nodeCanJoinBePromotedWipedAndRemoved(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(1))
@@ -349,7 +349,7 @@ func TestSurvey_reportsDownNodes(t *testing.T) {
 }
 
 // The leader transfers leadership before it removes itself.
-func TestMembership_removeTheLeader(t *testing.T) {
+func TestMembership_leaderCanBeRemoved(t *testing.T) {
 	c := clustertest.New(t, 3, clustertest.Options{})
 	c.WaitReady()
 	leader := c.Leader()
@@ -364,7 +364,7 @@ func TestMembership_removeTheLeader(t *testing.T) {
 }
 
 // Invariant 8: a node of another region is rejected, regardless of its seeds.
-func TestRegion_wrongRegionIsRefused(t *testing.T) {
+func TestRegion_rejectsNodeOfAnotherRegion(t *testing.T) {
 	eu := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
 	eu.WaitReady()
 	us := clustertest.New(t, 1, clustertest.Options{Region: "us", Configure: func(_ int, config *cluster.Config) {
@@ -385,7 +385,7 @@ func TestRegion_wrongRegionIsRefused(t *testing.T) {
 	}
 }
 
-func TestRegion_foreignDataDirectoryIsRefused(t *testing.T) {
+func TestRegion_rejectsForeignDataDirectory(t *testing.T) {
 	eu := clustertest.New(t, 1, clustertest.Options{Region: "eu"})
 	us := clustertest.New(t, 1, clustertest.Options{Region: "us"})
 	eu.WaitReady()
@@ -398,7 +398,7 @@ func TestRegion_foreignDataDirectoryIsRefused(t *testing.T) {
 	}
 }
 
-func TestBackup_holdsNoPlainText(t *testing.T) {
+func TestBackup_containsNoPlaintext(t *testing.T) {
 	c := clustertest.New(t, 1, clustertest.Options{})
 	c.WaitReady()
 	propose(t, c.Node(0), clustertest.CreateOrganization(0))

@@ -68,7 +68,7 @@ func (w *world) awaitDivergence(limit time.Duration, want directory.Divergence, 
 	})
 }
 
-func (w *world) mustServeNothing(m *machine) {
+func (w *world) mustRejectAllRequests(m *machine) {
 	w.t.Helper()
 	n := m.node()
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
@@ -117,7 +117,7 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 		leader, diverged, third := w.startThreeNodes()
 		w.forkLog([]*machine{diverged})
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
-		w.mustServeNothing(diverged)
+		w.mustRejectAllRequests(diverged)
 		w.mustServe(time.Second, leader, third)
 		for _, member := range third.node().Survey(context.Background()) {
 			if excluded := member.Divergence == directory.DivergenceExcluded; excluded != (member.Node == diverged.name) {
@@ -133,7 +133,7 @@ func TestDivergence_followerIsExcludedWithinASecond(t *testing.T) {
 		w.restart(diverged)
 		w.mustServe(time.Second, leader)
 		time.Sleep(3 * time.Second)
-		w.mustServeNothing(diverged)
+		w.mustRejectAllRequests(diverged)
 		if now := diverged.node().Raft().LastIndex(); now != last {
 			w.t.Errorf("the log of the excluded node changed from %d to %d entries", last, now)
 		}
@@ -161,7 +161,7 @@ func TestDivergence_leaderIsExcludedWithinASecond(t *testing.T) {
 		diverged, second, third := w.startThreeNodes()
 		w.forkLog([]*machine{second, third})
 		w.awaitDivergence(time.Second, directory.DivergenceExcluded, diverged)
-		w.mustServeNothing(diverged)
+		w.mustRejectAllRequests(diverged)
 		w.mustServe(3*time.Second, second, third)
 	})
 }
@@ -222,8 +222,8 @@ func TestDivergence_installedSnapshotHasACheckpoint(t *testing.T) {
 		must(leader.node().Raft().Snapshot().Error())
 		w.revive(lagging)
 		w.await("the lagging node serves a read", 15*time.Second, func() bool { return w.read(lagging) })
-		if n := lagging.node(); n.FSM().Restores() != 1 || n.Checkpoint() != leader.node().Checkpoint() {
-			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().Restores(), n.Checkpoint(),
+		if n := lagging.node(); n.FSM().RestoreCount() != 1 || n.Checkpoint() != leader.node().Checkpoint() {
+			w.t.Errorf("%d snapshots installed; checkpoint %v, want %v", n.FSM().RestoreCount(), n.Checkpoint(),
 				leader.node().Checkpoint())
 		}
 	})
@@ -345,7 +345,7 @@ func TestDivergence_mismatchIsResolvedDespiteAnExcludedVoter(t *testing.T) {
 	})
 }
 
-func TestDivergence_learnerGetsNoVoteDuringADispute(t *testing.T) {
+func TestDivergence_nonvoterIsNotPromotedDuringDispute(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.bootstrap(2)
 		leader := w.leader()
@@ -434,13 +434,13 @@ func TestDivergence_fullComparisonExcludesTheMinority(t *testing.T) {
 		diverged, second, third := w.startThreeNodes()
 		w.forkState(diverged, 1)
 		w.awaitDivergence(15*time.Second, directory.DivergenceExcluded, diverged)
-		w.mustServeNothing(diverged)
+		w.mustRejectAllRequests(diverged)
 		w.mustServe(3*time.Second, second, third)
 		w.await("the others agree", 5*time.Second, func() bool { return !second.node().Status().Compared.IsZero() })
 	})
 }
 
-func TestDivergence_differentStatesWithoutAMajorityKeepServing(t *testing.T) {
+func TestDivergence_nodesKeepServingIfNoStateHasMajority(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, kept, third := w.startThreeNodes()
 		w.forkState(kept, 1)

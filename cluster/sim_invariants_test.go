@@ -82,7 +82,7 @@ func (inv *invariants) checkNode(p *process) {
 	}
 	p.seq = seq
 	commit := n.Raft().CommitIndex()
-	if restores := n.FSM().Restores(); restores != p.restores {
+	if restores := n.FSM().RestoreCount(); restores != p.restores {
 		// The log below an installed snapshot is never applied.
 		snapshots, _ := n.Storage().Snapshots.List()
 		p.restores, p.checked = restores, max(p.checked, snapshots[0].Index)

@@ -41,7 +41,7 @@ func (w *world) elect(m *machine) {
 
 // The old leader receives its successor's heartbeat, then a forwarded write, and only then all other messages
 // (hashicorp/raft issue 695).
-func TestSimulation_replacedLeaderStoresNoLateWrite(t *testing.T) {
+func TestSimulation_deposedLeaderDoesNotStoreLateWrite(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		old, successor, _ := w.startThreeNodes()
 		releaseHeartbeats := w.hold(func(m message) bool { return m.to == old.name && m.isHeartbeat() })
@@ -227,7 +227,7 @@ func TestSimulation_oldSnapshotIsNotInstalled(t *testing.T) {
 			!response.Success {
 			w.t.Errorf("response: %+v, %v; want success", response, err)
 		}
-		if restores := follower.node().FSM().Restores(); restores != 0 {
+		if restores := follower.node().FSM().RestoreCount(); restores != 0 {
 			w.t.Errorf("the follower installed %d snapshots", restores)
 		}
 		w.mustAgree()
@@ -274,7 +274,7 @@ func TestSimulation_lostResponseAfterASnapshotIsHarmless(t *testing.T) {
 
 // A deposed leader has uncommitted entries up to and beyond the index of its successor's snapshot (hashicorp/raft issue
 // 697).
-func TestSimulation_logThatContradictsASnapshotIsDeleted(t *testing.T) {
+func TestSimulation_deletesLogThatContradictsSnapshot(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.configure = func(c *cluster.Config) { c.TrailingLogs = 2 }
 		old, successor, _ := w.startThreeNodes()
@@ -351,7 +351,7 @@ func TestSimulation_leaderThatCannotStoreAConfigurationRestarts(t *testing.T) {
 }
 
 // One voter is down while a fourth is added. Then the leader is lost, and only the new voter has all entries.
-func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
+func TestSimulation_voterElectsUnknownCandidate(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		leader, second, absent := w.startThreeNodes()
 		w.kill(absent)
@@ -374,7 +374,7 @@ func TestSimulation_voterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 }
 
 // The entry that adds a new node is stored only on that node and on the old leader.
-func TestSimulation_nodeWhoseJoinWasNotCommittedJoinsAgain(t *testing.T) {
+func TestSimulation_nodeRejoinsAfterUncommittedJoin(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		simulate(t, 1, func(w *world) {
 			leader, second, third := w.startThreeNodes()

@@ -28,7 +28,7 @@ type txn struct {
 	importing      bool   // the command is a step of an import
 
 	subject       syncSubject         // resource to name in the sync log
-	logged        uint32              // number of sync log rows written so far
+	syncRowCount  uint32              // number of sync log rows written so far
 	auditRow      *directory.AuditRow // pending audit row; nil if the command is not audited
 	auditInRegion bool                // also write auditRow, with its details, to the region's log
 
@@ -274,7 +274,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	// Record the founding time for new ledgers only, which jump here from level 1 in one step. An upgraded ledger
 	// starts at the level of its previous release, and its founding time is unknown.
 	if tx.state.Level() == command.FirstLevel && r.Level >= command.NinthLevel {
-		tx.state.SetFounded(tx.now)
+		tx.state.SetBootstrappedAt(tx.now)
 	}
 	startsFeed := tx.state.Level() < command.FifthLevel && r.Level >= command.FifthLevel
 	reachesLevel10 := tx.state.Level() < command.TenthLevel && r.Level >= command.TenthLevel

@@ -41,24 +41,24 @@ var arrivalEvents = map[directory.ArrivalKind]string{
 	directory.ArrivalRestored: "organization.restored",
 }
 
-func arrive(tx *txn, arr *command.Arrive) (command.Result, *directory.Error) {
-	a, refusal := tx.readStagedArchive(arr.Parts)
+func arrive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Error) {
+	a, refusal := tx.readStagedArchive(cmd.Parts)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
 	o := a.Organization // not published yet, so its records can still be modified in place
-	o.Record().Slug = cmp.Or(arr.Slug, o.Record().Slug)
-	if refusal := tx.validateArrival(a, arr.Reason); refusal != nil {
+	o.Record().Slug = cmp.Or(cmd.Slug, o.Record().Slug)
+	if refusal := tx.validateArrival(a, cmd.Reason); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if arr.Reason != directory.ArrivalRestored {
+	if cmd.Reason != directory.ArrivalRestored {
 		tx.state.DropErasures(tx.organizationID)
 	}
 	tx.seq = tx.state.Adopt(a)
-	if arr.Reason != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
+	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= command.TenthLevel {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
-	tx.state.Reseal(tx.organizationID, arr.Secrets)
+	tx.state.Reseal(tx.organizationID, cmd.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
 		if webhook.Cursor == (directory.EventPosition{}) {
@@ -71,21 +71,21 @@ func arrive(tx *txn, arr *command.Arrive) (command.Result, *directory.Error) {
 			tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: address})
 		}
 	}
-	if arr.Reason == directory.ArrivalMoved {
+	if cmd.Reason == directory.ArrivalMoved {
 		tx.state.RecordArrival(tx.organizationID)
 		tx.enqueueMessage(directory.Message{
-			Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: arr.From.Region.Name,
+			Kind: directory.MessageMove, Detail: directory.DetailArrived, Subject: cmd.From.Region.Name,
 		})
 		state.Moves.Put(tx.state, &directory.Move{
 			Organization: tx.organizationID,
 			State:        directory.MoveArrived,
-			Other:        arr.From,
-			Frozen:       arr.Frozen,
+			Other:        cmd.From,
+			Frozen:       cmd.Frozen,
 			Modified:     tx.now,
 			Version:      tx.seq,
 		})
 	}
-	tx.auditTransfer(arrivalEvents[arr.Reason], o, &arr.From)
+	tx.auditTransfer(arrivalEvents[cmd.Reason], o, &cmd.From)
 	return tx.changedResult(o.Record().Created), nil
 }
 

@@ -6,17 +6,17 @@ import (
 	"domicile/fsm/state"
 )
 
-func countAttempt(tx *txn, ca *command.CountAttempt) (command.Result, *directory.Error) {
-	if refusal := validateAttempt(tx, ca); refusal != nil {
+func countAttempt(tx *txn, cmd *command.CountAttempt) (command.Result, *directory.Error) {
+	if refusal := validateAttempt(tx, cmd); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if ca.Void {
+	if cmd.Void {
 		return command.Result{}, nil
 	}
-	counted := make([]directory.Attempt, len(ca.Counts))
+	counted := make([]directory.Attempt, len(cmd.Counts))
 	newKeys := 0
-	for i, count := range ca.Counts {
-		next := directory.Attempt{Key: count.Key, Expires: ca.Expires}
+	for i, count := range cmd.Counts {
+		next := directory.Attempt{Key: count.Key, Expires: cmd.Expires}
 		if current, ok := tx.state.Attempt(count.Key); !ok {
 			newKeys++
 		} else if !current.Expired(tx.now) {
@@ -42,21 +42,21 @@ func tooManyAttempts() *directory.Error {
 }
 
 // validateAttempt checks the number of keys, their limits and the expiry time, and rejects duplicate keys.
-func validateAttempt(tx *txn, ca *command.CountAttempt) *directory.Error {
-	if len(ca.Counts) < 1 || len(ca.Counts) > directory.MaxAttemptCounts {
+func validateAttempt(tx *txn, cmd *command.CountAttempt) *directory.Error {
+	if len(cmd.Counts) < 1 || len(cmd.Counts) > directory.MaxAttemptCounts {
 		return directory.Errorf(directory.KindInvalid, "counts",
 			"an attempt must be counted against at least 1 and at most %d keys",
 			directory.MaxAttemptCounts)
 	}
-	if ca.Expires <= tx.now || ca.Expires > tx.now+directory.MaxAttemptTTL {
+	if cmd.Expires <= tx.now || cmd.Expires > tx.now+directory.MaxAttemptTTL {
 		return directory.Errorf(directory.KindInvalid, "expires", "an attempt counter must expire within one day")
 	}
-	for i, count := range ca.Counts {
+	for i, count := range cmd.Counts {
 		if count.Limit < 1 || count.Limit > directory.MaxAttemptLimit {
 			return directory.Errorf(directory.KindInvalid, "limit", "the limit must be between 1 and %d attempts",
 				directory.MaxAttemptLimit)
 		}
-		for _, other := range ca.Counts[:i] {
+		for _, other := range cmd.Counts[:i] {
 			if other.Key == count.Key {
 				return directory.Errorf(directory.KindInvalid, "counts", "an attempt must not list the same key twice")
 			}

@@ -35,7 +35,7 @@ func TestChecksum_beginsAtLevelNineAndSurvivesSnapshots(t *testing.T) {
 	}
 }
 
-func TestMarker_changesNothingAndNeedsLevelNine(t *testing.T) {
+func TestMarker_isNoOpAndRequiresLevelNine(t *testing.T) {
 	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
 	if applied := New(testIdentity, func(error) {}).Apply(marker).(Applied); applied.Err == nil {
 		t.Error("a ledger at level 1 accepted an empty entry")

@@ -178,7 +178,7 @@ func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Co
 		return
 	}
 	if connection.Algorithm != "" {
-		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmMoved)
+		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmChanged)
 	}
 	writeAlgorithm(tx, o, connection, directory.Truncate(algorithm, directory.MaxAlgorithm))
 }

@@ -74,9 +74,9 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	n := 0
 	signIn := func(algorithm string) *command.OpenSession {
 		n++
-		os := l.signInCommand(0, n)
-		os.Algorithm = algorithm
-		return os
+		cmd := l.signInCommand(0, n)
+		cmd.Algorithm = algorithm
+		return cmd
 	}
 	offer := func(algorithm string) *command.OfferAlgorithm {
 		return &command.OfferAlgorithm{Connection: "connection", Algorithm: algorithm}
@@ -120,8 +120,8 @@ func TestConnection_pinsSigningAlgorithm(t *testing.T) {
 	} {
 		ackAllMessages(l)
 		rows := len(slices.Collect(l.organization("acme").Audit()))
-		if os, ok := step.payload.(*command.OpenSession); ok {
-			os.ConnectionVersion = version
+		if cmd, ok := step.payload.(*command.OpenSession); ok {
+			cmd.ConnectionVersion = version
 		}
 		r := l.do("acme", step.payload)
 		if got := l.algorithmState(&version); got != step.want || r.Changed != step.changed {
@@ -171,9 +171,9 @@ func TestConnection_firstSignInPinsAlgorithm(t *testing.T) {
 
 func TestConnection_pinsNoAlgorithmAtLevelOne(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	os := l.signInCommand(0, 0)
-	os.Algorithm = "RS256"
-	l.do("acme", os)
+	cmd := l.signInCommand(0, 0)
+	cmd.Algorithm = "RS256"
+	l.do("acme", cmd)
 	if c, _ := l.organization("acme").Connection("connection"); c.Algorithm != "" {
 		t.Errorf("connection %+v", c)
 	}

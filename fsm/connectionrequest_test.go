@@ -212,7 +212,7 @@ func TestStepConnectionRequest_rejectsInvalidSteps(t *testing.T) {
 
 // A newer request for a connection replaces the active request and rotates the secret. Sessions and links that become
 // invalid are deleted.
-func TestStepConnectionRequest_supersedes(t *testing.T) {
+func TestStepConnectionRequest_newerRequestReplacesActiveOne(t *testing.T) {
 	l := newLedger(t).withAcme(1).raiseToLevel2()
 	same := func(p *command.PutConnectionRequest) { p.Issuer, p.ClientID = "https://idp.example", "client" }
 	l.putActiveRequest(putConnectionRequestCommand("first", "connection", same))
@@ -262,7 +262,7 @@ func TestStepConnectionRequest_supersedes(t *testing.T) {
 
 // When a request changes the authentication method, the connection keeps its secret and expiry time only if the kind of
 // credential stays the same. Nothing carries over from a secret to a certificate, or the reverse.
-func TestStepConnectionRequest_changesMethod(t *testing.T) {
+func TestStepConnectionRequest_keepsSecretOnlyForSameCredentialKind(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to directory.AuthMethod
 		secret   string // the secret in the request

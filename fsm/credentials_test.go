@@ -295,11 +295,11 @@ func TestDeleteCredentials_endsSessions(t *testing.T) {
 	addresses := []string{"root@acme.example", "one@acme.example", "two@acme.example", "a@acme.example"}
 	for n, address := range addresses {
 		l.do("acme", l.putPasskeyCommand(address, n))
-		ols := l.localSignIn(n, address)
+		cmd := l.localSignIn(n, address)
 		if address == "a@acme.example" {
-			ols.User = "a"
+			cmd.User = "a"
 		}
-		l.do("acme", ols)
+		l.do("acme", cmd)
 	}
 	for n, address := range addresses {
 		l.do("acme", &command.DeleteCredentials{Email: address})
@@ -322,13 +322,13 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 	end := l.now + 60_000_000
 	twice := count(0, 3, end)
 	twice.Counts = append(twice.Counts, twice.Counts[0])
-	for name, ca := range map[string]*command.CountAttempt{
+	for name, cmd := range map[string]*command.CountAttempt{
 		"no key":        {Expires: end},
 		"many keys":     {Counts: make([]command.AttemptCount, directory.MaxAttemptCounts+1), Expires: end},
 		"one key twice": twice, "no limit": count(0, 0, end), "large limit": count(0, directory.MaxAttemptLimit+1, end),
 		"expiry in the past": count(0, 3, l.now), "expiry too far ahead": count(0, 3, l.now+directory.MaxAttemptTTL+1),
 	} {
-		t.Run(name, func(t *testing.T) { l.mustReject("", ca, directory.KindInvalid) })
+		t.Run(name, func(t *testing.T) { l.mustReject("", cmd, directory.KindInvalid) })
 	}
 	for range 3 {
 		l.do("nowhere", count(0, 3, end))
@@ -360,19 +360,19 @@ func TestCountAttempt_enforcesLimitUntilExpiry(t *testing.T) {
 // An attempt for an unknown address is validated like any other, but is not stored.
 func TestCountAttempt_doesNotStoreAttemptsForUnknownAddress(t *testing.T) {
 	l := newSessionLedger(t, 0)
-	ca := &command.CountAttempt{
+	cmd := &command.CountAttempt{
 		Counts: []command.AttemptCount{{Key: testHash(0), Limit: 1}}, Expires: l.now + 60_000_000, Void: true,
 	}
 	for range 3 {
-		if r := l.do("", ca); r.Changed {
+		if r := l.do("", cmd); r.Changed {
 			t.Errorf("result %+v", r)
 		}
 	}
 	if n := state.Attempts.Count(l.fsm.View()); n != 0 {
 		t.Errorf("%d keys are counted", n)
 	}
-	ca.Counts[0].Limit = 0
-	l.mustReject("", ca, directory.KindInvalid)
+	cmd.Counts[0].Limit = 0
+	l.mustReject("", cmd, directory.KindInvalid)
 }
 
 func TestCountAttempt_limitsNumberOfCounters(t *testing.T) {

@@ -439,7 +439,7 @@ func TestErasure_isNotReappliedByTheUpgrade(t *testing.T) {
 }
 
 // Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization.
-func TestErasure_inEarlierTestCopyDoesNotAffectOriginal(t *testing.T) {
+func TestErasure_ofPersonInOldTestCopyDoesNotAffectOriginal(t *testing.T) {
 	for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
 		l := newLedgerAt(t, command.NinthLevel)
 		var archive bytes.Buffer

@@ -8,10 +8,10 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestFounded_isSetOnlyForNewLedgers(t *testing.T) {
+func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 	l := newLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.NinthLevel})
-	founded := l.fsm.View().Founded()
+	founded := l.fsm.View().BootstrappedAt()
 	if founded != l.now {
 		t.Errorf("a new ledger was founded at %d, want %d", founded, l.now)
 	}
@@ -26,7 +26,7 @@ func TestFounded_isSetOnlyForNewLedgers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := restored.Founded(); got != founded {
+	if got := restored.BootstrappedAt(); got != founded {
 		t.Errorf("the restored ledger was founded at %d, want %d", got, founded)
 	}
 
@@ -34,7 +34,7 @@ func TestFounded_isSetOnlyForNewLedgers(t *testing.T) {
 		upgraded := newLedger(t)
 		upgraded.do("", &command.RaiseLevel{Level: level})
 		upgraded.do("", &command.RaiseLevel{Level: command.NinthLevel})
-		if got := upgraded.fsm.View().Founded(); got != 0 {
+		if got := upgraded.fsm.View().BootstrappedAt(); got != 0 {
 			t.Errorf("a ledger that was upgraded from level %d was founded at %d, want 0", level, got)
 		}
 	}

@@ -26,9 +26,9 @@ type FSM struct {
 	state  *state.State
 	halted error // if non-nil, the reason why no more entries are applied
 
-	view     atomic.Pointer[state.View]
-	index    atomic.Uint64 // last raft index that was applied and published
-	restores atomic.Uint64 // number of snapshots restored
+	view         atomic.Pointer[state.View]
+	index        atomic.Uint64 // last raft index that was applied and published
+	restoreCount atomic.Uint64 // number of snapshots restored
 
 	mu      sync.Mutex
 	applied chan struct{} // closed and replaced whenever a view is published
@@ -54,8 +54,8 @@ func (f *FSM) View() *state.View { return f.view.Load() }
 // never reach the FSM.
 func (f *FSM) Index() uint64 { return f.index.Load() }
 
-// Restores returns the number of snapshots restored since the node started.
-func (f *FSM) Restores() uint64 { return f.restores.Load() }
+// RestoreCount returns the number of snapshots restored since the node started.
+func (f *FSM) RestoreCount() uint64 { return f.restoreCount.Load() }
 
 // WaitSeq blocks until the command with the given seq has been applied and published, or until ctx is done.
 func (f *FSM) WaitSeq(ctx context.Context, seq uint64) error {
@@ -190,7 +190,7 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 		return errors.Join(err, in.Close())
 	}
 	f.state = restored
-	f.restores.Add(1)
+	f.restoreCount.Add(1)
 	f.publish(f.index.Load())
 	return in.Close()
 }

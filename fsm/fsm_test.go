@@ -62,7 +62,7 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 }
 
 // A command appears twice in one entry if the leader batches a retry together with the first attempt.
-func TestRetry_inSameEntryIsAppliedOnce(t *testing.T) {
+func TestRetry_duplicateInSameEntryIsAppliedOnce(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	c := l.command("acme", createUserCommand(0))
 	results := l.send(c, c)
@@ -219,7 +219,7 @@ func TestRestore_rejectsForeignOrTruncatedSnapshot(t *testing.T) {
 			t.Fatalf("a snapshot truncated to %d of %d bytes was restored", n, len(data))
 		}
 	}
-	if f.View().Digest() != digest || f.Restores() != 0 {
+	if f.View().Digest() != digest || f.RestoreCount() != 0 {
 		t.Error("a rejected snapshot changed the state")
 	}
 	got, err := Verify(bytes.NewReader(data), testIdentity)

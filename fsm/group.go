@@ -86,7 +86,7 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 
 // groupUpdateCause returns the cause to record for users who lose access through an update of their group.
 func groupUpdateCause(rules *directory.Rules, old, next *directory.Group) directory.LossStep {
-	cause := directory.LossStep{Cause: directory.LossLeft, Group: old.Number, GroupName: old.DisplayName}
+	cause := directory.LossStep{Cause: directory.LossRemovedFromGroup, Group: old.Number, GroupName: old.DisplayName}
 	if rules.HasAutoTeam(old) && !rules.HasAutoTeam(next) {
 		cause.Cause, cause.NewGroupName, cause.Filter = directory.LossRenamed, next.DisplayName, rules.Settings().Auto.FilterSummary()
 	}

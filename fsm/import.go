@@ -27,14 +27,14 @@ var importSteps = map[command.Kind]applyFunc{
 	command.KindPutLink:            orgHandler(putLink),
 }
 
-func runImport(tx *txn, imp *command.Import) (command.Result, *directory.Error) {
-	if len(imp.Steps) > command.MaxImportSteps {
+func runImport(tx *txn, cmd *command.Import) (command.Result, *directory.Error) {
+	if len(cmd.Steps) > command.MaxImportSteps {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"an import command can have at most %d steps", command.MaxImportSteps)
 	}
 	tx.importing = true
 	var total command.Result
-	for _, step := range imp.Steps {
+	for _, step := range cmd.Steps {
 		result, refusal := tx.applyImportStep(step)
 		if refusal != nil && total.Version == 0 {
 			return command.Result{}, refusal

@@ -55,7 +55,7 @@ func TestRestoreUser(t *testing.T) {
 	if fmt.Sprint(*after) != fmt.Sprint(want) || restored.Created != before.Created {
 		t.Errorf("restored user = %+v, want %+v", *after, want)
 	}
-	l.wantMembers("stays", userID(0), userID(1))
+	l.assertMembers("stays", userID(0), userID(1))
 	if g, _ := l.organization("acme").Group("stays"); g.Version != restored.Seq {
 		t.Errorf("the group is at version %d, want %d", g.Version, restored.Seq)
 	}
@@ -93,7 +93,7 @@ func TestDeletedUsers_expire(t *testing.T) {
 	}
 }
 
-func TestConvertUsers_rules(t *testing.T) {
+func TestConvertUsers_enforcesConversionRules(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.do("acme", &command.CreateUser{ID: "invited", Source: directory.SourceInvited, UserFields: testUserFields(8, true)})
 	l.do("acme", &command.CreateUser{ID: "root", Source: directory.SourceRoot, UserFields: testUserFields(9, true)})
@@ -160,14 +160,14 @@ func TestRenameUsers(t *testing.T) {
 			t.Errorf("user %s is at version %d", id, version)
 		}
 	}
-	l.wantMembers("group", "a", "b", "c")
+	l.assertMembers("group", "a", "b", "c")
 	if r := l.do("acme", &command.RenameUsers{}); r.Changed {
 		t.Error("renaming again changed something")
 	}
 	l.mustReject("nowhere", &command.RenameUsers{}, directory.KindNotFound)
 }
 
-func TestRenameUsers_collisions(t *testing.T) {
+func TestRenameUsers_rejectsNameCollisions(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", createNamedUser("keeper", "keeper@acme.example"))
 	for i := range 7 {

@@ -40,7 +40,7 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 	}
 	cause := directory.LossStep{Cause: directory.LossGroupDeleted, Group: group}
 	if _, exists := o.GroupByNumber(group); exists {
-		cause.Cause = directory.LossLeft
+		cause.Cause = directory.LossRemovedFromGroup
 	}
 	if g, ok := o.ResolveGroup(group); ok {
 		cause.GroupName = g.DisplayName

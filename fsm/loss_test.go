@@ -73,7 +73,7 @@ func (l *ledger) teamCount(i int) int {
 
 // One alert email is sent per loss. It is sent only if both the count threshold and the percentage threshold are
 // exceeded within the time window.
-func TestGuard_notifiesOncePerLoss(t *testing.T) {
+func TestMassLossAlert_isSentOncePerLoss(t *testing.T) {
 	l := newLossLedger(t, 50)
 	for i := range 10 {
 		l.removeFromStaff(i)
@@ -127,7 +127,7 @@ func TestRestoreLoss(t *testing.T) {
 	l.doAsProvider(group)
 	o := l.organization("acme")
 	found, _ := o.Group("staff-2")
-	if o.MembersUpTo(found.Number, 9) != 1 || o.RestoredCount() != 1 || l.teamCount(0) != 1 || l.teamCount(1) != 1 {
+	if o.CountMembersUpTo(found.Number, 9) != 1 || o.RestoredCount() != 1 || l.teamCount(0) != 1 || l.teamCount(1) != 1 {
 		t.Error("provisioned and restored memberships are mixed up")
 	}
 	l.do("acme", &command.EndRestored{Loss: loss.Seq, Users: restore.Users})

@@ -85,7 +85,7 @@ func TestAckMessages(t *testing.T) {
 
 // Each message that a command queues has its own position. So does each message that a sweep queues, although those
 // messages use the seq of the preceding command.
-func TestMessages_positions(t *testing.T) {
+func TestMessages_haveUniquePositions(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	ackAllMessages(l)
 	for n := range 3 {

@@ -325,58 +325,58 @@ func sortedHashes(hashes []directory.Hash) []directory.Hash {
 	})
 }
 
-func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, ols *command.OpenLocalSession) command.Result {
-	m.checkSingleUse(ols.Challenge, ols.ChallengeExpiry)
-	_, taken := m.sessions[ols.Hash]
+func (m *model) openLocal(id directory.OrganizationID, o *modelOrg, cmd *command.OpenLocalSession) command.Result {
+	m.checkSingleUse(cmd.Challenge, cmd.ChallengeExpiry)
+	_, taken := m.sessions[cmd.Hash]
 	rejectIf(taken, directory.KindConflict)
-	root := ols.Email != "" && ols.Email == o.record.RootEmail
-	glass := !root && slices.Contains(o.record.BreakGlass, ols.Email)
-	user := o.users[ols.User]
+	root := cmd.Email != "" && cmd.Email == o.record.RootEmail
+	glass := !root && slices.Contains(o.record.BreakGlass, cmd.Email)
+	user := o.users[cmd.User]
 	if !root && !glass {
-		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != ols.Email,
+		rejectIf(!user.Active || user.Source != directory.SourceInvited || user.UserNameKey != cmd.Email,
 			directory.KindForbidden)
 		for _, c := range o.connections {
 			rejectIf(o.record.SignIn.RequireSSO && c.Enabled &&
-				slices.Contains(o.record.Domains, directory.EmailDomain(ols.Email)), directory.KindForbidden)
+				slices.Contains(o.record.Domains, directory.EmailDomain(cmd.Email)), directory.KindForbidden)
 		}
 	}
-	c := o.credentials[ols.Email]
-	code := slices.Index(c.Recovery, ols.Recovery)
-	key := modelPasskeyIndex(c, ols.Passkey)
-	rejectIf(ols.Recovery != directory.Hash{} && code < 0 || ols.Passkey != "" && key < 0, directory.KindForbidden)
+	c := o.credentials[cmd.Email]
+	code := slices.Index(c.Recovery, cmd.Recovery)
+	key := modelPasskeyIndex(c, cmd.Passkey)
+	rejectIf(cmd.Recovery != directory.Hash{} && code < 0 || cmd.Passkey != "" && key < 0, directory.KindForbidden)
 	if root || glass {
 		owner, exists := o.root()
 		rejectIf(exists && !owner.Active, directory.KindForbidden)
-		rejectIf(!exists && o.isIDTaken(ols.User), directory.KindConflict)
-		user = m.ensureRootUser(o, owner, ols.User)
+		rejectIf(!exists && o.isIDTaken(cmd.User), directory.KindConflict)
+		user = m.ensureRootUser(o, owner, cmd.User)
 	}
 	if code >= 0 {
 		c.Recovery = slices.Delete(slices.Clone(c.Recovery), code, code+1)
 	}
 	if key >= 0 {
 		c.Passkeys = slices.Clone(c.Passkeys)
-		c.Passkeys[key].SignCount, c.Passkeys[key].LastUsed = ols.SignCount, m.at
+		c.Passkeys[key].SignCount, c.Passkeys[key].LastUsed = cmd.SignCount, m.at
 	}
 	if code >= 0 || key >= 0 {
 		m.putCredentials(o, c)
 	}
-	m.transactions[ols.Challenge] = ols.ChallengeExpiry
+	m.transactions[cmd.Challenge] = cmd.ChallengeExpiry
 	s := directory.Session{
-		ID: ols.ID, Hash: ols.Hash, Organization: id, User: user.ID, UserNumber: user.Number, Created: m.at,
-		Expires: m.at + directory.Time(ols.Lifetime), Kind: directory.SessionLocal,
+		ID: cmd.ID, Hash: cmd.Hash, Organization: id, User: user.ID, UserNumber: user.Number, Created: m.at,
+		Expires: m.at + directory.Time(cmd.Lifetime), Kind: directory.SessionLocal,
 	}
-	m.setSessionDetails(&s, ols.SessionDetails)
+	m.setSessionDetails(&s, cmd.SessionDetails)
 	if glass {
-		s.Kind, s.Email, s.Idle, s.Expires = directory.SessionBreakGlass, ols.Email, 0, min(s.Expires, m.at+3600_000_000)
-		m.queueMessage(directory.Message{Kind: directory.MessageBreakGlass, Organization: id, Subject: ols.Email})
+		s.Kind, s.Email, s.Idle, s.Expires = directory.SessionBreakGlass, cmd.Email, 0, min(s.Expires, m.at+3600_000_000)
+		m.queueMessage(directory.Message{Kind: directory.MessageBreakGlass, Organization: id, Subject: cmd.Email})
 	}
 	if m.level < 2 {
 		s.Seq = 0
 	}
-	m.sessions[ols.Hash] = s
+	m.sessions[cmd.Hash] = s
 	address := ""
 	if root || glass {
-		address = ols.Email
+		address = cmd.Email
 	}
 	m.recordSignIn(o, s, address, false)
 	return m.changedResult(m.at)

@@ -442,44 +442,44 @@ func (m *model) updateGroup(o *modelOrg, g *command.UpdateGroup) command.Result 
 	return m.changedResult(old.Created)
 }
 
-func (m *model) openSession(id directory.OrganizationID, o *modelOrg, os *command.OpenSession) command.Result {
-	_, used := m.transactions[os.Transaction]
+func (m *model) openSession(id directory.OrganizationID, o *modelOrg, cmd *command.OpenSession) command.Result {
+	_, used := m.transactions[cmd.Transaction]
 	rejectIf(used, directory.KindReplayed)
-	rejectIf(os.TransactionExpiry < m.at, directory.KindUnauthenticated)
-	_, taken := m.sessions[os.Hash]
+	rejectIf(cmd.TransactionExpiry < m.at, directory.KindUnauthenticated)
+	_, taken := m.sessions[cmd.Hash]
 	rejectIf(taken, directory.KindConflict)
-	connection := o.connections[os.Connection]
-	rejectIf(!connection.Enabled || connection.Version != os.ConnectionVersion, directory.KindForbidden)
-	user := o.users[os.User]
+	connection := o.connections[cmd.Connection]
+	rejectIf(!connection.Enabled || connection.Version != cmd.ConnectionVersion, directory.KindForbidden)
+	user := o.users[cmd.User]
 	rejectIf(!user.Active || user.Source == directory.SourceRoot, directory.KindForbidden)
-	identity := modelIdentity{os.Connection, os.Issuer, os.Subject}
+	identity := modelIdentity{cmd.Connection, cmd.Issuer, cmd.Subject}
 	holder, linked := o.links[identity]
-	rejectIf(linked && holder != os.User, directory.KindConflict)
+	rejectIf(linked && holder != cmd.User, directory.KindConflict)
 	for other, linkedUser := range o.links {
-		rejectIf(!linked && linkedUser == os.User && other.connection == os.Connection, directory.KindConflict)
+		rejectIf(!linked && linkedUser == cmd.User && other.connection == cmd.Connection, directory.KindConflict)
 	}
 	if !linked {
-		o.links[identity], o.linkedAt[identity] = os.User, m.at
+		o.links[identity], o.linkedAt[identity] = cmd.User, m.at
 	}
-	m.transactions[os.Transaction] = os.TransactionExpiry
-	if m.pinned = m.level >= 2 && os.Algorithm != "" && os.Algorithm != connection.Algorithm; m.pinned {
+	m.transactions[cmd.Transaction] = cmd.TransactionExpiry
+	if m.pinned = m.level >= 2 && cmd.Algorithm != "" && cmd.Algorithm != connection.Algorithm; m.pinned {
 		if connection.Algorithm != "" {
 			m.notifyOwner(id, connection.ID)
 		}
-		m.pinAlgorithm(o, connection, os.Algorithm)
+		m.pinAlgorithm(o, connection, cmd.Algorithm)
 	}
 	s := directory.Session{
-		ID: os.ID, Hash: os.Hash, Organization: id, User: os.User, UserNumber: user.Number, Connection: os.Connection,
-		Created: m.at, Expires: m.at + directory.Time(os.Lifetime),
+		ID: cmd.ID, Hash: cmd.Hash, Organization: id, User: cmd.User, UserNumber: user.Number, Connection: cmd.Connection,
+		Created: m.at, Expires: m.at + directory.Time(cmd.Lifetime),
 	}
 	if m.level >= 2 {
-		m.setSessionDetails(&s, os.SessionDetails)
-		s.Subject = os.Subject
-		s.ProviderSID = os.ProviderSID
-		s.Context = os.Context
-		s.AuthTime = os.AuthTime
+		m.setSessionDetails(&s, cmd.SessionDetails)
+		s.Subject = cmd.Subject
+		s.ProviderSID = cmd.ProviderSID
+		s.Context = cmd.Context
+		s.AuthTime = cmd.AuthTime
 	}
-	m.sessions[os.Hash] = s
+	m.sessions[cmd.Hash] = s
 	m.recordSignIn(o, s, "", !linked)
 	return m.changedResult(m.at)
 }

@@ -9,7 +9,7 @@ import (
 
 // Suspending an organization ends all sessions in the same command, and only owners can sign in afterward. Resuming it
 // restores access. Both changes appear in the audit log.
-func TestUpdateOrganization_suspended(t *testing.T) {
+func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l := newSessionLedger(t, 2)
 	l.do("", &command.RaiseLevel{Level: command.FifthLevel})
 	l.do("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})

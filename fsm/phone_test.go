@@ -30,7 +30,7 @@ const ownPhone = "+15550101"
 
 // The command is checked against the policy that is active when it is applied, not the policy that a service read
 // earlier.
-func TestPutPhone_policy(t *testing.T) {
+func TestPutPhone_enforcesCurrentPolicy(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	set, unset := &command.PutPhone{User: userID(0), Number: ownPhone}, &command.PutPhone{User: userID(0)}
 	l.mustReject("acme", set, directory.KindForbidden)

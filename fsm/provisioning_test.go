@@ -51,7 +51,7 @@ func TestStepProvisioning(t *testing.T) {
 
 // A connection request can also ask for directory sync. The sync is approved only the first time that the request is
 // activated.
-func TestStepConnectionRequest_directorySync(t *testing.T) {
+func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
 	l := newLedger(t).raiseToFourthLevel().withAcme(0)
 	l.do("acme", &command.PutConnectionRequest{
 		ID: "r", Connection: "new",

@@ -66,7 +66,7 @@ func (gen *generator) putSettings() *command.PutSettings {
 // createToken returns a command that is usually valid. It creates a bearer token, an access token, or an access token
 // with a refresh token.
 func (gen *generator) createToken(org directory.OrganizationID) *command.CreateToken {
-	ct := new(command.CreateToken)
+	cmd := new(command.CreateToken)
 	client := gen.scimClient(org)
 	for _, kind := range [][]directory.TokenKind{
 		{directory.TokenBearer}, {directory.TokenBearer}, {directory.TokenAccess},
@@ -80,24 +80,24 @@ func (gen *generator) createToken(org directory.OrganizationID) *command.CreateT
 		if gen.IntN(3) > 0 {
 			token.Expires = gen.now + directory.Time(gen.IntN(60_000_000))
 		}
-		ct.Tokens = append(ct.Tokens, token)
+		cmd.Tokens = append(cmd.Tokens, token)
 	}
 	if gen.IntN(3) == 0 {
-		ct.Consume = gen.hash(250)
-		ct.ConsumeExpiry = gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000
+		cmd.Consume = gen.hash(250)
+		cmd.ConsumeExpiry = gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000
 	}
-	return ct
+	return cmd
 }
 
 func (gen *generator) touchTokens() *command.TouchTokens {
-	tt := new(command.TouchTokens)
+	cmd := new(command.TouchTokens)
 	for range gen.IntN(4) {
-		tt.Uses = append(tt.Uses, command.TokenUse{
+		cmd.Uses = append(cmd.Uses, command.TokenUse{
 			Organization: directory.OrganizationID(gen.name("org", 4)), ID: gen.token(),
 			At: gen.now + directory.Time(gen.IntN(2_000_000)) - 1_000_000, IP: gen.name("192.0.2.", 3),
 		})
 	}
-	return tt
+	return cmd
 }
 
 func (gen *generator) putSchema(org directory.OrganizationID, urn string) *command.PutSchema {

@@ -45,7 +45,7 @@ func (gen *generator) sessionCommand(org directory.OrganizationID) command.Paylo
 		}
 		return p
 	case n < 34:
-		return gen.openLocal(org)
+		return gen.openLocalSession(org)
 	case n < 35:
 		return gen.deleteLink(org, user)
 	case n < 36:
@@ -133,11 +133,11 @@ func (gen *generator) setup(org directory.OrganizationID, email string) (by comm
 }
 
 func (gen *generator) countAttempt() *command.CountAttempt {
-	ca := &command.CountAttempt{Expires: gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000, Void: gen.IntN(2) == 0}
+	cmd := &command.CountAttempt{Expires: gen.now + directory.Time(gen.IntN(60_000_000)) - 1_000_000, Void: gen.IntN(2) == 0}
 	for range gen.IntN(3) {
-		ca.Counts = append(ca.Counts, command.AttemptCount{Key: gen.hash(6), Limit: gen.IntN(6)})
+		cmd.Counts = append(cmd.Counts, command.AttemptCount{Key: gen.hash(6), Limit: gen.IntN(6)})
 	}
-	return ca
+	return cmd
 }
 
 func (gen *generator) endSessions(org directory.OrganizationID, user directory.ResourceID) *command.EndSessions {
@@ -189,32 +189,32 @@ func (gen *generator) sessionDetails() command.SessionDetails {
 	return details
 }
 
-func (gen *generator) openLocal(org directory.OrganizationID) *command.OpenLocalSession {
-	ols := &command.OpenLocalSession{
+func (gen *generator) openLocalSession(org directory.OrganizationID) *command.OpenLocalSession {
+	cmd := &command.OpenLocalSession{
 		ID: gen.sessionID(), Hash: gen.hash(120), Email: gen.address(org), User: gen.resource(),
 		Challenge: gen.hash(250), ChallengeExpiry: gen.now + directory.Time(gen.IntN(20_000_000)) - 1_000_000,
 		Lifetime: int64(gen.IntN(60_000_000)), SessionDetails: gen.sessionDetails(),
 	}
 	o, ok := gen.view.Organization(org)
 	if !ok {
-		return ols
+		return cmd
 	}
-	credentials, ok := o.Credentials(ols.Email)
+	credentials, ok := o.Credentials(cmd.Email)
 	switch n := gen.IntN(8); {
 	case n == 0:
-		ols.Recovery = gen.hash(40)
+		cmd.Recovery = gen.hash(40)
 	case n == 1:
-		ols.Passkey = "key0"
+		cmd.Passkey = "key0"
 	case n == 2 && ok && len(credentials.Recovery) > 0:
-		ols.Recovery = credentials.Recovery[0]
+		cmd.Recovery = credentials.Recovery[0]
 	case n == 3 && ok && len(credentials.Passkeys) > 0:
-		ols.Passkey, ols.SignCount = credentials.Passkeys[0].ID, uint32(gen.IntN(9))
+		cmd.Passkey, cmd.SignCount = credentials.Passkeys[0].ID, uint32(gen.IntN(9))
 	case n > 5:
 		for invited := range o.Users(directory.SourceInvited, 0) {
-			ols.Email, ols.User = invited.UserNameKey, invited.ID
+			cmd.Email, cmd.User = invited.UserNameKey, invited.ID
 		}
 	}
-	return ols
+	return cmd
 }
 
 func (gen *generator) deletePasskey(org directory.OrganizationID) *command.DeletePasskey {

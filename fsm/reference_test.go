@@ -67,7 +67,7 @@ func TestPutReferences_rejectsInvalidCommands(t *testing.T) {
 }
 
 // A deletion or erasure event never carries a reference ID that now belongs to another user.
-func TestPutReferences_events(t *testing.T) {
+func TestPutReferences_eventsOmitReassignedIDs(t *testing.T) {
 	l := newReferenceLedger(t)
 	invited, provisioned := createUserCommand(3), createUserCommand(3)
 	invited.Source, provisioned.ID = directory.SourceInvited, "successor"

@@ -153,8 +153,8 @@ var replays = []replay{
 	},
 }
 
-func (r replay) log() string     { return filepath.Join("testdata", r.name+".log") }
-func (r replay) digests() string { return filepath.Join("testdata", r.name+".digests") }
+func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }
+func (r replay) digestsPath() string { return filepath.Join("testdata", r.name+".digests") }
 
 // TestReplay_golden applies the checked-in logs and compares the digest after each entry with the recorded one. A
 // difference means that this binary would diverge from nodes that run an older release.
@@ -176,8 +176,8 @@ func TestReplay_golden(t *testing.T) {
 }
 
 func (r replay) check(t *testing.T, applied map[command.Kind]int) {
-	entries := readGoldenLines(t, r.log())
-	want := readGoldenLines(t, r.digests())
+	entries := readGoldenLines(t, r.logPath())
+	want := readGoldenLines(t, r.digestsPath())
 	if len(entries) != len(want) || len(entries) < len(r.scenario) {
 		t.Fatalf("%d entries and %d digests", len(entries), len(want))
 	}
@@ -225,7 +225,7 @@ func (r replay) write(t *testing.T) {
 		data, _ := gen.entry(f.View())
 		add(data)
 	}
-	for path, text := range map[string]string{r.log(): log.String(), r.digests(): digests.String()} {
+	for path, text := range map[string]string{r.logPath(): log.String(), r.digestsPath(): digests.String()} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -49,7 +49,7 @@ func TestRootAddress_cannotBeAssignedToUsers(t *testing.T) {
 }
 
 // The operator can make an existing user's address the root address, for example when the root user's mailbox is lost.
-func TestRootAddress_existingUserCanBeChanged(t *testing.T) {
+func TestRootAddress_userWhoAlreadyHasItCanBeUpdated(t *testing.T) {
 	l := newRootUserLedger(t)
 	l.do("", &command.RaiseLevel{Level: command.TenthLevel})
 	f := fieldsWithEmails("bo", "bo@acme.example")

@@ -48,7 +48,7 @@ func TestSessions_unrelatedSessionsRemain(t *testing.T) {
 	}
 }
 
-func TestSessions_bounded(t *testing.T) {
+func TestSessions_oldestAreEvictedAtLimit(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.do("acme", l.signInCommand(1, 1000))
 	for n := range directory.MaxSessionsPerUser + 3 {
@@ -67,7 +67,7 @@ func TestSessions_bounded(t *testing.T) {
 }
 
 // Expired sessions are removed from the ledger, but only a limited number per entry.
-func TestSessions_sweep(t *testing.T) {
+func TestSessions_expiredSessionsAreSwept(t *testing.T) {
 	l := newLedger(t).withAcme(10)
 	for n := range 400 {
 		l.do("acme", l.signInCommand(n%10, n))
@@ -97,21 +97,21 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 		change func(*command.OpenSession)
 		want   directory.Kind
 	}{
-		"used transaction": {func(os *command.OpenSession) { os.Transaction = testHash(0) }, directory.KindReplayed},
+		"used transaction": {func(cmd *command.OpenSession) { cmd.Transaction = testHash(0) }, directory.KindReplayed},
 		"expired transaction": {
-			func(os *command.OpenSession) { os.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated,
+			func(cmd *command.OpenSession) { cmd.TransactionExpiry = l.now - 1 }, directory.KindUnauthenticated,
 		},
-		"duplicate session hash":  {func(os *command.OpenSession) { os.Hash = testHash(0) }, directory.KindConflict},
-		"other connection":        {func(os *command.OpenSession) { os.Connection = "elsewhere" }, directory.KindForbidden},
-		"changed connection":      {func(os *command.OpenSession) { os.ConnectionVersion-- }, directory.KindForbidden},
-		"unknown user":            {func(os *command.OpenSession) { os.User = "nobody" }, directory.KindForbidden},
-		"root user":               {func(os *command.OpenSession) { os.User = "root" }, directory.KindForbidden},
-		"another user's identity": {func(os *command.OpenSession) { os.Subject = string(userID(0)) }, directory.KindConflict},
+		"duplicate session hash":  {func(cmd *command.OpenSession) { cmd.Hash = testHash(0) }, directory.KindConflict},
+		"other connection":        {func(cmd *command.OpenSession) { cmd.Connection = "elsewhere" }, directory.KindForbidden},
+		"changed connection":      {func(cmd *command.OpenSession) { cmd.ConnectionVersion-- }, directory.KindForbidden},
+		"unknown user":            {func(cmd *command.OpenSession) { cmd.User = "nobody" }, directory.KindForbidden},
+		"root user":               {func(cmd *command.OpenSession) { cmd.User = "root" }, directory.KindForbidden},
+		"another user's identity": {func(cmd *command.OpenSession) { cmd.Subject = string(userID(0)) }, directory.KindConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
-			os := l.signInCommand(1, 1)
-			c.change(os)
-			l.mustReject("acme", os, c.want)
+			cmd := l.signInCommand(1, 1)
+			c.change(cmd)
+			l.mustReject("acme", cmd, c.want)
 		})
 	}
 	l.do("acme", l.signInCommand(1, 1))
@@ -120,16 +120,16 @@ func TestOpenSession_rejectsInvalidSignIns(t *testing.T) {
 // A refused sign-in does not consume its transaction, so the user can try again.
 func TestOpenSession_refusalConsumesNothing(t *testing.T) {
 	l := newLedger(t).withAcme(1)
-	os := l.signInCommand(0, 0)
-	os.User = "nobody"
-	l.mustReject("acme", os, directory.KindForbidden)
+	cmd := l.signInCommand(0, 0)
+	cmd.User = "nobody"
+	l.mustReject("acme", cmd, directory.KindForbidden)
 	l.do("acme", l.signInCommand(0, 0))
-	os = l.signInCommand(0, 1)
-	os.Transaction = testHash(0)
-	l.mustReject("acme", os, directory.KindReplayed)
+	cmd = l.signInCommand(0, 1)
+	cmd.Transaction = testHash(0)
+	l.mustReject("acme", cmd, directory.KindReplayed)
 }
 
-func TestPutConnection_rules(t *testing.T) {
+func TestPutConnection_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	first := command.PutConnection{ID: "new", Issuer: "https://a.example", ClientID: "client", Enabled: true}
@@ -150,7 +150,7 @@ func TestPutConnection_rules(t *testing.T) {
 	}
 }
 
-func TestUsers_rules(t *testing.T) {
+func TestUserCommands_enforceConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.do("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
@@ -194,7 +194,7 @@ func TestUsers_rules(t *testing.T) {
 	}
 }
 
-func TestGroups_rules(t *testing.T) {
+func TestGroupCommands_enforceConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(3)
 	group := func(id directory.ResourceID, members ...directory.ResourceID) *command.CreateGroup {
 		return &command.CreateGroup{
@@ -239,8 +239,8 @@ func TestGroups_rules(t *testing.T) {
 	if after.Version != deleted.Seq || after.Version == outer.Version || after.DisplayName != "outer" {
 		t.Errorf("the group that lost a member is at version %d, want %d", after.Version, deleted.Seq)
 	}
-	if o.MembersUpTo(after.Number, 10) != 1 || o.MembersUpTo(after.Number, 0) != 0 {
-		t.Errorf("outer has %d members, want 1", o.MembersUpTo(after.Number, 10))
+	if o.CountMembersUpTo(after.Number, 10) != 1 || o.CountMembersUpTo(after.Number, 0) != 0 {
+		t.Errorf("outer has %d members, want 1", o.CountMembersUpTo(after.Number, 10))
 	}
 	userDeleted := l.do("acme", &command.DeleteUser{ID: userID(2)})
 	if after, _ := l.organization("acme").Group("outer"); after.Version != userDeleted.Seq {
@@ -251,7 +251,7 @@ func TestGroups_rules(t *testing.T) {
 	}
 }
 
-func TestOrganizations_rules(t *testing.T) {
+func TestOrganizationCommands_enforceConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	fields := func(slug string, domains ...string) command.OrganizationFields {
 		return command.OrganizationFields{Slug: slug, Name: "Name", Domains: domains, Profile: directory.ProfileInterop}

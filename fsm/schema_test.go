@@ -11,19 +11,19 @@ import (
 
 const employee = "urn:acme:scim:Employee"
 
-func putEmployee(document string) *command.PutSchema {
+func putEmployeeSchema(document string) *command.PutSchema {
 	return &command.PutSchema{URN: employee, Resource: "User", Document: document}
 }
 
-func TestSchemas_rules(t *testing.T) {
+func TestSchemaCommands_enforceConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	if v := l.organization("acme").SchemasVersion(); v != 0 {
 		t.Errorf("a new organization has schemas version %d", v)
 	}
-	expecting := putEmployee("{}")
+	expecting := putEmployeeSchema("{}")
 	expecting.ExpectVersion = 3
 	l.mustReject("acme", expecting, directory.KindNotFound)
-	first := l.do("acme", putEmployee("{}"))
+	first := l.do("acme", putEmployeeSchema("{}"))
 	l.mustReject("acme", expecting, directory.KindStale)
 	for name, c := range map[string]struct {
 		p    command.PutSchema
@@ -49,11 +49,11 @@ func TestSchemas_rules(t *testing.T) {
 		})
 	}
 	l.TB = t
-	if r := l.do("acme", putEmployee("{}")); r.Changed || r.Version != first.Version {
+	if r := l.do("acme", putEmployeeSchema("{}")); r.Changed || r.Version != first.Version {
 		t.Errorf("storing the same document again: %+v", r)
 	}
 	l.now++
-	second := l.do("acme", putEmployee(`{"a":1}`))
+	second := l.do("acme", putEmployeeSchema(`{"a":1}`))
 	o := l.organization("acme")
 	schema, _ := o.Schema(employee)
 	if schema.Version != second.Seq || schema.Created != first.Created || schema.Modified != l.now ||
@@ -77,9 +77,9 @@ func TestSchemas_rules(t *testing.T) {
 
 // A schema cannot be deleted while a resource has values for it. The schema is not considered in use if its URN appears
 // only inside a string value, or only in a resource of the other type.
-func TestDeleteSchema_inUse(t *testing.T) {
+func TestDeleteSchema_rejectsSchemaInUse(t *testing.T) {
 	l := newLedger(t).withAcme(2)
-	l.do("acme", putEmployee("{}"))
+	l.do("acme", putEmployeeSchema("{}"))
 	l.do("acme", &command.PutSchema{URN: "urn:acme:scim:Team", Resource: "Group"})
 	values := testUserFields(0, true)
 	values.Attributes = `{"userName":"a","` + employee + `":{"badge":7}}`
@@ -126,8 +126,8 @@ func TestPutSchema_rejectsRemovingOrRetypingAttributes(t *testing.T) {
 		for _, level := range []uint64{command.NinthLevel, command.TenthLevel} {
 			l := newLedger(t).withAcme(0)
 			l.do("", &command.RaiseLevel{Level: level})
-			next := putEmployee(c.next)
-			next.ExpectVersion = l.do("acme", putEmployee(document(badge, desk))).Version
+			next := putEmployeeSchema(c.next)
+			next.ExpectVersion = l.do("acme", putEmployeeSchema(document(badge, desk))).Version
 			err := l.send(l.command("acme", next))[0].Error
 			if want := c.grows || level < command.TenthLevel; (err == nil) != want {
 				t.Errorf("%s at level %d: %v", name, level, err)

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestSCIMClients_rules(t *testing.T) {
+func TestSCIMClientCommands_enforceConstraints(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	for name, c := range map[string]struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // A search returns the same users as a full scan, from any starting position and after every kind of change to a user.
-func TestUsersMentioning(t *testing.T) {
+func TestSearchUsers_matchesFullScan(t *testing.T) {
 	l := newLedger(t).withAcme(40)
 	rename := func(i int, display string, emails ...string) {
 		p := testUserFields(i, true)

@@ -8,19 +8,19 @@ import (
 	"domicile/fsm/state"
 )
 
-func openSession(tx *txn, o *state.Organization, os *command.OpenSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(os.Transaction, os.TransactionExpiry, "sign-in"); refusal != nil {
+func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(cmd.Transaction, cmd.TransactionExpiry, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.checkSessionHashUnused(os.Hash); refusal != nil {
+	if refusal := tx.checkSessionHashUnused(cmd.Hash); refusal != nil {
 		return command.Result{}, refusal
 	}
-	connection, ok := o.Connection(os.Connection)
-	if !ok || !connection.Enabled || connection.Version != os.ConnectionVersion {
+	connection, ok := o.Connection(cmd.Connection)
+	if !ok || !connection.Enabled || connection.Version != cmd.ConnectionVersion {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection",
 			"the connection changed during the sign-in")
 	}
-	user, ok := o.User(os.User)
+	user, ok := o.User(cmd.User)
 	if !ok || !user.Active || user.Source == directory.SourceRoot || o.InvitationExpired(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user is not allowed to sign in")
 	}
@@ -28,24 +28,24 @@ func openSession(tx *txn, o *state.Organization, os *command.OpenSession) (comma
 		return command.Result{}, suspendedError()
 	}
 	linked, refusal := linkIdentity(tx, o, &directory.Link{
-		Connection: os.Connection, Issuer: os.Issuer, Subject: os.Subject, User: os.User,
+		Connection: cmd.Connection, Issuer: cmd.Issuer, Subject: cmd.Subject, User: cmd.User,
 	})
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	tx.state.UseTransaction(os.Transaction, os.TransactionExpiry)
-	pinSignInAlgorithm(tx, o, connection, os.Algorithm)
+	tx.state.UseTransaction(cmd.Transaction, cmd.TransactionExpiry)
+	pinSignInAlgorithm(tx, o, connection, cmd.Algorithm)
 	session := directory.Session{
-		ID: os.ID, Hash: os.Hash, Connection: os.Connection, Expires: tx.now + directory.Time(os.Lifetime),
+		ID: cmd.ID, Hash: cmd.Hash, Connection: cmd.Connection, Expires: tx.now + directory.Time(cmd.Lifetime),
 	}
 	if tx.state.Level() >= command.SecondLevel {
-		setSessionDetails(&session, &os.SessionDetails)
-		session.Subject = os.Subject
-		session.ProviderSID = os.ProviderSID
-		session.Context = os.Context
-		session.AuthTime = os.AuthTime
+		setSessionDetails(&session, &cmd.SessionDetails)
+		session.Subject = cmd.Subject
+		session.ProviderSID = cmd.ProviderSID
+		session.Context = cmd.Context
+		session.AuthTime = cmd.AuthTime
 	}
-	tx.logSignIn(o, tx.createSession(o, user, session), "", os.Measures, linked)
+	tx.logSignIn(o, tx.createSession(o, user, session), "", cmd.Measures, linked)
 	return tx.changedResult(tx.now), nil
 }
 

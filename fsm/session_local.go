@@ -12,24 +12,24 @@ import (
 // user already has this name, the root user's unpredictable ID is appended.
 const rootKey = "\x00root"
 
-func openLocalSession(tx *txn, o *state.Organization, ols *command.OpenLocalSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(ols.Challenge, ols.ChallengeExpiry, "sign-in"); refusal != nil {
+func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (command.Result, *directory.Error) {
+	if refusal := tx.checkSingleUse(cmd.Challenge, cmd.ChallengeExpiry, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.checkSessionHashUnused(ols.Hash); refusal != nil {
+	if refusal := tx.checkSessionHashUnused(cmd.Hash); refusal != nil {
 		return command.Result{}, refusal
 	}
-	kind, refusal := authorizeLocalSignIn(tx, o, ols)
+	kind, refusal := authorizeLocalSignIn(tx, o, cmd)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	used, refusal := useCredentials(tx, o, ols)
+	used, refusal := useCredentials(tx, o, cmd)
 	if refusal != nil {
 		return command.Result{}, refusal
 	}
-	user, _ := o.User(ols.User)
+	user, _ := o.User(cmd.User)
 	if kind != directory.AccountInvited {
-		if user, refusal = ensureRootUser(tx, o, ols.User); refusal != nil {
+		if user, refusal = ensureRootUser(tx, o, cmd.User); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
@@ -37,22 +37,22 @@ func openLocalSession(tx *txn, o *state.Organization, ols *command.OpenLocalSess
 	if used != nil {
 		tx.state.PutCredentials(o, used)
 	}
-	tx.state.UseTransaction(ols.Challenge, ols.ChallengeExpiry)
+	tx.state.UseTransaction(cmd.Challenge, cmd.ChallengeExpiry)
 	session := directory.Session{
-		ID: ols.ID, Hash: ols.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(ols.Lifetime),
+		ID: cmd.ID, Hash: cmd.Hash, Kind: directory.SessionLocal, Expires: tx.now + directory.Time(cmd.Lifetime),
 	}
-	setSessionDetails(&session, &ols.SessionDetails)
+	setSessionDetails(&session, &cmd.SessionDetails)
 	if kind == directory.AccountBreakGlass {
 		session.Kind = directory.SessionBreakGlass
-		session.Email = ols.Email
+		session.Email = cmd.Email
 		session.Idle = 0
 		session.Expires = min(session.Expires, tx.now+directory.BreakGlassLifetime)
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageBreakGlass, Subject: ols.Email})
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageBreakGlass, Subject: cmd.Email})
 	}
 	address := ""
 	if kind != directory.AccountInvited {
-		address = ols.Email
-		tx.audit("session."+session.Kind.String(), address, string(ols.ID))
+		address = cmd.Email
+		tx.audit("session."+session.Kind.String(), address, string(cmd.ID))
 	}
 	tx.logSignIn(o, tx.createSession(o, user, session), address, "", false)
 	return tx.changedResult(tx.now), nil
@@ -68,16 +68,16 @@ func uniqueRootKey(o *state.Organization, id directory.ResourceID) string {
 // authorizeLocalSignIn returns the kind of account that signs in with the email address. It rejects unknown addresses,
 // and invited users who must sign in through the identity provider.
 func authorizeLocalSignIn(
-	tx *txn, o *state.Organization, ols *command.OpenLocalSession,
+	tx *txn, o *state.Organization, cmd *command.OpenLocalSession,
 ) (directory.AccountKind, *directory.Error) {
-	kind, user := o.AccountKind(ols.Email)
+	kind, user := o.AccountKind(cmd.Email)
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
 	}
-	if kind == directory.AccountNone || user.ID != ols.User || !user.Active || o.InvitationExpired(user, tx.now) {
+	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || o.InvitationExpired(user, tx.now) {
 		return 0, directory.Errorf(directory.KindForbidden, "email", "this email address is not allowed to sign in here")
 	}
-	if o.RequiresSSO(ols.Email) {
+	if o.RequiresSSO(cmd.Email) {
 		return 0, directory.Errorf(directory.KindForbidden, "email",
 			"this email address must sign in through the identity provider")
 	}
@@ -89,30 +89,30 @@ func authorizeLocalSignIn(
 
 // useCredentials returns the updated credentials after a sign-in. It removes the recovery code that was used, or
 // updates the passkey's counter. It returns nil if the sign-in used neither.
-func useCredentials(tx *txn, o *state.Organization, ols *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
-	recovery := ols.Recovery != directory.Hash{}
-	if !recovery && ols.Passkey == "" {
+func useCredentials(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (*directory.Credentials, *directory.Error) {
+	recovery := cmd.Recovery != directory.Hash{}
+	if !recovery && cmd.Passkey == "" {
 		return nil, nil
 	}
 	next := directory.Credentials{}
-	if current, ok := o.Credentials(ols.Email); ok {
+	if current, ok := o.Credentials(cmd.Email); ok {
 		next = *current
 	}
 	next.Modified, next.Version = tx.now, tx.seq
 	if recovery {
-		index := slices.Index(next.Recovery, ols.Recovery)
+		index := slices.Index(next.Recovery, cmd.Recovery)
 		if index < 0 {
 			return nil, directory.Errorf(directory.KindForbidden, "recovery", "the recovery code is not valid")
 		}
 		next.Recovery = slices.Delete(slices.Clone(next.Recovery), index, index+1)
 	}
-	if ols.Passkey != "" {
-		index := passkeyIndex(&next, ols.Passkey)
+	if cmd.Passkey != "" {
+		index := passkeyIndex(&next, cmd.Passkey)
 		if index < 0 {
 			return nil, directory.Errorf(directory.KindForbidden, "passkey", "the passkey is not registered for this account")
 		}
 		next.Passkeys = slices.Clone(next.Passkeys)
-		next.Passkeys[index].SignCount, next.Passkeys[index].LastUsed = ols.SignCount, tx.now
+		next.Passkeys[index].SignCount, next.Passkeys[index].LastUsed = cmd.SignCount, tx.now
 	}
 	return &next, nil
 }

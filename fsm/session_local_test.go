@@ -35,7 +35,7 @@ func (l *ledger) updateAcme(change func(*command.OrganizationFields)) {
 	l.do("acme", &command.UpdateOrganization{OrganizationFields: fields})
 }
 
-func TestOpenLocalSession_root(t *testing.T) {
+func TestOpenLocalSession_signsInRootUser(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	if _, ok := l.organization("acme").RootUser(); ok {
 		t.Fatal("a root user exists before the first sign-in")
@@ -72,7 +72,7 @@ func TestOpenLocalSession_root(t *testing.T) {
 }
 
 // The root user can sign in even if another user has taken rootKey as a user name.
-func TestOpenLocalSession_rootKeyTaken(t *testing.T) {
+func TestOpenLocalSession_succeedsIfRootKeyIsTaken(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	squatter := testUserFields(0, true)
 	squatter.UserName, squatter.UserNameKey = rootKey, rootKey
@@ -111,47 +111,47 @@ func TestOpenLocalSession_rejectsInvalidSignIns(t *testing.T) {
 		change func(*command.OpenLocalSession)
 		want   directory.Kind
 	}{
-		"used challenge": {func(ols *command.OpenLocalSession) { ols.Challenge = testHash(20_000) }, directory.KindReplayed},
+		"used challenge": {func(cmd *command.OpenLocalSession) { cmd.Challenge = testHash(20_000) }, directory.KindReplayed},
 		"expired challenge": {
-			func(ols *command.OpenLocalSession) { ols.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated,
+			func(cmd *command.OpenLocalSession) { cmd.ChallengeExpiry = l.now - 1 }, directory.KindUnauthenticated,
 		},
-		"duplicate hash": {func(ols *command.OpenLocalSession) { ols.Hash = testHash(0) }, directory.KindConflict},
-		"outsider":       {func(ols *command.OpenLocalSession) { ols.Email = "eve@acme.example" }, directory.KindForbidden},
-		"empty address":  {func(ols *command.OpenLocalSession) { ols.Email = "" }, directory.KindForbidden},
+		"duplicate hash": {func(cmd *command.OpenLocalSession) { cmd.Hash = testHash(0) }, directory.KindConflict},
+		"outsider":       {func(cmd *command.OpenLocalSession) { cmd.Email = "eve@acme.example" }, directory.KindForbidden},
+		"empty address":  {func(cmd *command.OpenLocalSession) { cmd.Email = "" }, directory.KindForbidden},
 		"provisioned": {
-			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "user.0@acme.example", userID(0) },
+			func(cmd *command.OpenLocalSession) { cmd.Email, cmd.User = "user.0@acme.example", userID(0) },
 			directory.KindForbidden,
 		},
 		"wrong user ID": {
-			func(ols *command.OpenLocalSession) { ols.Email, ols.User = "ann@acme.example", userID(0) },
+			func(cmd *command.OpenLocalSession) { cmd.Email, cmd.User = "ann@acme.example", userID(0) },
 			directory.KindForbidden,
 		},
 		"unknown recovery code": {
-			func(ols *command.OpenLocalSession) { ols.Recovery = testHash(501) }, directory.KindForbidden,
+			func(cmd *command.OpenLocalSession) { cmd.Recovery = testHash(501) }, directory.KindForbidden,
 		},
 		"another's code": {
-			func(ols *command.OpenLocalSession) { ols.Recovery = testHash(500) }, directory.KindForbidden,
+			func(cmd *command.OpenLocalSession) { cmd.Recovery = testHash(500) }, directory.KindForbidden,
 		},
-		"unknown passkey": {func(ols *command.OpenLocalSession) { ols.Passkey = "key" }, directory.KindForbidden},
+		"unknown passkey": {func(cmd *command.OpenLocalSession) { cmd.Passkey = "key" }, directory.KindForbidden},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ols := l.localSignIn(1, "root@acme.example")
-			c.change(ols)
-			l.mustReject("acme", ols, c.want)
+			cmd := l.localSignIn(1, "root@acme.example")
+			c.change(cmd)
+			l.mustReject("acme", cmd, c.want)
 		})
 	}
 	l.mustReject("nowhere", l.localSignIn(1, "root@acme.example"), directory.KindNotFound)
 	l.do("acme", l.localSignIn(1, "root@acme.example")) // the refused sign-ins did not consume the challenge
 }
 
-func TestOpenLocalSession_invited(t *testing.T) {
+func TestOpenLocalSession_signsInInvitedUser(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.invite("ann", "ann@acme.example")
 	l.invite("bob", "bob@elsewhere.example")
 	signInAs := func(n int, id directory.ResourceID, address string) *command.OpenLocalSession {
-		ols := l.localSignIn(n, address)
-		ols.User = id
-		return ols
+		cmd := l.localSignIn(n, address)
+		cmd.User = id
+		return cmd
 	}
 	l.do("acme", signInAs(0, "ann", "ann@acme.example"))
 	if s, _ := l.fsm.View().Session(testHash(0)); s.User != "ann" || s.Kind != directory.SessionLocal {
@@ -169,7 +169,7 @@ func TestOpenLocalSession_invited(t *testing.T) {
 	l.checkAndRestore()
 }
 
-func TestOpenLocalSession_breakGlass(t *testing.T) {
+func TestOpenLocalSession_signsInBreakGlassAccount(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	l.updateAcme(func(f *command.OrganizationFields) { f.RootEmail, f.BreakGlass = "", []string{"glass@acme.example"} })
 	l.do("acme", l.localSignIn(0, "glass@acme.example"))
@@ -194,16 +194,16 @@ func TestOpenLocalSession_breakGlass(t *testing.T) {
 	l.checkAndRestore()
 }
 
-func TestOpenLocalSession_credentials(t *testing.T) {
+func TestOpenLocalSession_recordsUseOfCredentials(t *testing.T) {
 	l := newSessionLedger(t, 0)
 	codes := []directory.Hash{testHash(500), testHash(501)}
 	l.do("acme", &command.PutRecovery{Email: "root@acme.example", Handle: "h", Hashes: codes})
 	l.do("acme", &command.PutPasskey{
 		Email: "root@acme.example", Handle: "other", Passkey: directory.Passkey{ID: "key", PublicKey: "cose", SignCount: 3},
 	})
-	ols := l.localSignIn(0, "root@acme.example")
-	ols.Recovery = testHash(500)
-	l.do("acme", ols)
+	cmd := l.localSignIn(0, "root@acme.example")
+	cmd.Recovery = testHash(500)
+	l.do("acme", cmd)
 	next := l.localSignIn(1, "root@acme.example")
 	next.Recovery = testHash(500)
 	l.mustReject("acme", next, directory.KindForbidden)

@@ -71,22 +71,22 @@ func (l *ledger) checkAndRestore() {
 
 // detailedSignIn is like signInCommand, but also sets the identity provider's session ID and other optional details.
 func (l *ledger) detailedSignIn(i, n int) *command.OpenSession {
-	os := l.signInCommand(i, n)
-	os.ProviderSID = fmt.Sprint("sid-", n)
-	os.Context = "urn:mfa"
-	os.AuthTime = l.now - 1
-	os.SessionDetails = command.SessionDetails{
+	cmd := l.signInCommand(i, n)
+	cmd.ProviderSID = fmt.Sprint("sid-", n)
+	cmd.Context = "urn:mfa"
+	cmd.AuthTime = l.now - 1
+	cmd.SessionDetails = command.SessionDetails{
 		Idle: 600_000_000, Methods: []string{"pwd", "mfa"}, Agent: "Firefox", Address: "192.0.2.7",
 	}
-	return os
+	return cmd
 }
 
-func TestOpenSession_keepsDetails(t *testing.T) {
+func TestOpenSession_storesSessionDetails(t *testing.T) {
 	l := newSessionLedger(t, 1)
-	os := l.detailedSignIn(0, 0)
-	os.Methods = append(os.Methods, make([]string, 20)...)
-	os.Agent, os.Address = strings.Repeat("x", 300), strings.Repeat("é", 200)
-	r := l.do("acme", os)
+	cmd := l.detailedSignIn(0, 0)
+	cmd.Methods = append(cmd.Methods, make([]string, 20)...)
+	cmd.Agent, cmd.Address = strings.Repeat("x", 300), strings.Repeat("é", 200)
+	r := l.do("acme", cmd)
 	l.checkAndRestore()
 	got, _ := l.fsm.View().Session(testHash(0))
 	if got.Seq != r.Seq || got.Subject != string(userID(0)) || got.ProviderSID != "sid-0" || got.Context != "urn:mfa" ||
@@ -106,7 +106,7 @@ func TestOpenSession_keepsDetails(t *testing.T) {
 }
 
 // At level 1, a sign-in stores exactly what the first release stored, even if the command has more details.
-func TestOpenSession_levelOne(t *testing.T) {
+func TestOpenSession_ignoresDetailsAtLevelOne(t *testing.T) {
 	plain, detailed := newLedger(t).withAcme(1), newLedger(t).withAcme(1)
 	plain.do("acme", plain.signInCommand(0, 0))
 	detailed.do("acme", detailed.detailedSignIn(0, 0))
@@ -170,7 +170,7 @@ func TestEndSessions(t *testing.T) {
 	}
 }
 
-func TestEndSessions_rules(t *testing.T) {
+func TestEndSessions_enforcesConstraints(t *testing.T) {
 	l := newSessionLedger(t, 1)
 	l.do("acme", l.detailedSignIn(0, 0))
 	l.do("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
@@ -246,7 +246,7 @@ func TestTouchSessions(t *testing.T) {
 
 // A session is extended if it was used before its idle timeout, even if that use is recorded after the timeout. A use
 // after the timeout does not extend the session.
-func TestTouchSessions_atIdleTimeout(t *testing.T) {
+func TestTouchSessions_extendsOnlyIfUsedBeforeIdleTimeout(t *testing.T) {
 	for at, want := range map[directory.Time]bool{599_999_999: true, 600_000_000: false} {
 		l := newSessionLedger(t, 1)
 		l.do("acme", l.detailedSignIn(0, 0))
@@ -298,7 +298,7 @@ func TestJoinSession(t *testing.T) {
 }
 
 // Applications that joined a session are notified when it ends, whatever the cause.
-func TestSessions_endNotifiesApplications(t *testing.T) {
+func TestSessions_applicationsAreNotifiedWhenSessionEnds(t *testing.T) {
 	for name, end := range map[string]command.Payload{
 		"deactivated":          &command.ReplaceUser{ID: userID(0), UserFields: testUserFields(0, false)},
 		"deleted":              &command.DeleteUser{ID: userID(0)},

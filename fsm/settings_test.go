@@ -67,7 +67,7 @@ func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 		l.do("", &command.RaiseLevel{Level: level})
 		for organization, pair := range map[directory.OrganizationID][2]command.Payload{
 			"":     {&command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 7}}, &command.PutSettings{}},
-			"acme": {putEmployee("{}"), putEmployee(`{"a":1}`)},
+			"acme": {putEmployeeSchema("{}"), putEmployeeSchema(`{"a":1}`)},
 		} {
 			l.do(organization, pair[0])
 			if later == 0 {
@@ -80,7 +80,7 @@ func TestPut_secondBlindWriteIsRejected(t *testing.T) {
 }
 
 // The ledger enforces the order of the steps that activate SCIM. The services decide who may take each step.
-func TestOrganizations_provisioning(t *testing.T) {
+func TestOrganizations_enforceOrderOfProvisioningSteps(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	put := func(state directory.ProvisioningState) *command.UpdateOrganization {
 		return &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SCIM: state}}

@@ -39,10 +39,10 @@ func TestSignIns_recordOneRowPerSession(t *testing.T) {
 	l.do("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
 	invited := l.localSignIn(2, "user.0@acme.example")
 	invited.User = userID(0)
-	for _, ols := range []*command.OpenLocalSession{
+	for _, cmd := range []*command.OpenLocalSession{
 		invited, l.localSignIn(3, "root@acme.example"), l.localSignIn(4, "glass@acme.example"),
 	} {
-		l.do("acme", ols)
+		l.do("acme", cmd)
 	}
 	want := []string{
 		"break_glass root-1 session-4 glass@acme.example Safari", "local root-1 session-3 root@acme.example Safari",
@@ -166,7 +166,7 @@ func TestSignIns_areNotLoggedAtLevelOne(t *testing.T) {
 }
 
 // A user who is created at sign-in appears in the audit log. A user who is provisioned through SCIM does not.
-func TestAudit_justInTime(t *testing.T) {
+func TestAudit_recordsUsersCreatedAtSignIn(t *testing.T) {
 	l := newLedger(t).raiseToLevel2().withAcme(1)
 	l.do("acme", &command.CreateUser{ID: "new", Source: directory.SourceJIT, UserFields: testUserFields(5, true)})
 	if got, want := l.auditLines()[0], "user.created new at the first sign-in"; got != want {

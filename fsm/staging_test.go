@@ -37,7 +37,7 @@ func (l *ledger) members(id directory.ResourceID) (ids []directory.ResourceID) {
 	return ids
 }
 
-func (l *ledger) wantMembers(id directory.ResourceID, want ...directory.ResourceID) {
+func (l *ledger) assertMembers(id directory.ResourceID, want ...directory.ResourceID) {
 	l.Helper()
 	if got := l.members(id); !slices.Equal(got, want) {
 		l.Errorf("the members of %s are %v, want %v", id, got, want)
@@ -47,7 +47,7 @@ func (l *ledger) wantMembers(id directory.ResourceID, want ...directory.Resource
 	}
 }
 
-func TestStaged_createsGroup(t *testing.T) {
+func TestStagedChange_createsGroup(t *testing.T) {
 	l := newLedger(t).withAcme(6)
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(2, 4)})
 	l.do("acme", &command.StageMembers{
@@ -59,11 +59,11 @@ func TestStaged_createsGroup(t *testing.T) {
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
 		Members: append(userIDs(0, 1), userID(4)), Staged: testChangeID(1),
 	})
-	l.wantMembers("group", userID(0), userID(2), userID(4), userID(5))
+	l.assertMembers("group", userID(0), userID(2), userID(4), userID(5))
 	l.mustReject("acme", &command.UpdateGroup{ID: "group", Staged: testChangeID(1)}, directory.KindStale) // already consumed
 }
 
-func TestStaged_updatesGroup(t *testing.T) {
+func TestStagedChange_updatesGroup(t *testing.T) {
 	for name, c := range map[string]struct {
 		mode command.MembersMode
 		want []directory.ResourceID
@@ -89,7 +89,7 @@ func TestStaged_updatesGroup(t *testing.T) {
 			if want := c.mode != command.MembersKeep; result.Changed != want || (result.Version == created.Version) == want {
 				t.Errorf("result %+v", result)
 			}
-			l.wantMembers("group", c.want...)
+			l.assertMembers("group", c.want...)
 			if changes, numbers := l.organization("acme").StagedCounts(); changes != 0 || numbers != 0 {
 				t.Errorf("%d changes with %d numbers are left", changes, numbers)
 			}
@@ -97,7 +97,7 @@ func TestStaged_updatesGroup(t *testing.T) {
 	}
 }
 
-func TestStageMembers_rules(t *testing.T) {
+func TestStageMembers_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(2)
 	l.do("acme", &command.CreateGroup{
 		ID: "group", Source: directory.SourceSCIM, GroupFields: command.GroupFields{DisplayNameKey: "group"},
@@ -135,7 +135,7 @@ func TestStageMembers_limitsParts(t *testing.T) {
 }
 
 // A staged change expires a fixed time after its last part.
-func TestStaged_expires(t *testing.T) {
+func TestStagedChange_expires(t *testing.T) {
 	l := newLedger(t).withAcme(1)
 	l.do("acme", &command.StageMembers{Change: testChangeID(1), Add: userIDs(0, 1)})
 	l.now += directory.StagedTTL - 1

@@ -49,11 +49,11 @@ func (tx *txn) appendSyncRow(row directory.SyncRow) {
 	if refusal != nil {
 		return
 	}
-	row.Seq, row.Ordinal = tx.seq, tx.logged
+	row.Seq, row.Ordinal = tx.seq, tx.syncRowCount
 	if row.At == 0 || row.At > tx.now {
 		row.At = tx.now
 	}
-	tx.logged++
+	tx.syncRowCount++
 	tx.state.RedactErased(o, &row)
 	o.AppendSync(&row, tx.now, tx.state.Level())
 }

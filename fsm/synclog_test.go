@@ -87,7 +87,7 @@ func TestNote_writesSyncLogRow(t *testing.T) {
 	}
 }
 
-func TestAppendSyncLog_rules(t *testing.T) {
+func TestAppendSyncLog_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustReject("nowhere", &command.AppendSyncLog{}, directory.KindNotFound)
 	l.mustReject("acme", &command.AppendSyncLog{Rows: make([]directory.SyncRow, directory.MaxSyncBatch+1)},
@@ -124,7 +124,7 @@ func TestAppendSyncLog_rules(t *testing.T) {
 	}
 }
 
-func TestMarkNotified_rules(t *testing.T) {
+func TestMarkNotified_enforcesConstraints(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", &command.AppendSyncLog{Rows: []directory.SyncRow{{Status: 400}, {Status: 404}}})
 	l.mustReject("nowhere", &command.MarkNotified{}, directory.KindNotFound)

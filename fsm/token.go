@@ -12,25 +12,25 @@ import (
 // maxIP is the maximum length of an IP address string, including its zone.
 const maxIP = 64
 
-func createToken(tx *txn, o *state.Organization, ct *command.CreateToken) (command.Result, *directory.Error) {
-	if refusal := validateTokenSet(ct.Tokens); refusal != nil {
+func createToken(tx *txn, o *state.Organization, cmd *command.CreateToken) (command.Result, *directory.Error) {
+	if refusal := validateTokenSet(cmd.Tokens); refusal != nil {
 		return command.Result{}, refusal
 	}
-	for i := range ct.Tokens {
-		if refusal := validateNewToken(tx, o, &ct.Tokens[i], ct.Tokens[:i]); refusal != nil {
+	for i := range cmd.Tokens {
+		if refusal := validateNewToken(tx, o, &cmd.Tokens[i], cmd.Tokens[:i]); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
-	if refusal := checkAuthorizationUnused(tx, ct); refusal != nil {
+	if refusal := checkAuthorizationUnused(tx, cmd); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if ct.Consume != (directory.Hash{}) {
-		tx.state.UseTransaction(ct.Consume, ct.ConsumeExpiry)
+	if cmd.Consume != (directory.Hash{}) {
+		tx.state.UseTransaction(cmd.Consume, cmd.ConsumeExpiry)
 	}
-	for i := range ct.Tokens {
-		addToken(tx, o, &ct.Tokens[i])
+	for i := range cmd.Tokens {
+		addToken(tx, o, &cmd.Tokens[i])
 	}
-	if first := &ct.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth tokens are issued hourly and are not audited
+	if first := &cmd.Tokens[0]; first.Kind == directory.TokenBearer { // OAuth tokens are issued hourly and are not audited
 		tx.audit("token.created", string(first.ID), first.Name)
 	}
 	return tx.changedResult(tx.now), nil
@@ -81,13 +81,13 @@ func validateNewToken(tx *txn, o *state.Organization, t *command.NewToken, earli
 
 // checkAuthorizationUnused applies when an authorization is exchanged for tokens. It checks that the authorization has
 // not been used and has not expired.
-func checkAuthorizationUnused(tx *txn, ct *command.CreateToken) *directory.Error {
+func checkAuthorizationUnused(tx *txn, cmd *command.CreateToken) *directory.Error {
 	switch {
-	case ct.Consume == directory.Hash{}:
+	case cmd.Consume == directory.Hash{}:
 		return nil
-	case tx.state.TransactionUsed(ct.Consume):
+	case tx.state.TransactionUsed(cmd.Consume):
 		return directory.Errorf(directory.KindReplayed, "", "the authorization has already been used")
-	case ct.ConsumeExpiry < tx.now:
+	case cmd.ConsumeExpiry < tx.now:
 		return directory.Errorf(directory.KindUnauthenticated, "", "the authorization has expired; start again")
 	}
 	return nil
@@ -119,20 +119,20 @@ func revokeToken(tx *txn, o *state.Organization, r *command.RevokeToken) (comman
 	return tx.changedResult(token.Created), nil
 }
 
-func touchTokens(tx *txn, tt *command.TouchTokens) (command.Result, *directory.Error) {
-	if len(tt.Uses) > command.MaxTokenUses {
+func touchTokens(tx *txn, cmd *command.TouchTokens) (command.Result, *directory.Error) {
+	if len(cmd.Uses) > command.MaxTokenUses {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "", "at most %d uses can be recorded at once",
 			command.MaxTokenUses)
 	}
-	for i := range tt.Uses {
-		if len(tt.Uses[i].IP) > maxIP {
+	for i := range cmd.Uses {
+		if len(cmd.Uses[i].IP) > maxIP {
 			return command.Result{}, directory.Errorf(directory.KindInvalid, "ip",
 				"the URI or IP address must be at most %d characters", maxIP)
 		}
 	}
 	changed := false
-	for i := range tt.Uses {
-		changed = touchToken(tx, &tt.Uses[i]) || touchKey(tx, &tt.Uses[i]) || changed
+	for i := range cmd.Uses {
+		changed = touchToken(tx, &cmd.Uses[i]) || touchKey(tx, &cmd.Uses[i]) || changed
 	}
 	return command.Result{Changed: changed}, nil
 }

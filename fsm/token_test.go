@@ -65,39 +65,39 @@ func TestCreateToken_rejectsInvalidCombinations(t *testing.T) {
 		change func(*command.CreateToken)
 		want   directory.Kind
 	}{
-		"none": {func(ct *command.CreateToken) { ct.Tokens = nil }, directory.KindInvalid},
+		"none": {func(cmd *command.CreateToken) { cmd.Tokens = nil }, directory.KindInvalid},
 		"three": {
-			func(ct *command.CreateToken) { ct.Tokens = append(ct.Tokens, bearerTokenCommand("a", 1).Tokens[0]) },
+			func(cmd *command.CreateToken) { cmd.Tokens = append(cmd.Tokens, bearerTokenCommand("a", 1).Tokens[0]) },
 			directory.KindInvalid,
 		},
-		"bearers": {func(ct *command.CreateToken) {
-			ct.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
+		"bearers": {func(cmd *command.CreateToken) {
+			cmd.Tokens = append(bearerTokenCommand("a", 1).Tokens, bearerTokenCommand("b", 2).Tokens...)
 		}, directory.KindInvalid},
 		"refresh first": {
-			func(ct *command.CreateToken) { ct.Tokens[0], ct.Tokens[1] = ct.Tokens[1], ct.Tokens[0] }, directory.KindInvalid,
+			func(cmd *command.CreateToken) { cmd.Tokens[0], cmd.Tokens[1] = cmd.Tokens[1], cmd.Tokens[0] }, directory.KindInvalid,
 		},
-		"unknown kind": {func(ct *command.CreateToken) { ct.Tokens[1].Kind = 3 }, directory.KindInvalid},
-		"two clients":  {func(ct *command.CreateToken) { ct.Tokens[1].Client = "other" }, directory.KindInvalid},
-		"same ID":      {func(ct *command.CreateToken) { ct.Tokens[1].ID = ct.Tokens[0].ID }, directory.KindConflict},
-		"same hash":    {func(ct *command.CreateToken) { ct.Tokens[1].Hash = ct.Tokens[0].Hash }, directory.KindConflict},
-		"bearer's client": {func(ct *command.CreateToken) {
-			ct.Tokens = ct.Tokens[:1]
-			ct.Tokens[0].Kind = 0
+		"unknown kind": {func(cmd *command.CreateToken) { cmd.Tokens[1].Kind = 3 }, directory.KindInvalid},
+		"two clients":  {func(cmd *command.CreateToken) { cmd.Tokens[1].Client = "other" }, directory.KindInvalid},
+		"same ID":      {func(cmd *command.CreateToken) { cmd.Tokens[1].ID = cmd.Tokens[0].ID }, directory.KindConflict},
+		"same hash":    {func(cmd *command.CreateToken) { cmd.Tokens[1].Hash = cmd.Tokens[0].Hash }, directory.KindConflict},
+		"bearer's client": {func(cmd *command.CreateToken) {
+			cmd.Tokens = cmd.Tokens[:1]
+			cmd.Tokens[0].Kind = 0
 		}, directory.KindInvalid},
-		"without a client": {func(ct *command.CreateToken) {
-			ct.Tokens = ct.Tokens[:1]
-			ct.Tokens[0].Client = ""
+		"without a client": {func(cmd *command.CreateToken) {
+			cmd.Tokens = cmd.Tokens[:1]
+			cmd.Tokens[0].Client = ""
 		}, directory.KindNotFound},
-		"unknown client": {func(ct *command.CreateToken) {
-			ct.Tokens = ct.Tokens[:1]
-			ct.Tokens[0].Client = "other"
+		"unknown client": {func(cmd *command.CreateToken) {
+			cmd.Tokens = cmd.Tokens[:1]
+			cmd.Tokens[0].Client = "other"
 		}, directory.KindNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newSCIMClientLedger(t)
-			ct := tokenPairCommand(1)
-			c.change(ct)
-			l.mustReject("acme", ct, c.want)
+			cmd := tokenPairCommand(1)
+			c.change(cmd)
+			l.mustReject("acme", cmd, c.want)
 			if len(l.tokens(directory.TokenAccess, "client")) != 0 {
 				t.Error("a rejected command created a token")
 			}
@@ -113,9 +113,9 @@ func TestCreateToken_consumesCodeOnce(t *testing.T) {
 	l := newSCIMClientLedger(t)
 	l.do("acme", createUserCommand(0))
 	code := func(n int, transaction directory.Hash) *command.CreateToken {
-		ct := tokenPairCommand(n)
-		ct.Consume, ct.ConsumeExpiry = transaction, l.now+1000
-		return ct
+		cmd := tokenPairCommand(n)
+		cmd.Consume, cmd.ConsumeExpiry = transaction, l.now+1000
+		return cmd
 	}
 	taken := code(1, testHash(1))
 	taken.Tokens[0].Client, taken.Tokens[1].Client = "other", "other"
@@ -185,16 +185,16 @@ func TestCreateToken_singleTokenReplacesOthers(t *testing.T) {
 }
 
 // Later log entries remove expired tokens from all indexes. Each entry removes only a limited number of tokens.
-func TestTokens_sweep(t *testing.T) {
+func TestTokens_expiredTokensAreSwept(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.do("acme", bearerTokenCommand("forever", 9000))
 	for o := range 4 {
 		org := directory.OrganizationID(fmt.Sprint("org-", o))
 		l.do(org, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: string(org)}})
 		for n := range 80 {
-			ct := bearerTokenCommand(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
-			ct.Tokens[0].Expires = l.now + 5_000_000
-			l.do(org, ct)
+			cmd := bearerTokenCommand(directory.TokenID(fmt.Sprint("t", n)), 100*o+n)
+			cmd.Tokens[0].Expires = l.now + 5_000_000
+			l.do(org, cmd)
 		}
 	}
 	left := func() (byHash, byID int) {
@@ -284,11 +284,11 @@ func TestTouchTokens_largestCommandFitsInEntry(t *testing.T) {
 		Organization: "2819c223-7f76-453a-919d-413861904646", ID: "2819c223-7f76-453a-919d-413861904646", At: testEpoch,
 		IP: "2001:0db8:85a3:0000:0000:8a2e:0370:7334%en0",
 	}
-	tt := new(command.TouchTokens)
+	cmd := new(command.TouchTokens)
 	for range command.MaxTokenUses {
-		tt.Uses = append(tt.Uses, use)
+		cmd.Uses = append(cmd.Uses, use)
 	}
-	c := newLedger(t).command("", tt)
+	c := newLedger(t).command("", cmd)
 	if n := len(c.Encode()); n > command.MaxEntryBytes {
 		t.Errorf("%d bytes", n)
 	}

@@ -40,7 +40,7 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 
 // The same log must always produce the same results and digests. The batch size must not matter, and neither must
 // snapshots and restores between entries.
-func TestTwins(t *testing.T) {
+func TestFSM_isDeterministic(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			h := recordHistory(t, seed, 250)

@@ -32,7 +32,7 @@ func newUnverifiedLedger(t *testing.T) *ledger {
 	return l
 }
 
-func (l *ledger) wantUnverified(unverified bool, links ...directory.ConnectionID) {
+func (l *ledger) assertUnverified(unverified bool, links ...directory.ConnectionID) {
 	l.Helper()
 	o := l.organization("acme")
 	user, _ := o.User(userID(1))
@@ -67,9 +67,9 @@ func TestUnverified_takeoverDropsOnlyUnverifiedLinks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newUnverifiedLedger(t)
-			l.wantUnverified(true, "connection", "other")
+			l.assertUnverified(true, "connection", "other")
 			l.do("acme", takeover(l))
-			l.wantUnverified(false, "other")
+			l.assertUnverified(false, "other")
 		})
 	}
 }
@@ -79,22 +79,22 @@ func TestUnverified_flagFollowsTheAddress(t *testing.T) {
 	renamed := testUserFields(1, true)
 	renamed.DisplayName = "Another name"
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: renamed})
-	l.wantUnverified(true, "connection", "other")
+	l.assertUnverified(true, "connection", "other")
 	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(2, true)})
-	l.wantUnverified(false, "connection", "other")
+	l.assertUnverified(false, "connection", "other")
 	l.do("acme", &command.MoveUser{ID: userID(1), UserFields: testUserFields(1, true)})
-	l.wantUnverified(true, "connection", "other")
+	l.assertUnverified(true, "connection", "other")
 	l.do("acme", &command.DeleteUser{ID: userID(1)})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	l.do("acme", &command.RestoreUser{ID: userID(1)})
-	l.wantUnverified(true)
+	l.assertUnverified(true)
 }
 
 func TestUnverified_linksRemainAfterVerification(t *testing.T) {
 	l := newUnverifiedLedger(t)
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), VerifyEmail: true})
 	l.do("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, true), Adopt: true})
-	l.wantUnverified(false, "connection", "other")
+	l.assertUnverified(false, "connection", "other")
 }
 
 func TestUnverified_eventRowPreservesFlag(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 // Readers traverse published views while the writer applies entries, so run this test with -race. A view's digest must
 // not change when the writer applies more entries.
-func TestView_immutable(t *testing.T) {
+func TestView_isImmutable(t *testing.T) {
 	type published struct {
 		view   *state.View
 		digest [32]byte

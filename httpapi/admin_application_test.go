@@ -12,7 +12,7 @@ const applicationsPath = "/api/v1/applications"
 const newApplication = `{"name":"Billing","redirect_uris":["https://billing.example/callback"]}`
 
 // An application can be created, updated and deleted. Its secret is returned only on creation.
-func TestApplications_createUpdateDelete(t *testing.T) {
+func TestApplications_canBeCreatedUpdatedAndDeleted(t *testing.T) {
 	env := newAdminEnv(t)
 	body := `{"name":" Billing ","redirect_uris":["https://billing.example/callback","http://localhost:9000/"],` +
 		`"post_logout_redirect_uris":["https://billing.example/"],"backchannel_logout_uri":"https://billing.example/logout"}`

@@ -45,7 +45,7 @@ func parseBackupName(t *testing.T, got reply) string {
 	return last.Backup.Name
 }
 
-func TestCreateBackup_repeatedAndConcurrent(t *testing.T) {
+func TestCreateBackup_handlesRepeatedAndConcurrentRequests(t *testing.T) {
 	env := newAdminEnv(t)
 	dir := env.enableBackups()
 	names := map[string]bool{

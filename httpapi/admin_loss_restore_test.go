@@ -80,7 +80,7 @@ func (p *provisionedOrg) latestLoss() (path string, byUser map[string][]map[stri
 }
 
 // If a renamed group no longer matches the filter, a loss is recorded.
-func TestLosses_recordsGroupRenamedOutOfFilter(t *testing.T) {
+func TestLosses_recordsLossWhenRenamedGroupNoLongerMatches(t *testing.T) {
 	p := newProvisionedOrg(t, 20)
 	group := p.createGroup("site-a", p.users)
 	p.applyMappings(`{"auto":{"filter":["site-*"]}}`)

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestMembers_listTransferAndRemove(t *testing.T) {
+func TestMembers_listsNodesTransfersLeadershipAndRemovesNode(t *testing.T) {
 	env := newAdminEnv(t)
 	list := func() map[string]bool { // maps each node name to whether it is the leader
 		isLeader := make(map[string]bool)

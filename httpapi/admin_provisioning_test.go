@@ -13,7 +13,7 @@ import (
 
 const settingsPath = "/api/v1/settings"
 
-func TestSettings_getAndPut(t *testing.T) {
+func TestSettings_canBeReadAndUpdated(t *testing.T) {
 	env := newAdminEnv(t)
 	first := env.mustDo(http.StatusOK, adminRequest{method: "GET", path: settingsPath})
 	if !sameJSON(first, map[string]any{
@@ -160,7 +160,7 @@ func TestTokens_singleModeRevokesPreviousToken(t *testing.T) {
 	}
 }
 
-func TestTokens_singleModeKeepsOneOfConcurrentTokens(t *testing.T) {
+func TestTokens_singleModeKeepsOneTokenAfterConcurrentCreates(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme")
 	env.mustDo(http.StatusOK, adminRequest{method: "PATCH", path: path, body: `{"scim_token_mode":"single"}`})
@@ -175,7 +175,7 @@ func TestTokens_singleModeKeepsOneOfConcurrentTokens(t *testing.T) {
 	}
 }
 
-func TestSCIMClients_createApproveAndDelete(t *testing.T) {
+func TestSCIMClients_canBeCreatedApprovedAndDeleted(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme") + "/scim-clients"
 	created := env.mustDo(http.StatusCreated, adminRequest{
@@ -213,7 +213,7 @@ func TestSCIMClients_createApproveAndDelete(t *testing.T) {
 	env.wantProblem(adminRequest{method: "GET", path: clientPath}, http.StatusNotFound, "")
 }
 
-func TestExtensionSchemas_putValidateAndDelete(t *testing.T) {
+func TestExtensionSchemas_areStoredValidatedAndDeleted(t *testing.T) {
 	env := newAdminEnv(t)
 	path := env.createOrganization("acme") + "/schemas"
 	const urn = "urn:example:scim:schemas:Badge:1.0:User"
@@ -303,7 +303,7 @@ func (s *scimOrg) provision(name string) string {
 	return location[strings.LastIndex(location, "/")+1:]
 }
 
-func TestUsers_inviteConvertAndRestore(t *testing.T) {
+func TestUsers_canBeInvitedConvertedAndRestored(t *testing.T) {
 	s := newSCIMOrg(t)
 	idp := s.provision("idp@acme.example")
 	ann := s.mustDo(http.StatusCreated, adminRequest{

@@ -54,7 +54,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 }
 
 // The owner and the operator take a connection request through every step, from the draft to an active connection.
-func TestConnectionRequests_fromDraftToActive(t *testing.T) {
+func TestConnectionRequests_progressFromDraftToActive(t *testing.T) {
 	env := newAdminEnv(t)
 	f, issuer := env.newOrgFixture("acme"), admintest.NewIssuer(t)
 	const canary = "canary-3f9a"
@@ -276,7 +276,7 @@ func TestDomains(t *testing.T) {
 	})
 }
 
-func TestSessionsAndLinks(t *testing.T) {
+func TestAdmin_managesSessionsAndLinks(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	list := func(query string) []any {
@@ -330,7 +330,7 @@ func TestSessionsAndLinks(t *testing.T) {
 	}
 }
 
-func TestConnections_secretRotation(t *testing.T) {
+func TestConnections_rotatesSecret(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	path := f.path + "/connections/" + f.params["connection"]

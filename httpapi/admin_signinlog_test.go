@@ -11,7 +11,7 @@ import (
 )
 
 // This test queries the sign-in log with each filter, and then checks which callers may read it.
-func TestSignIns_filtersAndAuthorizesList(t *testing.T) {
+func TestSignInLog_appliesFiltersAndChecksPermissions(t *testing.T) {
 	env := newAdminEnv(t)
 	// each organization has sessions for the root user, a break-glass account and an invited user
 	f, other := env.newOrgFixture("acme"), env.newOrgFixture("other")

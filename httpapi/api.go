@@ -14,20 +14,20 @@ import (
 
 // apiRoutes returns a route for each API operation that requires a permission, and one for the OpenAPI document.
 // Operations on the signed-in user's own data are registered next to their handlers.
-func (ser *server) apiRoutes() []route {
-	routes := []route{selfServiceRoute(api.Do.Meta.GetOpenAPI.Spec, ser.getOpenAPI)}
+func (srv *server) apiRoutes() []route {
+	routes := []route{selfServiceRoute(api.Do.Meta.GetOpenAPI.Spec, srv.getOpenAPI)}
 	all := apiOperations()
 	for _, r := range all {
-		run := ser.operationHandler(r)
+		run := srv.operationHandler(r)
 		if r.IsWriteWithoutBody() {
 			run = openapi.RejectBody(run)
 		}
 		if r.CallsExternalHost {
-			run = ser.withOutboundLimit(run)
+			run = srv.withOutboundLimit(run)
 		}
 		routes = append(routes, route{
 			r.Method, r.Path, classForOperation(r),
-			ser.requirePermission(r.Permission, openapi.RejectUnknownParameters(r, all, run)), r,
+			srv.requirePermission(r.Permission, openapi.RejectUnknownParameters(r, all, run)), r,
 		})
 	}
 	return routes
@@ -59,14 +59,14 @@ func classForOperation(r *openapi.Route) *routeClass {
 }
 
 // operationHandler returns a handler that runs the operation r in the admin service.
-func (ser *server) operationHandler(r *openapi.Route) openapi.Handler {
+func (srv *server) operationHandler(r *openapi.Route) openapi.Handler {
 	handle := func(c *gin.Context) error {
 		out, err := r.Invoke(c, func(ctx context.Context, call api.Call, read func(any) error) (any, error) {
-			operation, err := ser.Console.Authorize(r.Spec, call)
+			operation, err := srv.Console.Authorize(r.Spec, call)
 			if err != nil {
 				return nil, err
 			}
-			if move, moved := ser.Console.FindMoved(ctx, call.Organization); moved && !r.AfterMove {
+			if move, moved := srv.Console.FindMoved(ctx, call.Organization); moved && !r.AfterMove {
 				return nil, move.CheckWritable() // fail before reading the body
 			}
 			return operation.Run(ctx, call, read)
@@ -75,12 +75,12 @@ func (ser *server) operationHandler(r *openapi.Route) openapi.Handler {
 			return err
 		}
 		if download, ok := out.(*api.Download); ok {
-			return ser.sendDownload(c, r.MediaType, download)
+			return srv.sendDownload(c, r.MediaType, download)
 		}
 		return r.WriteResult(c, out)
 	}
 	if r.Out == reflect.TypeFor[api.Events]() {
-		return ser.eventsHandler(r, handle)
+		return srv.eventsHandler(r, handle)
 	}
 	return handle
 }

@@ -19,7 +19,7 @@ import (
 const streamWriteTimeout = time.Minute
 
 // sendDownload streams download to the client as it is generated.
-func (ser *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
+func (srv *server) sendDownload(c *gin.Context, media string, download *api.Download) error {
 	if strings.HasPrefix(media, "text/") {
 		media += "; charset=utf-8"
 	}
@@ -40,7 +40,7 @@ func (ser *server) sendDownload(c *gin.Context, media string, download *api.Down
 	}
 	err = download.Write(ctx, dst)
 	if err != nil && c.Writer.Written() {
-		ser.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()),
+		srv.Logger.LogAttrs(ctx, slog.LevelWarn, "download interrupted", slog.String("path", c.FullPath()),
 			slog.Any("error", err))
 		telemetry.EventFrom(ctx).SetError("cut off")
 		panic(http.ErrAbortHandler) // a partial download must not look complete

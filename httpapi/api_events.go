@@ -30,7 +30,7 @@ const mediaStream = "text/event-stream"
 
 // eventsHandler returns a handler that streams server-sent events if the client accepts them. Otherwise it falls back
 // to the page handler, which returns a single page of events.
-func (ser *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
+func (srv *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi.Handler {
 	list := api.Operation[api.EventQuery, api.Events]{Spec: r.Spec}
 	return func(c *gin.Context) error {
 		if !strings.Contains(c.GetHeader("Accept"), mediaStream) {
@@ -51,7 +51,7 @@ func (ser *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi
 			query.After, query.Last = last, 0
 		}
 		query.Wait = 0
-		first, err := api.Run(c.Request.Context(), ser.Console, list, call, query)
+		first, err := api.Run(c.Request.Context(), srv.Console, list, call, query)
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (ser *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi
 		w := flushWriter{out}
 		ctx, cancel := context.WithTimeout(c.Request.Context(), streamLifetime)
 		defer cancel()
-		for events := first; !ser.Console.Events.Stopped(); {
+		for events := first; !srv.Console.Events.Stopped(); {
 			for _, event := range events.Events {
 				data, _ := json.Marshal(event)
 				if _, err := fmt.Fprintf(w, "id: %s\nevent: %s\ndata: %s\n\n", event.ID, event.Type, data); err != nil {
@@ -74,7 +74,7 @@ func (ser *server) eventsHandler(r *openapi.Route, page openapi.Handler) openapi
 					return nil // the client disconnected
 				}
 			}
-			if events, err = api.Run(ctx, ser.Console, list, call, api.EventQuery{
+			if events, err = api.Run(ctx, srv.Console, list, call, api.EventQuery{
 				After: events.Next, Wait: streamWait, Logs: query.Logs,
 			}); err != nil {
 				return nil // the client gets the error when it reconnects

@@ -22,31 +22,31 @@ var (
 
 // appRoutes returns the routes for applications: the OpenID Connect provider and the forward authentication endpoint
 // for reverse proxies.
-func (ser *server) appRoutes() []route {
-	if ser.Apps == nil {
+func (srv *server) appRoutes() []route {
+	if srv.Apps == nil {
 		return nil
 	}
 	routes := []route{
-		{http.MethodGet, apps.PathMetadata, classApps, ser.withCORS(ser.getOIDCMetadata), nil},
-		{http.MethodGet, apps.PathKeys, classApps, ser.withCORS(ser.getJWKS), nil},
-		{http.MethodGet, apps.PathAuthorize, classSignIn, ser.withThrottle(limit.Client, ser.authorizeApp), nil},
-		{http.MethodPost, apps.PathAuthorize, classSignIn, ser.redirectPostToGet(apps.PathAuthorize), nil},
-		{http.MethodPost, apps.PathToken, classApps, ser.withThrottle(limit.Client, ser.withCORS(ser.issueAppTokens)), nil},
-		{http.MethodOptions, apps.PathToken, classApps, ser.handlePreflight, nil},
-		{http.MethodPost, apps.PathReferenceID, classApps, ser.withThrottle(limit.Client, ser.setReferenceID), nil},
-		{http.MethodGet, apps.PathUserinfo, classApps, ser.withCORS(ser.getUserinfo), nil},
-		{http.MethodPost, apps.PathUserinfo, classApps, ser.withCORS(ser.getUserinfo), nil},
-		{http.MethodOptions, apps.PathUserinfo, classApps, ser.handlePreflight, nil},
-		{http.MethodGet, apps.PathLogout, classSignIn, ser.withThrottle(limit.Client, ser.getAppLogout), nil},
-		{http.MethodPost, apps.PathLogout, classSignIn, ser.withThrottle(limit.Client, ser.postAppLogout), nil},
-		{http.MethodGet, apps.PathStart, classSignIn, ser.withThrottle(limit.Client, ser.startProxySignIn), nil},
+		{http.MethodGet, apps.PathMetadata, classApps, srv.withCORS(srv.getOIDCMetadata), nil},
+		{http.MethodGet, apps.PathKeys, classApps, srv.withCORS(srv.getJWKS), nil},
+		{http.MethodGet, apps.PathAuthorize, classSignIn, srv.withThrottle(limit.Client, srv.authorizeApp), nil},
+		{http.MethodPost, apps.PathAuthorize, classSignIn, srv.redirectPostToGet(apps.PathAuthorize), nil},
+		{http.MethodPost, apps.PathToken, classApps, srv.withThrottle(limit.Client, srv.withCORS(srv.issueAppTokens)), nil},
+		{http.MethodOptions, apps.PathToken, classApps, srv.handlePreflight, nil},
+		{http.MethodPost, apps.PathReferenceID, classApps, srv.withThrottle(limit.Client, srv.setReferenceID), nil},
+		{http.MethodGet, apps.PathUserinfo, classApps, srv.withCORS(srv.getUserinfo), nil},
+		{http.MethodPost, apps.PathUserinfo, classApps, srv.withCORS(srv.getUserinfo), nil},
+		{http.MethodOptions, apps.PathUserinfo, classApps, srv.handlePreflight, nil},
+		{http.MethodGet, apps.PathLogout, classSignIn, srv.withThrottle(limit.Client, srv.getAppLogout), nil},
+		{http.MethodPost, apps.PathLogout, classSignIn, srv.withThrottle(limit.Client, srv.postAppLogout), nil},
+		{http.MethodGet, apps.PathStart, classSignIn, srv.withThrottle(limit.Client, srv.startProxySignIn), nil},
 	}
-	return append(routes, ser.verifyRoutes()...)
+	return append(routes, srv.verifyRoutes()...)
 }
 
 // withCORS allows scripts from any origin to read the response. This is safe because the response depends only on what
 // the script sends, not on cookies.
-func (ser *server) withCORS(next handler) handler {
+func (srv *server) withCORS(next handler) handler {
 	return func(c *gin.Context) error {
 		c.Writer.Header()["Access-Control-Allow-Origin"] = []string{"*"}
 		return next(c)
@@ -54,7 +54,7 @@ func (ser *server) withCORS(next handler) handler {
 }
 
 // handlePreflight handles a CORS preflight request (Fetch §4.8).
-func (ser *server) handlePreflight(c *gin.Context) error {
+func (srv *server) handlePreflight(c *gin.Context) error {
 	h := c.Writer.Header()
 	h.Set("Access-Control-Allow-Origin", "*")
 	h.Set("Access-Control-Allow-Methods", "GET, POST")
@@ -67,14 +67,14 @@ func (ser *server) handlePreflight(c *gin.Context) error {
 const keysCacheControl = "public, max-age=300"
 
 // getOIDCMetadata handles GET /oidc/.well-known/openid-configuration.
-func (ser *server) getOIDCMetadata(c *gin.Context) error {
+func (srv *server) getOIDCMetadata(c *gin.Context) error {
 	c.Writer.Header().Set("Cache-Control", keysCacheControl)
-	return openapi.Respond(c, http.StatusOK, ser.Apps.Metadata())
+	return openapi.Respond(c, http.StatusOK, srv.Apps.Metadata())
 }
 
 // getJWKS handles GET /oidc/jwks.
-func (ser *server) getJWKS(c *gin.Context) error {
-	keys, err := ser.Apps.KeySet(c.Request.Context())
+func (srv *server) getJWKS(c *gin.Context) error {
+	keys, err := srv.Apps.KeySet(c.Request.Context())
 	if err != nil {
 		return err
 	}
@@ -93,12 +93,12 @@ type oidcTokenResponse struct {
 }
 
 // issueAppTokens handles POST /oidc/token.
-func (ser *server) issueAppTokens(c *gin.Context) error {
+func (srv *server) issueAppTokens(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
-	tokens, err := ser.Apps.Token(c.Request.Context(), request)
+	tokens, err := srv.Apps.Token(c.Request.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -110,13 +110,13 @@ func (ser *server) issueAppTokens(c *gin.Context) error {
 
 // getUserinfo handles GET and POST /oidc/userinfo (OpenID Connect Core §5.3). It responds with 401 if the session has
 // ended, and with 503 if this node cannot check the session.
-func (ser *server) getUserinfo(c *gin.Context) error {
+func (srv *server) getUserinfo(c *gin.Context) error {
 	token, ok := bearerToken(c.Request)
 	if !ok {
 		return directory.Errorf(directory.KindUnauthenticated, "",
 			"an access token is required; send it as Authorization: Bearer <token>")
 	}
-	claims, err := ser.Apps.Userinfo(c.Request.Context(), token)
+	claims, err := srv.Apps.Userinfo(c.Request.Context(), token)
 	if err != nil {
 		return err
 	}
@@ -124,10 +124,10 @@ func (ser *server) getUserinfo(c *gin.Context) error {
 }
 
 // setReferenceID handles POST /oidc/reference-id.
-func (ser *server) setReferenceID(c *gin.Context) error {
+func (srv *server) setReferenceID(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err == nil {
-		err = ser.Apps.SetReferenceID(c.Request.Context(), request)
+		err = srv.Apps.SetReferenceID(c.Request.Context(), request)
 	}
 	if err != nil {
 		return err

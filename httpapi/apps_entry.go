@@ -19,13 +19,13 @@ const fieldUnknown = "unknown"
 // signInURL returns a URL that starts a sign-in for the target e. After the sign-in, the browser continues to returnTo.
 // The URL is always one of our own, even if no page is shown, so that the sign-in rate limits apply and cookies are set
 // on the right host.
-func (ser *server) signInURL(e apps.SignInTarget, returnTo string) string {
+func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 	path, query := pathLogin, url.Values{"return_to": {returnTo}}
 	switch {
 	case e.Connection != "":
 		path = pathInitiate + url.PathEscape(string(e.Connection))
 		query = url.Values{fieldTarget: {returnTo}}
-	case e.Local && ser.Local != nil:
+	case e.Local && srv.Local != nil:
 		path = pathLocal
 		query.Set("organization", e.Organization)
 	case e.Organization != "":
@@ -41,19 +41,19 @@ func (ser *server) signInURL(e apps.SignInTarget, returnTo string) string {
 
 // renderAccountChooser asks the user which account to continue with. Each choice is a link that contains a sealed
 // request. The link to stay with the current account works only for the user who is currently signed in.
-func (ser *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
-	returnTo := ser.resumeURL(c, next.Request)
-	principal, err := ser.currentUser(c)
+func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
+	returnTo := srv.resumeURL(c, next.Request)
+	principal, err := srv.currentUser(c)
 	if err != nil { // the session has just ended
-		return redirect(c, ser.signInURL(next.Target, returnTo))
+		return redirect(c, srv.signInURL(next.Target, returnTo))
 	}
 	page := ui.ChooseAccount{
-		Frame:        ser.frame("Choose an account"),
+		Frame:        srv.frame("Choose an account"),
 		Application:  next.AccountChoice.Application,
 		Organization: next.AccountChoice.Organization,
 		Unknown:      next.Target.Unknown,
 		Own:          principal.Organization.Name,
-		Switch:       ser.signInURL(next.Target, returnTo),
+		Switch:       srv.signInURL(next.Target, returnTo),
 		Back:         abandonURL(returnTo),
 	}
 	page.Self = returnTo
@@ -64,18 +64,18 @@ func (ser *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 		page.Expected = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {
-		page.Stay = ser.resumeURL(c, next.AccountChoice.ContinueRequest)
+		page.Stay = srv.resumeURL(c, next.AccountChoice.ContinueRequest)
 	}
-	return ser.render(c, http.StatusOK, page)
+	return srv.render(c, http.StatusOK, page)
 }
 
 // appSignInURL returns the application URL that restarts a sign-in in another region. The application is the one whose
 // request is pending at returnTo. It must send a new request, because the other region cannot read the pending one. The
 // result is "" if no request is pending or the application has no such URL.
-func (ser *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
-	id, _ := ser.pendingApplication(c, returnTo)
+func (srv *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
+	id, _ := srv.pendingApplication(c, returnTo)
 	if id == "" {
 		return ""
 	}
-	return ser.Apps.InitiateLoginURL(c.Request.Context(), id, region)
+	return srv.Apps.InitiateLoginURL(c.Request.Context(), id, region)
 }

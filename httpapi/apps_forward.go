@@ -18,15 +18,15 @@ import (
 
 // verifyRoutes returns the routes that reverse proxies call to authenticate a request. Proxies use either GET or the
 // method of the original request, and Envoy appends the original path to ours.
-func (ser *server) verifyRoutes() []route {
+func (srv *server) verifyRoutes() []route {
 	var routes []route
 	for _, method := range []string{
 		http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete, http.MethodOptions,
 		http.MethodConnect, http.MethodTrace,
 	} {
 		routes = append(routes,
-			route{method, apps.PathVerify, classVerify, ser.handleVerify, nil},
-			route{method, apps.PathVerify + "/*path", classVerify, ser.handleVerify, nil})
+			route{method, apps.PathVerify, classVerify, srv.handleVerify, nil},
+			route{method, apps.PathVerify + "/*path", classVerify, srv.handleVerify, nil})
 	}
 	return routes
 }
@@ -48,8 +48,8 @@ var identityHeaders = func() []string {
 //
 // The result depends only on the session cookie, not on the path or on other headers that a client could set. Every
 // response contains all identity headers, so a proxy that copies them overwrites any values that the client sent.
-func (ser *server) handleVerify(c *gin.Context) error {
-	identity, err := ser.Apps.Verify(c.Request.Context(), ser.sessionToken(c.Request))
+func (srv *server) handleVerify(c *gin.Context) error {
+	identity, err := srv.Apps.Verify(c.Request.Context(), srv.sessionToken(c.Request))
 	h := c.Writer.Header()
 	for i, value := range identity.Values() {
 		h[identityHeaders[i]] = []string{value}
@@ -61,15 +61,15 @@ func (ser *server) handleVerify(c *gin.Context) error {
 		c.Writer.WriteHeaderNow()
 		return nil
 	case directory.KindUnauthenticated:
-		return ser.writeSignInRequired(c)
+		return srv.writeSignInRequired(c)
 	}
 	return err
 }
 
 // writeSignInRequired responds with 401 and the URL that starts a sign-in. The URL appears twice: in a header, for
 // proxies that send their own redirect, and in an HTML page, for proxies that pass our response to the browser.
-func (ser *server) writeSignInRequired(c *gin.Context) error {
-	start := ser.Apps.StartURL()
+func (srv *server) writeSignInRequired(c *gin.Context) error {
+	start := srv.Apps.StartURL()
 	if rest := strings.TrimPrefix(c.Request.URL.RequestURI(), apps.PathVerify); strings.HasPrefix(rest, "/") {
 		start += "?rd=" + url.QueryEscape(oidc.SanitizeReturnTo(rest)) // the proxy appended the original path to ours
 	}
@@ -86,17 +86,17 @@ func (ser *server) writeSignInRequired(c *gin.Context) error {
 
 // startProxySignIn handles GET /auth/start. It redirects to the target in the rd parameter, after a sign-in if one is
 // needed. The target is either a local path or an application URL.
-func (ser *server) startProxySignIn(c *gin.Context) error {
-	target, err := ser.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
+func (srv *server) startProxySignIn(c *gin.Context) error {
+	target, err := srv.safeReturnURL(c, parseRedirectTarget(c.Request.URL.RawQuery))
 	if err == nil {
-		_, err = ser.currentUser(c)
+		_, err = srv.currentUser(c)
 	}
 	switch directory.KindOf(err) {
 	case 0:
 		return redirectExternal(c, target)
 	case directory.KindUnauthenticated:
 	case directory.KindUnavailable:
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	default:
 		return err
 	}
@@ -113,11 +113,11 @@ func toReturnPath(target string) string {
 }
 
 // safeReturnURL returns address if it is a local path or belongs to a registered application. Otherwise it returns "/".
-func (ser *server) safeReturnURL(c *gin.Context, address string) (string, error) {
+func (srv *server) safeReturnURL(c *gin.Context, address string) (string, error) {
 	if strings.HasPrefix(address, "/") {
 		return oidc.SanitizeReturnTo(address), nil
 	}
-	ok, err := ser.Apps.IsAllowedReturnURL(c.Request.Context(), address)
+	ok, err := srv.Apps.IsAllowedReturnURL(c.Request.Context(), address)
 	if !ok {
 		address = "/"
 	}

@@ -77,7 +77,7 @@ func TestApps_logoutKeepsAnotherUsersSession(t *testing.T) {
 	}
 }
 
-func TestApps_logoutDoesNotClaimThatTheBrowserIsSignedOut(t *testing.T) {
+func TestApps_logoutPageDoesNotFalselyReportSignOut(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	env.addProvisionedUser("sam", "sam@acme.example")
 	sam := env.newSignedInBrowser("sam@acme.example")
@@ -96,7 +96,7 @@ func TestApps_logoutEndsHintedAndCurrentSessionOfSameUser(t *testing.T) {
 	env, phone, hint := newAppLogoutEnv(t)
 	b := env.newSignedInBrowser(appUserEmail)
 	laptop := env.newSignedInBrowser(appUserEmail)
-	env.wantIdPLogoutRedirect(b,
+	env.wantProviderLogoutRedirect(b,
 		env.do(b, http.MethodPost, apps.PathLogout, hiddenFields(env.get(b, appLogoutPath(hint)).body)))
 	env.wantSignedIn(phone, false)
 	env.wantSignedIn(laptop, true)

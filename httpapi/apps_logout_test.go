@@ -30,11 +30,11 @@ func appLogoutPath(hint string, pairs ...string) string {
 	}, pairs...).Encode()
 }
 
-// wantIdPLogoutRedirect checks that the response redirects to the identity provider's logout endpoint, and that the
+// wantProviderLogoutRedirect checks that the response redirects to the identity provider's logout endpoint, and that the
 // browser's session has ended on both nodes. It returns the redirect URL.
-func (env *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
+func (env *appEnv) wantProviderLogoutRedirect(b *oidctest.Browser, a reply) *url.URL {
 	env.testEnv.t.Helper()
-	location := mustURL(env.testEnv.t, a.header.Get("Location"))
+	location := mustParseURL(env.testEnv.t, a.header.Get("Location"))
 	query := location.Query()
 	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.String(), env.provider.Issuer()+"/logout?") ||
 		query.Get("post_logout_redirect_uri") != env.server.URL+directory.PathSignedOut ||
@@ -46,9 +46,9 @@ func (env *appEnv) wantIdPLogoutRedirect(b *oidctest.Browser, a reply) *url.URL 
 	return location
 }
 
-// completeIdPLogout signs out at the identity provider, follows its redirect back to the second node, and returns that
+// completeProviderLogout signs out at the identity provider, follows its redirect back to the second node, and returns that
 // node's response.
-func (env *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
+func (env *appEnv) completeProviderLogout(b *oidctest.Browser, logoutURL *url.URL) reply {
 	env.testEnv.t.Helper()
 	b.StopAt = func(u *url.URL) bool { return u.Path == directory.PathSignedOut }
 	resp, _, err := b.SignIn(env.testEnv.t.Context(), logoutURL.String(), "", "")
@@ -65,7 +65,7 @@ func (env *appEnv) completeIdPLogout(b *oidctest.Browser, logoutURL *url.URL) re
 // node redirects to the application with the original state parameter.
 func TestApps_logoutContinuesAtIdP(t *testing.T) {
 	env, b, hint := newAppLogoutEnv(t)
-	a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
+	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint))))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
@@ -87,12 +87,12 @@ func TestApps_logoutContinuesAtIdP(t *testing.T) {
 func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 	env, b, _ := newAppLogoutEnv(t)
 	form := url.Values{"confirm": {"yes"}, "client_id": {"shop"}, "post_logout_redirect_uri": {shopLogoutURI}}
-	a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form)))
+	a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form)))
 	if a.status != http.StatusSeeOther || a.header.Get("Location") != shopLogoutURI {
 		t.Errorf("after the IdP logout: %d to %q", a.status, a.header.Get("Location"))
 	}
 	env, b, hint := newAppLogoutEnv(t)
-	a = env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
+	a = env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint, "post_logout_redirect_uri", ""))))
 	if a.status != http.StatusOK || !strings.Contains(a.body, "You are signed out") {
 		t.Errorf("after the IdP logout: %d to %q\n%s", a.status, a.header.Get("Location"), a.body)
 	}
@@ -103,7 +103,7 @@ func TestApps_confirmedLogoutContinuesAtIdP(t *testing.T) {
 func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	t.Run("no state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
-		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
+		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
 		if a := env.get(b, directory.PathSignedOut); a.header.Get("Location") != shopLogoutURI+"&state=a%26b" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
 		}
@@ -113,7 +113,7 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	})
 	t.Run("other state", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
-		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
+		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint)))
 		if a := env.get(b, directory.PathSignedOut+"?state=other"); a.status != http.StatusOK ||
 			a.header.Get("Location") != "" {
 			t.Errorf("%d to %q", a.status, a.header.Get("Location"))
@@ -130,12 +130,12 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 	})
 	t.Run("stale cookie", func(t *testing.T) {
 		env, b, hint := newAppLogoutEnv(t)
-		env.wantIdPLogoutRedirect(b, env.get(b, appLogoutPath(hint))) // the browser never returns from this logout
+		env.wantProviderLogoutRedirect(b, env.get(b, appLogoutPath(hint))) // the browser never returns from this logout
 		idpURL, _ := env.startSignIn(b, url.Values{"email": {appUserEmail}})
 		if a := env.get(b, env.authenticateAtIdP(b, idpURL, appUserEmail)); a.status != http.StatusSeeOther {
 			t.Fatalf("the next sign-in: %d", a.status)
 		}
-		a := env.completeIdPLogout(b, env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, "/logout", nil)))
+		a := env.completeProviderLogout(b, env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, "/logout", nil)))
 		if a.status != http.StatusOK || a.header.Get("Location") != "" {
 			t.Errorf("logout started by the user: %d to %q", a.status, a.header.Get("Location"))
 		}
@@ -144,7 +144,7 @@ func TestApps_logoutValidatesReturnFromIdP(t *testing.T) {
 
 // The browser is redirected directly to the application if the identity provider has no logout endpoint or is
 // unreachable, or if the return URL is too long for a cookie.
-func TestApps_logoutSkipsIdPIfUnavailable(t *testing.T) {
+func TestApps_logoutSkipsUnavailableProvider(t *testing.T) {
 	wantDirectRedirect := func(env *appEnv, b *oidctest.Browser, hint string) {
 		t.Helper()
 		a := env.get(b, appLogoutPath(hint))

@@ -27,7 +27,7 @@ func (env *appEnv) startPendingRequest(b *oidctest.Browser, pairs ...string) str
 // pending authorization request.
 func (env *appEnv) wantSignInRedirect(a reply) string {
 	env.testEnv.t.Helper()
-	location := mustURL(env.testEnv.t, a.header.Get("Location"))
+	location := mustParseURL(env.testEnv.t, a.header.Get("Location"))
 	returnTo := cmp.Or(location.Query().Get("return_to"), location.Query().Get("target_link_uri"))
 	if a.status != http.StatusSeeOther || !strings.HasPrefix(location.Path, "/login") ||
 		!strings.HasPrefix(returnTo, apps.PathAuthorize+"?resume=") {
@@ -44,7 +44,7 @@ func (env *appEnv) startSignInReturningTo(b *oidctest.Browser, returnTo string) 
 	if idpURL == "" {
 		env.testEnv.t.Fatalf("%d\n%s", page.status, page.body)
 	}
-	return mustURL(env.testEnv.t, idpURL)
+	return mustParseURL(env.testEnv.t, idpURL)
 }
 
 // signInAndResume signs in at the identity provider, resumes the pending authorization request at returnTo, and returns
@@ -305,7 +305,7 @@ func checkRefusedReauthentication(t *testing.T, env *appEnv, b *oidctest.Browser
 		t.Fatalf("%d\n%s", page.status, page.body)
 	}
 	idpURL, _ := env.startSignIn(b, form)
-	if query := mustURL(t, idpURL).Query(); query.Get("prompt") != "login" {
+	if query := mustParseURL(t, idpURL).Query(); query.Get("prompt") != "login" {
 		t.Errorf("on the retry, the identity provider received %v", query)
 	}
 	if params := env.appCallbackParams(env.get(b,

@@ -60,14 +60,14 @@ func (env *appEnv) findLink(page reply, text string) string {
 
 // wantIdPRedirect checks that the response redirects to the tenant's identity provider, and returns the query
 // parameters of the redirect.
-func (ten *tenant) wantIdPRedirect(a reply) url.Values {
-	ten.env.t.Helper()
+func (tn *tenant) wantIdPRedirect(a reply) url.Values {
+	tn.env.t.Helper()
 	location := a.header.Get("Location")
-	if !strings.HasPrefix(location, ten.provider.Issuer()+"/") {
-		ten.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", ten.slug, a.status,
+	if !strings.HasPrefix(location, tn.provider.Issuer()+"/") {
+		tn.env.t.Fatalf("want a redirect to the identity provider of %s, got %d to %q\n%s", tn.slug, a.status,
 			location, a.body)
 	}
-	return mustURL(ten.env.t, location).Query()
+	return mustParseURL(tn.env.t, location).Query()
 }
 
 // signInAndFollow follows the response's redirect to the identity provider and signs in the user there. It then follows
@@ -106,14 +106,14 @@ func (env *appEnv) addGlobexTenant() *tenant {
 }
 
 // moveToOtherRegion records that the organization has moved to the other region.
-func (ten *tenant) moveToOtherRegion() {
-	ten.env.t.Helper()
-	ten.propose(&command.StepMove{
-		To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: ten.env.parts.Regions[1]},
+func (tn *tenant) moveToOtherRegion() {
+	tn.env.t.Helper()
+	tn.propose(&command.StepMove{
+		To: directory.MoveRequested, Destination: directory.Cluster{ID: "cluster-eu", Region: tn.env.parts.Regions[1]},
 	})
-	ten.propose(&command.StepMove{To: directory.MoveConsented})
-	ten.propose(&command.StepMove{To: directory.MoveFrozen})
-	ten.propose(&command.StepMove{To: directory.MoveLeft, Slug: ten.slug})
+	tn.propose(&command.StepMove{To: directory.MoveConsented})
+	tn.propose(&command.StepMove{To: directory.MoveFrozen})
+	tn.propose(&command.StepMove{To: directory.MoveLeft, Slug: tn.slug})
 }
 
 // If the application passes an email address or an organization, the browser goes directly to the identity provider
@@ -145,7 +145,7 @@ func TestDirectSignIn_skipsSignInPage(t *testing.T) {
 
 // The organization parameter may match two organizations. The order of precedence is ID, then reference ID, then slug
 // or domain.
-func TestDirectSignIn_prefersIDOverReferenceIDOverSlug(t *testing.T) {
+func TestDirectSignIn_resolvesOrganizationByPrecedence(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	globex := env.addGlobexTenant()
@@ -272,7 +272,7 @@ func TestAccountChoice_appearsIfHintNamesAnotherUser(t *testing.T) {
 
 // The identity provider may return a different user than the one in the login hint. In that case, the user is always
 // asked which account to use. The sign-in never continues automatically.
-func TestAccountChoice_appearsIfIdPReturnsAnotherUser(t *testing.T) {
+func TestAccountChoice_appearsIfProviderReturnsAnotherUser(t *testing.T) {
 	t.Parallel()
 	env := newAppEnv(t, false)
 	b := env.browser()

@@ -36,71 +36,71 @@ const (
 
 // authorizeApp handles GET /oidc/authorize. It redirects to the application with the authorization response, or to the
 // sign-in page if the user must sign in first.
-func (ser *server) authorizeApp(c *gin.Context) error {
+func (srv *server) authorizeApp(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return ser.handleAppError(c, &authserver.Error{
+		return srv.handleAppError(c, &authserver.Error{
 			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
 		})
 	}
 	if pending := values.Get(fieldResume); pending != "" {
-		return ser.resumeAuthorization(c, pending, values.Has(fieldAbandon))
+		return srv.resumeAuthorization(c, pending, values.Has(fieldAbandon))
 	}
-	next, err := ser.Apps.Authorize(c.Request.Context(), ser.sessionToken(c.Request), values)
-	return ser.continueAuthorization(c, next, err)
+	next, err := srv.Apps.Authorize(c.Request.Context(), srv.sessionToken(c.Request), values)
+	return srv.continueAuthorization(c, next, err)
 }
 
 // resumeAuthorization resumes or abandons a pending authorization request.
-func (ser *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
-	pending = ser.pendingRequest(c, pending)
+func (srv *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
+	pending = srv.pendingRequest(c, pending)
 	if abandon {
-		return ser.handleAppError(c, ser.Apps.Abandon(c.Request.Context(), pending))
+		return srv.handleAppError(c, srv.Apps.Abandon(c.Request.Context(), pending))
 	}
-	next, err := ser.Apps.Resume(c.Request.Context(), ser.sessionToken(c.Request), pending)
-	return ser.continueAuthorization(c, next, err)
+	next, err := srv.Apps.Resume(c.Request.Context(), srv.sessionToken(c.Request), pending)
+	return srv.continueAuthorization(c, next, err)
 }
 
 // continueAuthorization takes the next step of an authorization request. It redirects to the application, shows the
 // account chooser, or starts a sign-in that returns to the request.
-func (ser *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
+func (srv *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResult, err error) error {
 	switch {
 	case err != nil:
-		return ser.handleAppError(c, err)
+		return srv.handleAppError(c, err)
 	case next.Location != "":
 		return redirectExternal(c, next.Location)
 	case next.AccountChoice != nil:
-		return ser.renderAccountChooser(c, next)
+		return srv.renderAccountChooser(c, next)
 	}
-	return redirect(c, ser.signInURL(next.Target, ser.resumeURL(c, next.Request)))
+	return redirect(c, srv.signInURL(next.Target, srv.resumeURL(c, next.Request)))
 }
 
 // resumeURL returns the URL that resumes a sealed authorization request. While v0.2 nodes may still be running, it
 // stores the request in a cookie.
-func (ser *server) resumeURL(c *gin.Context, request string) string {
-	if !ser.Apps.IsUpgrading(c.Request.Context()) {
+func (srv *server) resumeURL(c *gin.Context, request string) string {
+	if !srv.Apps.IsUpgrading(c.Request.Context()) {
 		return resumePath + request
 	}
 	name := seal.RandomText(9)
-	ser.setCookie(c, ser.cookieName(requestCookie+name), request, apps.RequestLifetime)
+	srv.setCookie(c, srv.cookieName(requestCookie+name), request, apps.RequestLifetime)
 	return resumePath + name
 }
 
 // pendingRequest returns the sealed authorization request that the resume parameter refers to. The parameter usually
 // contains the request itself. In the v0.2 format, it names the cookie that holds the request.
-func (ser *server) pendingRequest(c *gin.Context, text string) string {
+func (srv *server) pendingRequest(c *gin.Context, text string) string {
 	if len(text) > maxRequestName {
 		return text
 	}
-	return cookieValue(c.Request, ser.cookieName(requestCookie+text))
+	return cookieValue(c.Request, srv.cookieName(requestCookie+text))
 }
 
 // redirectPostToGet returns a handler that redirects a POST to an equivalent GET request for path (OpenID Connect Core
 // §3.1.2.1, RP-Initiated Logout §2). The POST may come from another site, in which case browsers omit the session
 // cookie.
-func (ser *server) redirectPostToGet(path string) handler {
+func (srv *server) redirectPostToGet(path string) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil || len(c.Request.PostForm.Encode()) > maxRedirectQuery {
-			return ser.handleAppError(c, &authserver.Error{
+			return srv.handleAppError(c, &authserver.Error{
 				Code: authserver.CodeInvalidRequest, Detail: "the form data is malformed or too large",
 			})
 		}
@@ -120,11 +120,11 @@ func redirectExternal(c *gin.Context, location string) error {
 
 // handleAppError sends an error to the application's redirect URI if that URI has been validated. Otherwise it shows
 // the error to the user (RFC 6749 §4.1.2.1).
-func (ser *server) handleAppError(c *gin.Context, err error) error {
+func (srv *server) handleAppError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
 		if directory.KindOf(err) == directory.KindUnavailable {
-			return ser.renderUnavailable(c, true)
+			return srv.renderUnavailable(c, true)
 		}
 		return err
 	}
@@ -132,8 +132,8 @@ func (ser *server) handleAppError(c *gin.Context, err error) error {
 	if authErr.Redirect != "" {
 		return redirectExternal(c, authErr.Redirect)
 	}
-	return ser.render(c, http.StatusBadRequest, ui.Message{
-		Frame:     ser.frame("Cannot continue"),
+	return srv.render(c, http.StatusBadRequest, ui.Message{
+		Frame:     srv.frame("Cannot continue"),
 		Tone:      ui.ToneTrouble,
 		Heading:   "The application sent an invalid request",
 		Text:      ui.ToSentence(authErr.Detail),
@@ -146,75 +146,75 @@ func (ser *server) handleAppError(c *gin.Context, err error) error {
 
 // getAppLogout handles GET /oidc/logout. It ends the session if the request includes an ID token of that session, and
 // otherwise asks the user to confirm.
-func (ser *server) getAppLogout(c *gin.Context) error {
+func (srv *server) getAppLogout(c *gin.Context) error {
 	values, err := url.ParseQuery(c.Request.URL.RawQuery)
 	if err != nil {
-		return ser.handleAppError(c, &authserver.Error{
+		return srv.handleAppError(c, &authserver.Error{
 			Code: authserver.CodeInvalidRequest, Detail: "the query string is malformed",
 		})
 	}
-	logout, err := ser.Apps.Logout(c.Request.Context(), ser.sessionToken(c.Request), values)
+	logout, err := srv.Apps.Logout(c.Request.Context(), srv.sessionToken(c.Request), values)
 	if err != nil {
-		return ser.handleAppError(c, err)
+		return srv.handleAppError(c, err)
 	}
 	if !logout.NeedsConfirmation {
-		return ser.signOut(c, logout)
+		return srv.signOut(c, logout)
 	}
 	if !logout.OtherSession {
-		_, _ = ser.currentUser(c) // selects the brand of the page
+		_, _ = srv.currentUser(c) // selects the brand of the page
 	}
 	page := ui.LeaveApplication{
-		Frame:       ser.frame("Sign out"),
+		Frame:       srv.frame("Sign out"),
 		Name:        logout.DisplayName,
 		Application: logout.Application,
 		Elsewhere:   logout.OtherSession,
 		Action:      apps.PathLogout,
 		Hidden:      []ui.Field{{Name: fieldConfirm, Value: "yes"}},
 	}
-	app, err := ser.findApplication(c, func(place *apps.Link) bool {
+	app, err := srv.findApplication(c, func(place *apps.Link) bool {
 		return string(place.Application) == logout.Parameters.Get("client_id")
 	})
 	if err != nil {
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	}
 	page.Back = app.URL
 	for _, name := range slices.Sorted(maps.Keys(logout.Parameters)) {
 		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: logout.Parameters.Get(name)})
 	}
-	return ser.render(c, http.StatusOK, page)
+	return srv.render(c, http.StatusOK, page)
 }
 
 // postAppLogout handles POST /oidc/logout. The form is either the user's confirmation or a logout request from an
 // application.
-func (ser *server) postAppLogout(c *gin.Context) error {
+func (srv *server) postAppLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil || !c.Request.PostForm.Has(fieldConfirm) {
-		return ser.redirectPostToGet(apps.PathLogout)(c)
+		return srv.redirectPostToGet(apps.PathLogout)(c)
 	}
-	if !ser.isSameOrigin(c.Request) {
-		return ser.rejectCrossOriginForm(c)
+	if !srv.isSameOrigin(c.Request) {
+		return srv.rejectCrossOriginForm(c)
 	}
-	logout, err := ser.Apps.ConfirmLogout(c.Request.Context(), ser.sessionToken(c.Request), c.Request.PostForm)
+	logout, err := srv.Apps.ConfirmLogout(c.Request.Context(), srv.sessionToken(c.Request), c.Request.PostForm)
 	switch {
 	case err != nil:
-		return ser.handleAppError(c, err)
+		return srv.handleAppError(c, err)
 	case !logout.OtherSession:
-		return ser.signOut(c, logout)
+		return srv.signOut(c, logout)
 	case logout.Location != "":
 		return redirectExternal(c, logout.Location)
 	}
 	// The usual page would claim that this browser is signed out, but it may still have another user's session.
-	return ser.render(c, http.StatusOK, ui.Message{
-		Frame: ser.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
+	return srv.render(c, http.StatusOK, ui.Message{
+		Frame: srv.frame("Signed out"), Tone: ui.ToneCalm, Heading: "The application’s session has ended",
 		Text: "Anyone who is signed in on this browser remains signed in.", Action: "Your applications", Link: "/",
 	})
 }
 
 // postLogoutURL returns the application's post-logout redirect URL, or "" if there is none. It is called when the
 // browser returns from signing out at the identity provider.
-func (ser *server) postLogoutURL(c *gin.Context) string {
-	value := cookieValue(c.Request, ser.cookieName(postLogoutCookie))
-	if value == "" || ser.Apps == nil {
+func (srv *server) postLogoutURL(c *gin.Context) string {
+	value := cookieValue(c.Request, srv.cookieName(postLogoutCookie))
+	if value == "" || srv.Apps == nil {
 		return ""
 	}
-	return ser.Apps.ResumeLogout(c.Request.Context(), value)
+	return srv.Apps.ResumeLogout(c.Request.Context(), value)
 }

@@ -348,7 +348,7 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 
 	b := env.newSignedInBrowser(appUserEmail)
 	_, hint := env.redeemCode(env.obtainCode(b))
-	env.wantIdPLogoutRedirect(b, env.get(b, logoutURL("id_token_hint", hint)))
+	env.wantProviderLogoutRedirect(b, env.get(b, logoutURL("id_token_hint", hint)))
 
 	b = env.newSignedInBrowser(appUserEmail)
 	for _, values := range [][]string{{"client_id", "shop"}, {"id_token_hint", hint}} {
@@ -372,7 +372,7 @@ func TestApps_logoutRequiresHintOrConfirmation(t *testing.T) {
 		t.Errorf("unregistered redirect URI: status %d", a.status)
 	}
 	form.Set("post_logout_redirect_uri", shopLogoutURI)
-	env.wantIdPLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form))
+	env.wantProviderLogoutRedirect(b, env.do(b, http.MethodPost, apps.PathLogout, form))
 	if a = env.get(b, apps.PathLogout); a.status != http.StatusSeeOther || a.header.Get("Location") != "/logout" {
 		t.Errorf("logout without a session: %d to %s", a.status, a.header.Get("Location"))
 	}

@@ -16,8 +16,8 @@ import (
 	"domicile/oidc/oidctest"
 )
 
-func (ten *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) {
-	o, _ := ten.env.ledger.FSM.View().Organization(ten.id)
+func (tn *tenant) linkedSubjects(user directory.ResourceID) (subjects []string) {
+	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
 	for link := range o.LinksOf(user) {
 		subjects = append(subjects, link.Subject)
 	}
@@ -26,10 +26,10 @@ func (ten *tenant) linkedSubjects(user directory.ResourceID) (subjects []string)
 
 // signInViaOrgLink starts a sign-in on the organization's own page, authenticates at its identity provider as login,
 // and returns the response to the callback.
-func (ten *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
-	ten.env.t.Helper()
-	idpURL, _ := ten.env.startOrgSignIn(b, ten.slug)
-	return ten.env.get(b, ten.env.authenticateAtIdP(b, idpURL.String(), login))
+func (tn *tenant) signInViaOrgLink(b *oidctest.Browser, login string) reply {
+	tn.env.t.Helper()
+	idpURL, _ := tn.env.startOrgSignIn(b, tn.slug)
+	return tn.env.get(b, tn.env.authenticateAtIdP(b, idpURL.String(), login))
 }
 
 // sessionUserID returns the ID of the user who is signed in to the browser.
@@ -43,7 +43,7 @@ func (e *testEnv) sessionUserID(b *oidctest.Browser) directory.ResourceID {
 
 // An attacker tries to set up an account with the victim's email address before the victim first signs in. The attacker
 // must not control that account afterward. A self-asserted name must never be enough to link an identity to an account.
-func TestAttack30_accountPreHijacking(t *testing.T) {
+func TestAttack30_accountCannotBePreHijacked(t *testing.T) {
 	const address = "victim@acme.example"
 	attackAsOutsider := func(t *testing.T, e *testEnv) {
 		t.Helper()
@@ -169,12 +169,12 @@ func TestAttack33_justInTimeDoesNotRestoreRemovedUsers(t *testing.T) {
 const userSchema = "urn:ietf:params:scim:schemas:core:2.0:User"
 
 // provision creates a user through SCIM with the given JSON fields, and returns the user's ID.
-func (ten *tenant) provision(token, jsonFields string) string {
-	ten.env.t.Helper()
-	a := ten.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
+func (tn *tenant) provision(token, jsonFields string) string {
+	tn.env.t.Helper()
+	a := tn.doSCIM(token, http.MethodPost, "/Users", `{"schemas":["`+userSchema+`"],"active":true,`+jsonFields+`}`)
 	var created struct{ ID string }
 	if err := json.Unmarshal([]byte(a.body), &created); err != nil || a.status != http.StatusCreated || created.ID == "" {
-		ten.env.t.Fatalf("%d %s", a.status, a.body)
+		tn.env.t.Fatalf("%d %s", a.status, a.body)
 	}
 	return created.ID
 }

@@ -11,27 +11,27 @@ import (
 )
 
 // useSharedRedirect switches the tenant's connection to the shared redirect URI.
-func (ten *tenant) useSharedRedirect(namesIssuer bool) {
-	ten.env.t.Helper()
-	ten.settings.SharedRedirect = true
-	ten.settings.NamesIssuer = namesIssuer
-	ten.putConnection(true)
-	ten.provider.SetClient(oidctest.Client{
-		ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug,
-		RedirectURIs: []string{ten.env.server.URL + "/signin-oidc"},
+func (tn *tenant) useSharedRedirect(namesIssuer bool) {
+	tn.env.t.Helper()
+	tn.settings.SharedRedirect = true
+	tn.settings.NamesIssuer = namesIssuer
+	tn.putConnection(true)
+	tn.provider.SetClient(oidctest.Client{
+		ID: "client-" + tn.slug, Secret: "client secret of " + tn.slug,
+		RedirectURIs: []string{tn.env.server.URL + "/signin-oidc"},
 	})
 }
 
 // countTokenAndUserinfoCalls returns the number of requests to the identity provider's token and userinfo endpoints.
-func (ten *tenant) countTokenAndUserinfoCalls() int {
-	return ten.provider.Count(oidctest.EndpointToken) + ten.provider.Count(oidctest.EndpointUserinfo)
+func (tn *tenant) countTokenAndUserinfoCalls() int {
+	return tn.provider.Count(oidctest.EndpointToken) + tn.provider.Count(oidctest.EndpointUserinfo)
 }
 
 // The organizations acme and evil use the shared redirect URI. A victim starts a sign-in with evil, whose authorization
 // endpoint forwards the victim to acme's identity provider with acme's client ID. Acme's identity provider returns a
 // code and identifies itself in the iss parameter. The sign-in was started with a different issuer, so the code must
 // not be sent to evil or anywhere else.
-func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
+func TestAttack15_mixUpAtSharedRedirectURIFails(t *testing.T) {
 	for name, test := range map[string]struct {
 		advertisedIss bool // whether evil advertised the iss parameter when its connection was created
 		faults        []oidctest.Fault
@@ -57,7 +57,7 @@ func TestAttack15_mixUpAtSharedRedirectURI(t *testing.T) {
 				t.Fatalf("the victim was sent to %s", sent)
 			}
 			callback := e.authenticateAtIdP(victim, rewriteQuery(sent, "client_id", "client-acme"), "alice@acme.example")
-			params := mustURL(t, callback).Query()
+			params := mustParseURL(t, callback).Query()
 			if params.Get("code") == "" || params.Get("iss") != acme.provider.Issuer() ||
 				params.Get("state") != sent.Query().Get("state") {
 				t.Fatalf("the honest identity provider redirected to %s", callback)
@@ -101,7 +101,7 @@ func TestAttack19_duplicateParametersAreRejected(t *testing.T) {
 				"empty":    func(string) string { return "" },
 			} {
 				b := e.browser()
-				callback := mustURL(t, e.signInUntilCallback(b, "alice@acme.example", "/"))
+				callback := mustParseURL(t, e.signInUntilCallback(b, "alice@acme.example", "/"))
 				first := callback.Query().Get(name)
 				if first == "" {
 					t.Fatalf("there is no %s in %s", name, callback)
@@ -147,7 +147,7 @@ func (e *testEnv) plantCookie(b *oidctest.Browser, name, value string) {
 // The attacker starts a sign-in and obtains its cookie, callback URL and code. The attacker then plants some of these
 // in the victim's browser. In every case, the victim either is signed in to their own account or is not signed in at
 // all.
-func TestAttack46_plantedTransaction(t *testing.T) {
+func TestAttack46_plantedTransactionCannotHijackSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -195,8 +195,8 @@ func TestAttack46_plantedTransaction(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			mallory, victim := e.browser(), e.browser()
-			theirs := mustURL(t, e.signInUntilCallback(mallory, "mallory@acme.example", "/"))
-			own := mustURL(t, e.signInUntilCallback(victim, "alice@acme.example", "/"))
+			theirs := mustParseURL(t, e.signInUntilCallback(mallory, "mallory@acme.example", "/"))
+			own := mustParseURL(t, e.signInUntilCallback(victim, "alice@acme.example", "/"))
 			target := test.plant(victim, own, e.cookies(mallory, "domicile_tx_")[0], theirs)
 			e.wantRefusal(victim, e.get(victim, target), test.want)
 		})

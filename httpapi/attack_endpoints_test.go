@@ -76,9 +76,9 @@ func (m *maliciousIdP) wantSignInSuccess() {
 	}
 }
 
-// forEachIdPCall runs test as a subtest for each request in idpCalls. It checks that a normal sign-in succeeds before
+// forEachProviderCall runs test as a subtest for each request in idpCalls. It checks that a normal sign-in succeeds before
 // and after the subtests.
-func (m *maliciousIdP) forEachIdPCall(t *testing.T, test func(t *testing.T, c idpCall)) {
+func (m *maliciousIdP) forEachProviderCall(t *testing.T, test func(t *testing.T, c idpCall)) {
 	m.wantSignInSuccess()
 	for _, c := range idpCalls {
 		t.Run(c.name, func(t *testing.T) {
@@ -107,9 +107,9 @@ func (m *maliciousIdP) prepareAttempt() {
 // DNS rebinding points the host name of a working identity provider to an internal address. This happens either before
 // the sign-in or after one of the identity provider's responses. The node must resolve and check the name again for
 // every network connection.
-func TestAttack40_rebindingDuringSignIn(t *testing.T) {
+func TestAttack40_rebindingDuringSignInIsBlocked(t *testing.T) {
 	m := newMaliciousIdP(t)
-	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
+	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, internalIP := range []string{
 			"0.0.0.0", "::", "::ffff:0.0.0.0", "64:ff9b::7f00:1", "169.254.169.254", "10.0.0.1", "fd00:ec2::254", "fe80::1",
 		} {
@@ -146,10 +146,10 @@ func (c idpCall) previousPath() string {
 
 // A valid issuer's discovery document lists an internal address as an endpoint. The node must not connect to that
 // address. Each endpoint is tested.
-func TestAttack38_internalURLsInDiscoveryDocument(t *testing.T) {
+func TestAttack38_internalURLsInDiscoveryDocumentAreBlocked(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
-	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
+	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, internalHost := range trap.internalHosts() {
 			m.prepareAttempt()
 			m.withLock(func() {
@@ -167,10 +167,10 @@ func TestAttack38_internalURLsInDiscoveryDocument(t *testing.T) {
 
 // An endpoint of a valid issuer redirects to an internal address. The node must not follow the redirect. Each endpoint
 // is tested.
-func TestAttack39_redirectToInternalAddress(t *testing.T) {
+func TestAttack39_redirectToInternalAddressIsNotFollowed(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	m.dns.SetAddresses("metadata.acme.example", mustParseAddrs("0.0.0.0"))
-	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
+	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		want := c.reason
 		if c.name == "token" {
 			want = oidc.ReasonExchange // the endpoint did respond, so the identity provider is not considered down
@@ -187,7 +187,7 @@ func TestAttack39_redirectToInternalAddress(t *testing.T) {
 }
 
 // An owner registers a valid issuer whose discovery URL redirects to an internal address.
-func TestAttack39_redirectDuringRegistration(t *testing.T) {
+func TestAttack39_redirectDuringRegistrationIsNotFollowed(t *testing.T) {
 	m, trap := newMaliciousIdP(t), newTrapListener(t)
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
@@ -224,7 +224,7 @@ func (m *maliciousIdP) invalidCertificates(t *testing.T) map[string]tls.Certific
 
 // An identity provider's endpoint presents an invalid certificate. The node must not send it a request, so that neither
 // a code nor the client secret can leak. Each endpoint is tested.
-func TestAttack58_invalidCertificateAtEachEndpoint(t *testing.T) {
+func TestAttack58_invalidCertificateIsRejectedAtEachEndpoint(t *testing.T) {
 	m := newMaliciousIdP(t)
 	certs := m.invalidCertificates(t)
 	env := newAdminEnv(t)
@@ -241,7 +241,7 @@ func TestAttack58_invalidCertificateAtEachEndpoint(t *testing.T) {
 			}
 		}
 	}
-	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
+	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for name, certificate := range certs {
 			m.prepareAttempt()
 			host := name + ".acme.example"

@@ -55,12 +55,12 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	if err != nil {
 		t.Fatal(err)
 	}
-	ten := &tenant{env: e, id: "acme", slug: "acme", connection: "cloud"}
-	ten.settings.AuthMethod = directory.AuthPost
+	tn := &tenant{env: e, id: "acme", slug: "acme", connection: "cloud"}
+	tn.settings.AuthMethod = directory.AuthPost
 	address := ""
 	for range 10 { // retry, because another process may take the port before we listen on it
 		address = freeAddress(t)
-		ten.provider, err = oidctest.New(oidctest.Config{
+		tn.provider, err = oidctest.New(oidctest.Config{
 			Addr: address, Issuer: issuer, TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
 			Clients: []oidctest.Client{{ID: "client-acme", Secret: "client secret of acme"}},
 		})
@@ -71,11 +71,11 @@ func newKnownIdPEnv(t *testing.T, issuer string, domains ...string) *knownIdPEnv
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(ten.provider.Close)
-	p := &knownIdPEnv{e, ten, map[string]string{issuerURL.Host: address}}
+	t.Cleanup(tn.provider.Close)
+	p := &knownIdPEnv{e, tn, map[string]string{issuerURL.Host: address}}
 	e.useHostRewriter(&hostRewriter{hosts: p.hosts})
-	ten.createOrg("Acme", domains...)
-	ten.putConnection(true)
+	tn.createOrg("Acme", domains...)
+	tn.putConnection(true)
 	return p
 }
 
@@ -96,15 +96,15 @@ func freeAddress(t *testing.T) string {
 }
 
 // enableSCIM enables SCIM for the tenant and returns a new SCIM token.
-func (ten *tenant) enableSCIM() string {
-	ten.env.t.Helper()
-	ten.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
-	return ten.env.createSCIMToken(ten.id)
+func (tn *tenant) enableSCIM() string {
+	tn.env.t.Helper()
+	tn.updateOrg(func(f *command.OrganizationFields) { f.SCIM = directory.SCIMActive })
+	return tn.env.createSCIMToken(tn.id)
 }
 
 // doSCIM sends a SCIM request, as the tenant's identity provider would.
-func (ten *tenant) doSCIM(token, method, path, body string) reply {
-	ten.env.t.Helper()
-	return ten.env.send(method, ten.env.server.URL+"/scim/v2/"+string(ten.id)+path, "application/scim+json", body,
+func (tn *tenant) doSCIM(token, method, path, body string) reply {
+	tn.env.t.Helper()
+	return tn.env.send(method, tn.env.server.URL+"/scim/v2/"+string(tn.id)+path, "application/scim+json", body,
 		"Authorization", "Bearer "+token)
 }

@@ -113,7 +113,7 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 	started := e.doWithForgedHeaders(b, http.MethodPost, "/login/start", url.Values{"email": {appUserEmail}}, headers)
 	e.checkNoForgedHost(started, "start")
 	idpURL := started.header.Get("Location")
-	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustURL(e.t,
+	if want := e.server.URL + "/signin-oidc/" + string(env.connection); mustParseURL(e.t,
 		idpURL).Query().Get("redirect_uri") != want {
 		e.t.Fatalf("the sign-in redirected to %q: %d", idpURL, started.status)
 	}
@@ -152,7 +152,7 @@ func (env *appEnv) checkFlowWithForgedHeaders(headers map[string]string, clientI
 	}
 	logoutResp := e.doWithForgedHeaders(b, http.MethodPost, "/logout", nil, headers)
 	e.checkNoForgedHost(logoutResp, "sign-out")
-	if to := mustURL(e.t,
+	if to := mustParseURL(e.t,
 		logoutResp.header.Get("Location")); !strings.HasPrefix(to.Query().Get("post_logout_redirect_uri"), e.server.URL+"/") {
 		e.t.Errorf("the sign-out returned %d to %s", logoutResp.status, to)
 	}

@@ -162,20 +162,20 @@ func TestAttack42_unknownKeyIDsCannotForceKeyFetches(t *testing.T) {
 
 // sendForgedTokens sends a forged ID token, logout token and revocation token to a node, and checks that each is
 // rejected.
-func (e *testEnv) sendForgedTokens(t *testing.T, ten *tenant, node int, claims func() map[string]any) {
+func (e *testEnv) sendForgedTokens(t *testing.T, tn *tenant, node int, claims func() map[string]any) {
 	sameOrigin := http.Header{"Sec-Fetch-Site": {"same-origin"}}
-	started := e.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {ten.slug}}.Encode(), sameOrigin)
+	started := e.serveOnNode(node, http.MethodPost, "/login/start", url.Values{"organization": {tn.slug}}.Encode(), sameOrigin)
 	query := url.Values{
 		"code": {"code"}, "state": {parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")},
-		"iss": {ten.provider.Issuer()},
+		"iss": {tn.provider.Issuer()},
 	}
-	callback := "/signin-oidc/" + string(ten.connection) + "?" + query.Encode()
+	callback := "/signin-oidc/" + string(tn.connection) + "?" + query.Encode()
 	if a := e.serveOnNode(node, http.MethodGet, callback, "", http.Header{},
 		started.Result().Cookies()...); a.Code != http.StatusForbidden {
 		t.Errorf("sign-in: callback status %d, start status %d", a.Code, started.Code)
 	}
 	logout := url.Values{"logout_token": {newForgedJWT("logout+jwt", claims())}}.Encode()
-	if a := e.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(ten.connection), logout,
+	if a := e.serveOnNode(node, http.MethodPost, "/backchannel-logout/"+string(tn.connection), logout,
 		http.Header{}); a.Code != http.StatusBadRequest {
 		t.Errorf("a logout token: %d %s", a.Code, a.Body)
 	}
@@ -184,7 +184,7 @@ func (e *testEnv) sendForgedTokens(t *testing.T, ten *tenant, node int, claims f
 		"Authorization": {"Bearer " + newForgedJWT("global-token-revocation+jwt", claims())},
 	}
 	body := `{"sub_id":{"format":"email","email":"alice@acme.example"}}`
-	if a := e.serveOnNode(node, http.MethodPost, "/revoke/"+string(ten.connection), body,
+	if a := e.serveOnNode(node, http.MethodPost, "/revoke/"+string(tn.connection), body,
 		bearer); a.Code != http.StatusUnauthorized {
 		t.Errorf("a revocation: %d %s", a.Code, a.Body)
 	}

@@ -15,7 +15,7 @@ import (
 // Break-glass sign-in is available even while the identity provider works, because an outage cannot be detected from
 // outside. To limit abuse, a break-glass session has limited permissions, expires after an hour, and leaves an audit
 // trail that the user cannot erase.
-func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
+func TestAttack55_breakGlassSessionIsLimitedAndAudited(t *testing.T) {
 	const breakGlassEmail = "spare@globex.example"
 	e := newLocalEnv(t).testEnv
 	env := &localEnv{e, e.addTenant("globex", "globex.example")}
@@ -104,7 +104,7 @@ func TestAttack55_breakGlassWhileIdPIsHealthy(t *testing.T) {
 func (env *localEnv) checkBreakGlassPermissions(b *oidctest.Browser) {
 	env.testEnv.t.Helper()
 	base := "/api/v1/organizations/" + string(env.id)
-	cookies := b.Cookies(mustURL(env.testEnv.t, env.origin()))
+	cookies := b.Cookies(mustParseURL(env.testEnv.t, env.origin()))
 	i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return c.Name == "domicile_session" })
 	if i < 0 {
 		env.testEnv.t.Fatal("no session cookie")

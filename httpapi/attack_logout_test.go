@@ -72,7 +72,7 @@ func TestAttack12_tokensOfWrongTypeAreRejected(t *testing.T) {
 	}
 }
 
-func TestAttack51_forgedBackChannelLogout(t *testing.T) {
+func TestAttack51_forgedBackChannelLogoutIsRejected(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	evil := e.addTenant("evil", "evil.example")
 	evil.addProvisionedUser("sub-alice", "alice@evil.example") // same subject at a different identity provider
@@ -152,7 +152,7 @@ func TestAttack51_forgedBackChannelLogout(t *testing.T) {
 	})
 }
 
-func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
+func TestAttack52_forgedFrontChannelLogoutHasNoEffect(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	evil := e.addTenant("evil", "evil.example")
 	b := acme.signInWithNewBrowser("alice@acme.example")
@@ -212,21 +212,21 @@ func TestAttack52_forgedFrontChannelLogout(t *testing.T) {
 	e.wantSignedIn(b, false)
 }
 
-func TestAttack59_forgedTokenRevocation(t *testing.T) {
+func TestAttack59_forgedTokenRevocationIsRejected(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	evil := e.addTenant("evil", "evil.example")
 	evil.addProvisionedUser("sub-alice", "alice@evil.example")
 	evil.addUser(directory.SourceSCIM, "eve@evil.example", "shared@evil.example")
 	alice := acme.signInWithNewBrowser("alice@acme.example")
-	revoke := func(ten *tenant, token, subject string) reply {
-		return e.send(http.MethodPost, ten.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
+	revoke := func(tn *tenant, token, subject string) reply {
+		return e.send(http.MethodPost, tn.connectionURL("/revoke/"), "application/json", `{"sub_id":`+subject+`}`,
 			"Authorization", "Bearer "+token)
 	}
-	sign := func(ten *tenant, client, endpoint string, faults ...oidctest.Fault) string {
+	sign := func(tn *tenant, client, endpoint string, faults ...oidctest.Fault) string {
 		t.Helper()
-		ten.provider.Script(oidctest.Faults{Lasting: faults})
-		defer ten.provider.Script(oidctest.Faults{})
-		token, err := ten.provider.RevocationToken(client, endpoint)
+		tn.provider.Script(oidctest.Faults{Lasting: faults})
+		defer tn.provider.Script(oidctest.Faults{})
+		token, err := tn.provider.RevocationToken(client, endpoint)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -97,7 +97,7 @@ func TestAttack48_claimsAreEscapedOnPages(t *testing.T) {
 	page := e.get(b, callback)
 	e.wantRefusal(b, page, oidc.ReasonProviderRefused)
 	e.checkSecurityHeaders(page, "the provider's error", false)
-	if description := mustURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
+	if description := mustParseURL(t, callback).Query().Get("error_description"); !strings.Contains(description, "<script>") ||
 		slices.ContainsFunc(strings.FieldsFunc(description, func(r rune) bool {
 			return strings.ContainsRune("<>/", r)
 		}), func(part string) bool {

@@ -135,7 +135,7 @@ func basicModules() []oidfModule {
 // checkScopes checks that the required scopes are requested, and that the user was linked based on the userinfo claims
 // alone.
 func checkScopes(t *testing.T, env *oidfEnv) {
-	query := mustURL(t, env.authorizationURL(env.browser())).Query()
+	query := mustParseURL(t, env.authorizationURL(env.browser())).Query()
 	scopes := strings.Fields(query.Get("scope"))
 	for _, scope := range []string{"openid", "profile", "email"} {
 		if !slices.Contains(scopes, scope) {
@@ -176,7 +176,7 @@ func checkBasicAuth(t *testing.T, env *oidfEnv) {
 	}
 }
 
-func TestOIDF_basic(t *testing.T) {
+func TestOIDF_passesBasicPlan(t *testing.T) {
 	t.Parallel()
 	for _, m := range basicModules() {
 		t.Run(m.name, func(t *testing.T) { m.run(t, directory.ResponseQuery) })
@@ -246,9 +246,9 @@ func (env *oidfEnv) checkClaimSourcesIgnored(t *testing.T, source map[string]any
 	env.wantRefusal(b, env.completeSignIn(b, env.authorizationURL(b), "mallory@acme.example"), oidc.ReasonNotProvisioned)
 }
 
-// TestOIDF_formPost runs the basic modules with the form_post response mode, plus a module that returns an error in
+// TestOIDF_passesFormPostPlan runs the basic modules with the form_post response mode, plus a module that returns an error in
 // that mode.
-func TestOIDF_formPost(t *testing.T) {
+func TestOIDF_passesFormPostPlan(t *testing.T) {
 	t.Parallel()
 	for _, m := range append(basicModules(), oidfModule{
 		name: "oidcc-client-test-form-post-error", faults: []oidctest.Fault{oidctest.ResponseError},
@@ -258,8 +258,8 @@ func TestOIDF_formPost(t *testing.T) {
 	}
 }
 
-// TestOIDF_config runs the modules of the Config RP plan.
-func TestOIDF_config(t *testing.T) {
+// TestOIDF_passesConfigPlan runs the modules of the Config RP plan.
+func TestOIDF_passesConfigPlan(t *testing.T) {
 	for _, m := range []oidfModule{
 		{name: "oidcc-client-test-discovery-openid-config", check: func(t *testing.T, env *oidfEnv) {
 			if r := env.onlyRequestTo("/.well-known/openid-configuration"); r.Method != http.MethodGet {
@@ -315,7 +315,7 @@ func TestOIDF_config(t *testing.T) {
 }
 
 // The identity provider can initiate a sign-in with either GET or POST.
-func TestOIDF_thirdPartyInitiated(t *testing.T) {
+func TestOIDF_supportsThirdPartyInitiatedSignIn(t *testing.T) {
 	t.Run("oidcc-client-test-3rd-party-init-login", func(t *testing.T) {
 		env := newOIDFEnv(t, directory.ResponseQuery)
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
@@ -325,7 +325,7 @@ func TestOIDF_thirdPartyInitiated(t *testing.T) {
 					"iss": {env.provider.Issuer()}, "login_hint": {"alice@acme.example"},
 					"target_link_uri": {env.server.URL + "/deep"},
 				}).header.Get("Location")
-				if hint := mustURL(t, idpURL).Query().Get("login_hint"); hint != "alice@acme.example" {
+				if hint := mustParseURL(t, idpURL).Query().Get("login_hint"); hint != "alice@acme.example" {
 					t.Errorf("%s %s: login_hint %q", method, path, hint)
 				}
 				done := env.get(b, env.authenticateAtIdP(b, idpURL, "alice@acme.example"))

@@ -218,14 +218,14 @@ func parseURLOrEmpty(address string) *url.URL {
 // probe calls the try function and returns the fingerprint of the response. The result includes the number of ledger
 // writes and identity provider requests that the call caused. If two probes cause the same work, their timing reveals
 // nothing.
-func (e *testEnv) probe(ten *tenant, try func() reply) string {
+func (e *testEnv) probe(tn *tenant, try func() reply) string {
 	e.t.Helper()
 	seq := e.ledger.FSM.View().Seq()
-	idpRequests := len(ten.provider.Requests())
+	idpRequests := len(tn.provider.Requests())
 	a := try()
 	e.waitForEmails()
 	return fmt.Sprintf("%s\n%d ledger writes, %d IdP requests", fingerprint(a), e.ledger.FSM.View().Seq()-seq,
-		len(ten.provider.Requests())-idpRequests)
+		len(tn.provider.Requests())-idpRequests)
 }
 
 // newEnumerationEnv creates an organization with active, deactivated, deleted, invited and break-glass users.

@@ -22,7 +22,7 @@ func (e *testEnv) startOrgSignIn(b *oidctest.Browser, slug string) (*url.URL, ur
 	if location == "" {
 		e.t.Fatalf("the sign-in did not start: %d\n%s", page.status, page.body)
 	}
-	u := mustURL(e.t, location)
+	u := mustParseURL(e.t, location)
 	return u, u.Query()
 }
 
@@ -38,7 +38,7 @@ func rewriteQuery(u *url.URL, pairs ...string) string {
 // challenge and nonce of a sign-in that the attacker started. Acme's identity provider does not send the iss parameter,
 // so the code could end up at evil's token endpoint. The attack fails because acme's identity provider never redirects
 // to evil's redirect URI.
-func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
+func TestAttack16_mixUpWithoutIssuerFails(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -66,7 +66,7 @@ func TestAttack16_mixUpWithoutIssuer(t *testing.T) {
 	// With acme's own redirect URI, the identity provider does issue a code. But the code arrives at acme's callback,
 	// which cannot complete a sign-in that was started with evil.
 	page := e.get(victim, rewriteQuery(own, "state", victimQuery.Get("state")))
-	code := mustURL(t, page.header.Get("Location"))
+	code := mustParseURL(t, page.header.Get("Location"))
 	if page.status != http.StatusSeeOther || !strings.HasPrefix(code.Path, "/signin-oidc/"+string(acme.connection)) {
 		t.Fatalf("%d to %s", page.status, code)
 	}
@@ -167,7 +167,7 @@ func TestAttack16_issStaysRequiredAtSharedRedirectURI(t *testing.T) {
 
 // Users can sign in through an identity provider that does not check the PKCE verifier. Even then, a code stolen from
 // one browser is useless in another, because the ID token contains the first browser's nonce.
-func TestAttack23_idpIgnoresPKCE(t *testing.T) {
+func TestAttack23_stolenCodeIsUselessEvenWithoutPKCE(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -190,9 +190,9 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
 			acme.configureIdP("", test.faults...)
-			stolen := mustURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
+			stolen := mustParseURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
 			attacker := e.browser()
-			own := mustURL(t, e.signInUntilCallback(attacker, "alice@acme.example", "/"))
+			own := mustParseURL(t, e.signInUntilCallback(attacker, "alice@acme.example", "/"))
 			e.wantRefusal(attacker, e.get(attacker, rewriteQuery(own, "code", stolen)), test.want)
 		})
 	}
@@ -208,7 +208,7 @@ func TestAttack23_idpIgnoresPKCE(t *testing.T) {
 }
 
 // A valid ID token is rejected if it was issued for another browser's sign-in with the same identity provider.
-func TestAttack06_nonceOfAnotherBrowser(t *testing.T) {
+func TestAttack06_nonceFromAnotherBrowserIsRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -230,7 +230,7 @@ func entraIssuer(tenant string) string {
 
 // All Entra ID tenants share the same host and keys, and their administrators can give users any email address. Here, a
 // user of tenant B has the email address of a user of tenant A.
-func TestAttack25_otherEntraTenant(t *testing.T) {
+func TestAttack25_otherEntraTenantCannotImpersonateUser(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	victim := p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	p.addIdPUser("sub-mallory", "mallory@evil.example", map[string]any{
@@ -261,7 +261,7 @@ func TestAttack25_otherEntraTenant(t *testing.T) {
 
 // A low-privileged administrator of tenant A assigns a colleague's email address to another account. If the colleague
 // has signed in before, the address no longer gives access to the colleague's account.
-func TestAttack25_emailReassignedWithinTenant(t *testing.T) {
+func TestAttack25_reassignedEmailCannotTakeOverAccount(t *testing.T) {
 	p := newKnownIdPEnv(t, entraIssuer(tenantA), "acme.example")
 	p.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.IssNotSupported}})
 	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
@@ -323,7 +323,7 @@ func TestAttack26_multiTenantIssuerIsRejected(t *testing.T) {
 
 // Anyone can have a Google account, and all accounts have the same issuer. Only the hosted domain (the hd claim) shows
 // which organization an account belongs to.
-func TestAttack27_googleAccountOutsideHostedDomain(t *testing.T) {
+func TestAttack27_googleAccountOutsideHostedDomainIsRefused(t *testing.T) {
 	p := newKnownIdPEnv(t, "https://accounts.google.com", "acme.example", "acme.test")
 	p.addUser(directory.SourceSCIM, "alice@acme.example", "alice@acme.example")
 	for name, hosted := range map[string]any{

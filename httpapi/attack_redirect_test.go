@@ -27,12 +27,12 @@ type returnURLInput struct {
 
 // This test submits more than a thousand return URLs to every input that accepts one, at both the start and the end of
 // a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
-func TestAttack45_openRedirectCorpus(t *testing.T) {
+func TestAttack45_returnURLsCannotRedirectToOtherOrigins(t *testing.T) {
 	t.Parallel()
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
-	base := mustURL(t, e.server.URL+"/signin-oidc/x?code=y")
+	base := mustParseURL(t, e.server.URL+"/signin-oidc/x?code=y")
 	targets := redirect.Targets(e.server.URL)
 	for _, g := range e.returnURLInputs(acme) {
 		t.Run(g.name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func (e *testEnv) checkStaysOnOrigin(b *oidctest.Browser, base *url.URL, target 
 
 // returnURLInputs returns all places that accept a return URL. If the URL is used only at the end of a sign-in, the
 // submit function runs the whole sign-in.
-func (e *testEnv) returnURLInputs(ten *tenant) []returnURLInput {
+func (e *testEnv) returnURLInputs(tn *tenant) []returnURLInput {
 	finish := func(b *oidctest.Browser, page reply) string {
 		location := e.get(b, e.authenticateAtIdP(b, page.header.Get("Location"), "alice@acme.example")).header.Get("Location")
 		if strings.HasPrefix(location, "/login/back/") { // long return URLs take an extra redirect
@@ -119,7 +119,7 @@ func (e *testEnv) returnURLInputs(ten *tenant) []returnURLInput {
 		}},
 		{name: "IdP-initiated sign-in", stripsOrigin: true, submit: func(b *oidctest.Browser, target string) string {
 			return finish(b,
-				e.initiate(b, http.MethodGet, "/login/initiate/"+string(ten.connection),
+				e.initiate(b, http.MethodGet, "/login/initiate/"+string(tn.connection),
 					url.Values{"target_link_uri": {target}}))
 		}},
 		{
@@ -134,7 +134,7 @@ func (e *testEnv) returnURLInputs(ten *tenant) []returnURLInput {
 			return returnToInPage(e.get(b, query("/login", "return_to", target)))
 		}},
 		{name: "page of an organization", submit: func(b *oidctest.Browser, target string) string {
-			return returnToInPage(e.get(b, query("/login/"+ten.slug, "return_to", target)))
+			return returnToInPage(e.get(b, query("/login/"+tn.slug, "return_to", target)))
 		}},
 		{name: "local sign-in page", submit: func(b *oidctest.Browser, target string) string {
 			return returnToInPage(e.get(b, query("/login/local", "return_to", target)))
@@ -199,7 +199,7 @@ func TestAttack45_applicationURIsMustMatchExactly(t *testing.T) {
 	env := newAppEnv(t, false)
 	registered := []string{shopLogoutURI, "https://shop.example/"}
 	b := oidctest.NewBrowser(&http.Transport{TLSClientConfig: env.clientTLSConfig()})
-	base := mustURL(t, env.server.URL+apps.PathLogout)
+	base := mustParseURL(t, env.server.URL+apps.PathLogout)
 	externalRedirect := func(a reply) string {
 		location := a.header.Get("Location")
 		if location == "" || redirect.Origin(base, location) == env.server.URL {

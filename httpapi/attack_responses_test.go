@@ -128,7 +128,7 @@ func TestAttack41_endlessResponsesAreCutOff(t *testing.T) {
 		AllowLoopback: true, RootCAs: m.roots, HeaderTimeout: 250 * time.Millisecond, TotalTimeout: 500 * time.Millisecond,
 		Resolver: m.dns.Resolver(), BeforeConnect: egresstest.LoopbackOnly(t),
 	})
-	m.forEachIdPCall(t, func(t *testing.T, c idpCall) {
+	m.forEachProviderCall(t, func(t *testing.T, c idpCall) {
 		for _, abusive := range abusiveResponses() {
 			m.prepareAttempt()
 			transport.forPath = transport.normal
@@ -159,7 +159,7 @@ const (
 
 // If an identity provider's token or JWKS endpoint hangs, only a limited number of sign-ins wait for it. Users of other
 // organizations are not affected.
-func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
+func TestAttack41_slowProviderDoesNotAffectOtherOrganizations(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]oidctest.Fault{"code": oidctest.TokenHang, "keys": oidctest.KeysHang} {
 		t.Run(name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 			globex := e.addTenant("globex", "globex.example")
 			acme.addProvisionedUser("sub-alice", "alice@acme.example")
 			globex.addProvisionedUser("sub-bob", "bob@globex.example")
-			code := mustURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
+			code := mustParseURL(t, e.signInUntilCallback(e.browser(), "alice@acme.example", "/")).Query().Get("code")
 			acme.configureIdP("", fault, oidctest.CodeReusable, oidctest.PKCEIgnored) // lets all callbacks use the same code
 
 			ctx, cancel := context.WithCancel(t.Context())
@@ -215,15 +215,15 @@ func TestAttack41_slowIdPDoesNotAffectOthers(t *testing.T) {
 }
 
 // newCallbackRequests starts n sign-ins and returns their callback requests, which all carry the given code.
-func (ten *tenant) newCallbackRequests(ctx context.Context, n int, code string) []*http.Request {
+func (tn *tenant) newCallbackRequests(ctx context.Context, n int, code string) []*http.Request {
 	callbacks := make([]*http.Request, n)
-	form := url.Values{"organization": {ten.slug}}.Encode()
+	form := url.Values{"organization": {tn.slug}}.Encode()
 	for i := range callbacks {
-		started := ten.env.serveOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
+		started := tn.env.serveOnNode(0, http.MethodPost, "/login/start", form, http.Header{"Sec-Fetch-Site": {"same-origin"}})
 		state := parseURLOrEmpty(started.Header().Get("Location")).Query().Get("state")
-		query := url.Values{"code": {code}, "iss": {ten.provider.Issuer()}, "state": {state}}
+		query := url.Values{"code": {code}, "iss": {tn.provider.Issuer()}, "state": {state}}
 		callbacks[i] = httptest.NewRequestWithContext(ctx, http.MethodGet,
-			"/signin-oidc/"+string(ten.connection)+"?"+query.Encode(), nil)
+			"/signin-oidc/"+string(tn.connection)+"?"+query.Encode(), nil)
 		for _, cookie := range started.Result().Cookies() {
 			callbacks[i].AddCookie(cookie)
 		}

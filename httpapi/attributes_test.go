@@ -132,7 +132,7 @@ func TestAttributes_areDisclosedOnlyIfListed(t *testing.T) {
 }
 
 // Applications that match users by email address need to know whether the organization owns the address's domain.
-func TestEvents_emailVerifiedFollowsDomains(t *testing.T) {
+func TestEvents_emailVerifiedReflectsDomainOwnership(t *testing.T) {
 	env := newAdminEnv(t)
 	f := env.newOrgFixture("acme")
 	ada := f.provisionEmployee()

@@ -18,9 +18,9 @@ const operatorActor = "operator"
 
 // requirePermission wraps an API handler so that it runs only for authenticated callers that have the required
 // permission. It stores the caller in the request context.
-func (ser *server) requirePermission(permission api.Permission, run openapi.Handler) handler {
+func (srv *server) requirePermission(permission api.Permission, run openapi.Handler) handler {
 	return func(c *gin.Context) error {
-		authorize := func() error { return ser.authorizeRequest(c, permission) }
+		authorize := func() error { return srv.authorizeRequest(c, permission) }
 		if err := authorize(); err != nil {
 			return err // fail before reading the body
 		}
@@ -30,8 +30,8 @@ func (ser *server) requirePermission(permission api.Permission, run openapi.Hand
 }
 
 // authorizeRequest authenticates the caller and checks that the caller has the permission.
-func (ser *server) authorizeRequest(c *gin.Context, permission api.Permission) error {
-	caller, err := ser.authenticateCaller(c, func(linkCaller api.Caller) bool { return linkCaller.CanAccess(c.Param("id")) })
+func (srv *server) authorizeRequest(c *gin.Context, permission api.Permission) error {
+	caller, err := srv.authenticateCaller(c, func(linkCaller api.Caller) bool { return linkCaller.CanAccess(c.Param("id")) })
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (ser *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 		!api.Owner.AtLeast(permission.MinAuthority) {
 		return missingTokenError()
 	}
-	if err := ser.checkCSRF(c.Request); err != nil {
+	if err := srv.checkCSRF(c.Request); err != nil {
 		return err
 	}
 	openapi.SetCaller(c, caller)
@@ -52,40 +52,40 @@ func (ser *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 // A bearer token takes precedence, because clients send it deliberately. A link cookie is less trustworthy, because
 // anyone can send a link to a user. It takes precedence over the session only if linkApplies reports that the link
 // grants access to the requested resource.
-func (ser *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
+func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
 	if token, ok := bearerToken(c.Request); ok {
-		return ser.authenticateToken(c, token)
+		return srv.authenticateToken(c, token)
 	}
-	linkCookie := cookieValue(c.Request, ser.linkCookieName())
-	session := ser.sessionToken(c.Request)
+	linkCookie := cookieValue(c.Request, srv.linkCookieName())
+	session := srv.sessionToken(c.Request)
 	if linkCookie == "" && session == "" {
 		return api.Caller{}, missingTokenError()
 	}
-	linkCaller, err := ser.Console.CallerByCookie(c.Request.Context(), linkCookie, c.ClientIP())
+	linkCaller, err := srv.Console.CallerByCookie(c.Request.Context(), linkCookie, c.ClientIP())
 	if err == nil && linkApplies(linkCaller) || session == "" ||
 		err != nil && directory.KindOf(err) != directory.KindUnauthenticated {
 		return linkCaller, err
 	}
-	principal, sessionErr := ser.currentUser(c)
+	principal, sessionErr := srv.currentUser(c)
 	switch {
 	case sessionErr != nil && err == nil:
 		return linkCaller, nil
 	case sessionErr != nil:
 		return api.Caller{}, sessionErr
 	}
-	caller, err := ser.Console.CallerBySession(c.Request.Context(), principal.User, principal.Session)
+	caller, err := srv.Console.CallerBySession(c.Request.Context(), principal.User, principal.Session)
 	caller.Name, _ = displayIdentity(principal)
 	return caller, err
 }
 
-func (ser *server) authenticateToken(c *gin.Context, token string) (api.Caller, error) {
-	if hash := ser.OperatorTokenHash(); hash != [32]byte{} && seal.EqualHash(seal.HashToken(token), hash) {
+func (srv *server) authenticateToken(c *gin.Context, token string) (api.Caller, error) {
+	if hash := srv.OperatorTokenHash(); hash != [32]byte{} && seal.EqualHash(seal.HashToken(token), hash) {
 		return api.Caller{Actor: operatorActor, Authority: api.Operator}, nil
 	}
-	caller, err := ser.Console.CallerByKey(c.Request.Context(), token, c.ClientIP())
+	caller, err := srv.Console.CallerByKey(c.Request.Context(), token, c.ClientIP())
 	if directory.KindOf(err) == directory.KindUnauthenticated {
 		err = directory.Errorf(directory.KindUnauthenticated, "",
-			"the token is not a valid operator token or API key for region %s", ser.Region.ID)
+			"the token is not a valid operator token or API key for region %s", srv.Region.ID)
 	}
 	return caller, err
 }
@@ -97,11 +97,11 @@ func missingTokenError() error {
 
 // checkCSRF protects against cross-site request forgery. A write request that is authenticated by a cookie must come
 // from our own origin and have a content type that an HTML form cannot send.
-func (ser *server) checkCSRF(r *http.Request) error {
+func (srv *server) checkCSRF(r *http.Request) error {
 	if _, ok := bearerToken(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil
 	}
-	if !ser.isSameOrigin(r) {
+	if !srv.isSameOrigin(r) {
 		return directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}
 	if mediaType, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || mediaType != "application/json" {

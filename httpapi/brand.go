@@ -30,58 +30,58 @@ func setBrandOrganization(c *gin.Context, name string) { c.Set(keyBrandOrganizat
 
 // brandOrganization returns the name of the organization whose brand the response should show, or "" if the
 // organization is unknown.
-func (ser *server) brandOrganization(c *gin.Context) string {
+func (srv *server) brandOrganization(c *gin.Context) string {
 	if name, ok := c.Get(keyBrandOrganization); ok {
 		return name.(string)
 	}
 	named := cmp.Or(c.Param("slug"), c.Param("connection"))
-	if token := c.Param("token"); token != "" && ser.Local != nil {
-		named = string(ser.Local.OrganizationOf(token))
+	if token := c.Param("token"); token != "" && srv.Local != nil {
+		named = string(srv.Local.OrganizationOf(token))
 	}
 	if strings.HasPrefix(c.FullPath(), pathLogin) { // ignore the current session, which may belong to another organization
-		return cmp.Or(named, ser.resolveSlug(c, c.Request.Form.Get("organization"), true))
+		return cmp.Or(named, srv.resolveSlug(c, c.Request.Form.Get("organization"), true))
 	}
 	return cmp.Or(named, c.GetString(keySessionOrganization))
 }
 
 // applyBrand returns page with the brand of the request's organization.
-func (ser *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
+func (srv *server) applyBrand(c *gin.Context, page ui.Page) ui.Page {
 	if login, ok := page.(ui.Login); ok { // the general sign-in page has no slug and shows no organization's brand
 		setBrandOrganization(c, login.Slug)
 	}
-	name := ser.brandOrganization(c)
+	name := srv.brandOrganization(c)
 	if name == "" {
 		return page
 	}
-	return ui.WithBrand(page, ser.brands.Find(c.Request.Context(), name))
+	return ui.WithBrand(page, srv.brands.Find(c.Request.Context(), name))
 }
 
 // saveBrand stores the request's organization in a cookie if the organization has a brand. A later page reads the
 // cookie with restoreBrand.
-func (ser *server) saveBrand(c *gin.Context) {
-	if o, ok := ser.brands.Owner(c.Request.Context(), ser.brandOrganization(c)); ok {
-		ser.setCookie(c, ser.cookieName(brandCookie), o.Slug, brandMaxAge)
+func (srv *server) saveBrand(c *gin.Context) {
+	if o, ok := srv.brands.Owner(c.Request.Context(), srv.brandOrganization(c)); ok {
+		srv.setCookie(c, srv.cookieName(brandCookie), o.Slug, brandMaxAge)
 	} else {
-		ser.deleteCookiesIfSet(c, ser.cookieName(brandCookie))
+		srv.deleteCookiesIfSet(c, srv.cookieName(brandCookie))
 	}
 }
 
 // restoreBrand selects the brand of the organization that saveBrand stored.
-func (ser *server) restoreBrand(c *gin.Context) {
-	setBrandOrganization(c, cookieValue(c.Request, ser.cookieName(brandCookie)))
+func (srv *server) restoreBrand(c *gin.Context) {
+	setBrandOrganization(c, cookieValue(c.Request, srv.cookieName(brandCookie)))
 }
 
 // brandedLink rewrites a link to a sign-in page so that the page shows the current brand. It returns other links
 // unchanged.
-func (ser *server) brandedLink(c *gin.Context, link string) string {
-	o, branded := ser.brands.Owner(c.Request.Context(), ser.brandOrganization(c))
+func (srv *server) brandedLink(c *gin.Context, link string) string {
+	o, branded := srv.brands.Owner(c.Request.Context(), srv.brandOrganization(c))
 	to, err := url.Parse(link)
 	if !branded || err != nil || to.Host != "" {
 		return link
 	}
 	if to.Path == pathLogin {
 		to.Path = pathLocal
-		if _, hasSSO, _ := ser.SignIn.Organization(c.Request.Context(), o.Slug); hasSSO {
+		if _, hasSSO, _ := srv.SignIn.Organization(c.Request.Context(), o.Slug); hasSSO {
 			to.Path = pathLogin + "/" + o.Slug
 		}
 	}
@@ -94,7 +94,7 @@ func (ser *server) brandedLink(c *gin.Context, link string) string {
 }
 
 // getBrandAsset handles GET /static/brands/:organization/:file.
-func (ser *server) getBrandAsset(c *gin.Context) error {
-	asset, ok := ser.brands.Asset(c.Request.Context(), c.Param("organization"), c.Param("file"))
+func (srv *server) getBrandAsset(c *gin.Context) error {
+	asset, ok := srv.brands.Asset(c.Request.Context(), c.Param("organization"), c.Param("file"))
 	return sendAsset(c, asset, ok)
 }

@@ -23,8 +23,8 @@ const (
 	brandLogo = `<svg xmlns="http://www.w3.org/2000/svg"><circle r="1"/></svg>`
 )
 
-func (ten *tenant) setBrand() {
-	ten.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
+func (tn *tenant) setBrand() {
+	tn.propose(&command.PutBrand{BrandFields: directory.BrandFields{Name: brandName, Color: "#7a1fa2", Logo: brandLogo}})
 }
 
 // wantBrand checks the brand of a page. If want is true, the page must show the brand that setBrand configured.

@@ -33,24 +33,24 @@ const (
 )
 
 // consoleRoutes returns the routes of the console. Each page's forms are posted to the page's own URL.
-func (ser *server) consoleRoutes() []route {
+func (srv *server) consoleRoutes() []route {
 	routes := []route{
-		{http.MethodGet, pathConsole, classSignIn, ser.openConsole, nil},
-		{http.MethodPost, "/language", classSignIn, ser.setLanguage, nil},
+		{http.MethodGet, pathConsole, classSignIn, srv.openConsole, nil},
+		{http.MethodPost, "/language", classSignIn, srv.setLanguage, nil},
 	}
-	return slices.Concat(routes, ser.pageRoutes(pathConsole+"/:organization", pages.OrganizationPages),
-		ser.pageRoutes(pages.Root(""), pages.OfRegion))
+	return slices.Concat(routes, srv.pageRoutes(pathConsole+"/:organization", pages.OrganizationPages),
+		srv.pageRoutes(pages.Root(""), pages.RegionPages))
 }
 
-func (ser *server) pageRoutes(root string, all []pages.Page) []route {
+func (srv *server) pageRoutes(root string, all []pages.Page) []route {
 	var routes []route
 	for i := range all {
 		page, path := &all[i], root+all[i].Path
 		routes = append(routes,
-			route{http.MethodGet, path, classConsole, ser.pageGetHandler(all, page), nil},
-			route{http.MethodPost, path, classConsole, ser.pagePostHandler(all, page), nil})
+			route{http.MethodGet, path, classConsole, srv.pageGetHandler(all, page), nil},
+			route{http.MethodPost, path, classConsole, srv.pagePostHandler(all, page), nil})
 		if page.Download != nil {
-			routes = append(routes, route{http.MethodGet, path + ".csv", classCSV, ser.pageCSVHandler(page), nil})
+			routes = append(routes, route{http.MethodGet, path + ".csv", classCSV, srv.pageCSVHandler(page), nil})
 		}
 	}
 	return routes
@@ -58,15 +58,15 @@ func (ser *server) pageRoutes(root string, all []pages.Page) []route {
 
 // managementLinks returns a link to the organization if the user can manage it. Otherwise it returns links to the teams
 // that the user administers.
-func (ser *server) managementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
-	caller, err := ser.Console.CallerBySession(ctx, principal.User, principal.Session)
+func (srv *server) managementLinks(ctx context.Context, principal oidc.Principal) ([]ui.Destination, error) {
+	caller, err := srv.Console.CallerBySession(ctx, principal.User, principal.Session)
 	if err != nil {
 		return nil, err
 	}
 	if home := pages.Home(pages.OrganizationPages, caller, principal.Organization.Slug); home != "/" {
 		return []ui.Destination{{Name: principal.Organization.Name, URL: home}}, nil
 	}
-	teams, err := ser.Console.AdministeredTeams(ctx, principal.User, principal.Session)
+	teams, err := srv.Console.AdministeredTeams(ctx, principal.User, principal.Session)
 	var links []ui.Destination
 	for _, team := range teams {
 		links = append(links, ui.Destination{
@@ -78,18 +78,18 @@ func (ser *server) managementLinks(ctx context.Context, principal oidc.Principal
 
 // callerOrganization returns the caller and the caller's organization, which is nil if the caller acts on the whole
 // region. If the browser has both a session and a link cookie, the session takes precedence.
-func (ser *server) callerOrganization(c *gin.Context) (*directory.Organization, api.Caller, error) {
-	caller, err := ser.authenticateCaller(c, func(api.Caller) bool { return false })
+func (srv *server) callerOrganization(c *gin.Context) (*directory.Organization, api.Caller, error) {
+	caller, err := srv.authenticateCaller(c, func(api.Caller) bool { return false })
 	if err != nil || caller.Organization == "" {
 		return nil, caller, err
 	}
-	o, err := ser.Console.CallerOrganization(c.Request.Context(), caller, "")
+	o, err := srv.Console.CallerOrganization(c.Request.Context(), caller, "")
 	return o, caller, err
 }
 
 // openConsole handles GET /console. It redirects to the caller's organization console or to the region console.
-func (ser *server) openConsole(c *gin.Context) error {
-	o, caller, err := ser.callerOrganization(c)
+func (srv *server) openConsole(c *gin.Context) error {
+	o, caller, err := srv.callerOrganization(c)
 	switch {
 	case err == nil && o == nil:
 		return redirect(c, pages.Root(""))
@@ -98,35 +98,35 @@ func (ser *server) openConsole(c *gin.Context) error {
 	case directory.KindOf(err) == directory.KindUnauthenticated:
 		return redirect(c, withReturnTo(pathLogin, pathConsole))
 	default:
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	}
 }
 
 // authorizePage authenticates the caller, finds the organization that the page belongs to, and checks that the caller
 // may open the page. If handled is true, a response was already written, such as a redirect to the sign-in page.
-func (ser *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.Request, handled bool, err error) {
+func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.Request, handled bool, err error) {
 	slug := c.Param("organization")
-	if move, moved := ser.Console.FindMoved(c.Request.Context(), slug); moved {
-		return nil, true, ser.renderMovedPage(c, move)
+	if move, moved := srv.Console.FindMoved(c.Request.Context(), slug); moved {
+		return nil, true, srv.renderMovedPage(c, move)
 	}
-	caller, err := ser.authenticateCaller(c, func(linkCaller api.Caller) bool {
-		_, err := ser.resolvePageOrganization(c, linkCaller, slug)
+	caller, err := srv.authenticateCaller(c, func(linkCaller api.Caller) bool {
+		_, err := srv.resolvePageOrganization(c, linkCaller, slug)
 		return err == nil
 	})
 	switch kind := directory.KindOf(err); {
 	case err == nil:
 	case kind == directory.KindUnauthenticated && c.Request.Method == http.MethodPost:
-		return nil, true, ser.renderResubmitPage(c)
+		return nil, true, srv.renderResubmitPage(c)
 	case kind == directory.KindUnauthenticated && slug == "":
-		return nil, true, ser.renderOperatorSignIn(c)
+		return nil, true, srv.renderOperatorSignIn(c)
 	case kind == directory.KindUnauthenticated:
 		return nil, true, redirect(c, withReturnTo(pathLogin, c.Request.URL.RequestURI()))
 	case kind == directory.KindUnavailable && c.Request.Method == http.MethodGet:
-		return nil, true, ser.renderUnavailable(c, true)
+		return nil, true, srv.renderUnavailable(c, true)
 	default:
 		return nil, false, err
 	}
-	o, err := ser.resolvePageOrganization(c, caller, slug)
+	o, err := srv.resolvePageOrganization(c, caller, slug)
 	if err != nil {
 		return nil, false, err
 	}
@@ -136,14 +136,14 @@ func (ser *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.R
 			"your role in %s does not have access to this page", o.Name)
 	}
 	return &pages.Request{
-		Context: c.Request.Context(), Console: ser.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
-		Organization: o, Language: ser.language(c),
+		Context: c.Request.Context(), Console: srv.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
+		Organization: o, Language: srv.language(c),
 	}, false, nil
 }
 
 // resolvePageOrganization returns the organization with the given slug, if the caller has access to it. An empty slug
 // selects the region's pages, which only the operator may open.
-func (ser *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (pages.Organization, error) {
+func (srv *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (pages.Organization, error) {
 	if slug == "" {
 		if caller.Authority != api.Operator {
 			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "",
@@ -151,7 +151,7 @@ func (ser *server) resolvePageOrganization(c *gin.Context, caller api.Caller, sl
 		}
 		return pages.Organization{}, nil
 	}
-	o, err := ser.Console.CallerOrganization(c.Request.Context(), caller, slug)
+	o, err := srv.Console.CallerOrganization(c.Request.Context(), caller, slug)
 	if directory.KindOf(err) == directory.KindNotFound {
 		err = directory.Errorf(directory.KindNotFound, "", "this organization does not exist, or you do not have access to it")
 	}
@@ -162,18 +162,18 @@ func (ser *server) resolvePageOrganization(c *gin.Context, caller api.Caller, sl
 }
 
 // renderOperatorSignIn renders a page that explains how the operator signs in.
-func (ser *server) renderOperatorSignIn(c *gin.Context) error {
-	return ser.render(c, http.StatusUnauthorized, ui.Message{
-		Frame: ser.frame("For the operator"), Tone: ui.ToneNotice, Heading: "Operator sign-in required",
+func (srv *server) renderOperatorSignIn(c *gin.Context) error {
+	return srv.render(c, http.StatusUnauthorized, ui.Message{
+		Frame: srv.frame("For the operator"), Tone: ui.ToneNotice, Heading: "Operator sign-in required",
 		Text:   "You need a one-time link to open these pages.",
 		Advice: "Run “domicile console” to get one.", Action: "Go to sign-in", Link: pathLogin,
 	})
 }
 
 // pageCSVHandler returns a handler that exports the list on a page as CSV.
-func (ser *server) pageCSVHandler(page *pages.Page) handler {
+func (srv *server) pageCSVHandler(page *pages.Page) handler {
 	return func(c *gin.Context) error {
-		req, handled, err := ser.authorizePage(c, page)
+		req, handled, err := srv.authorizePage(c, page)
 		if handled || err != nil {
 			return err
 		}
@@ -181,32 +181,32 @@ func (ser *server) pageCSVHandler(page *pages.Page) handler {
 		if err != nil {
 			return err
 		}
-		return ser.sendDownload(c, "text/csv", &download)
+		return srv.sendDownload(c, "text/csv", &download)
 	}
 }
 
 // pageGetHandler returns the GET handler of a console page.
-func (ser *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
+func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 	return func(c *gin.Context) error {
-		req, handled, err := ser.authorizePage(c, page)
+		req, handled, err := srv.authorizePage(c, page)
 		if handled || err != nil {
 			return err
 		}
-		flash, undo := ser.popFlash(c)
-		if created := ser.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
+		flash, undo := srv.popFlash(c)
+		if created := srv.lastCreateForm(c); strings.HasPrefix(created, shortHash(c.Request.URL.Path)) {
 			// from now on, submitting the same form is a new request, not a reload
-			ser.deleteCookie(c, ser.cookieName(createdCookie))
+			srv.deleteCookie(c, srv.cookieName(createdCookie))
 		}
 		req.Context = ledger.WithSharedView(req.Context)
 		data, err := page.Show(req)
 		if directory.KindOf(err) == directory.KindInvalid && len(req.Query) > 0 { // the search parameters are invalid
 			req.Query = url.Values{}
-			return ser.renderPageWithErrors(c, all, page, req, err, "")
+			return srv.renderPageWithErrors(c, all, page, req, err, "")
 		}
 		if err != nil {
 			return err
 		}
-		return ser.render(c, http.StatusOK, ser.withLayout(c, all, page, req, ui.Console{
+		return srv.render(c, http.StatusOK, srv.withLayout(c, all, page, req, ui.Console{
 			File: page.File, Done: flash, Undo: undo, Data: data,
 		}))
 	}
@@ -215,67 +215,67 @@ func (ser *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 // pagePostHandler returns the POST handler of a console page. The handler runs the action for the clicked button. It
 // then redirects, so that reloading the page does not resubmit the form. A rejected form is shown again with the user's
 // input.
-func (ser *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
+func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 	return func(c *gin.Context) error {
 		if err := parseMultipartForm(c.Request); err != nil {
 			return err
 		}
-		_, handled, err := ser.parseForm(c)
+		_, handled, err := srv.parseForm(c)
 		if handled {
 			return err
 		}
-		req, handled, err := ser.authorizePage(c, page)
+		req, handled, err := srv.authorizePage(c, page)
 		if handled || err != nil {
 			return err
 		}
 		req.Form = c.Request.PostForm
 		if back := req.Form.Get("back"); back != "" { // return from a confirmation page to the original form
 			req.Form.Set("do", back)
-			return ser.renderPageWithInput(c, all, page, req)
+			return srv.renderPageWithInput(c, all, page, req)
 		}
 		action := page.Actions[req.Form.Get("do")]
 		if action == nil {
 			return unknownActionError()
 		}
 		if page.CallsExternalHost {
-			if err := ser.checkOutboundLimit(req.Organization.ID); err != nil {
+			if err := srv.checkOutboundLimit(req.Organization.ID); err != nil {
 				return err
 			}
 		}
 		form := shortHash(c.Request.URL.Path) + shortHash(req.Form.Encode())
-		if ser.lastCreateForm(c) == form {
-			return ser.redirectWithFlash(c, req, page, pages.Result{
+		if srv.lastCreateForm(c) == form {
+			return srv.redirectWithFlash(c, req, page, pages.Result{
 				Text: "This item was already created. Its secret cannot be shown again.",
 			})
 		}
-		ser.restoreFormSecrets(c, req)
-		if err := ser.mergeConcurrentEdits(c, all, page, req); err != nil {
-			return ser.renderPageWithErrors(c, all, page, req, err, "")
+		srv.restoreFormSecrets(c, req)
+		if err := srv.mergeConcurrentEdits(c, all, page, req); err != nil {
+			return srv.renderPageWithErrors(c, all, page, req, err, "")
 		}
 		done, err := action(req)
 		dirErr, ok := errors.AsType[*directory.Error](err)
 		switch {
 		case err == nil && done.Data != nil:
 			if done.Created {
-				ser.setCookie(c, ser.cookieName(createdCookie), form, createdMaxAge)
+				srv.setCookie(c, srv.cookieName(createdCookie), form, createdMaxAge)
 			}
-			return ser.render(c, http.StatusOK,
-				ser.withLayout(c, all, page, req, ui.Console{File: done.File, Typed: req.Form, Data: done.Data}))
+			return srv.render(c, http.StatusOK,
+				srv.withLayout(c, all, page, req, ui.Console{File: done.File, Typed: req.Form, Data: done.Data}))
 		case err == nil && done.TestSignIn != nil:
-			return ser.startTestSignIn(c, req, done.TestSignIn)
+			return srv.startTestSignIn(c, req, done.TestSignIn)
 		case err == nil:
-			return ser.redirectWithFlash(c, req, page, done)
+			return srv.redirectWithFlash(c, req, page, done)
 		case !ok || !slices.Contains(correctableKinds, dirErr.Kind):
 			return err
 		}
-		return ser.renderPageWithErrors(c, all, page, req, err, done.ConflictPath)
+		return srv.renderPageWithErrors(c, all, page, req, err, done.ConflictPath)
 	}
 }
 
 // lastCreateForm returns the digest of the last form that created a secret. Such a secret is shown only once. If the
 // same form is submitted again, the user has reloaded the page.
-func (ser *server) lastCreateForm(c *gin.Context) string {
-	return cookieValue(c.Request, ser.cookieName(createdCookie))
+func (srv *server) lastCreateForm(c *gin.Context) string {
+	return cookieValue(c.Request, srv.cookieName(createdCookie))
 }
 
 func shortHash(text string) string {
@@ -291,25 +291,25 @@ var correctableKinds = []directory.Kind{
 }
 
 // withLayout adds the console's layout, such as the title, menu and caller, to the content of a page.
-func (ser *server) withLayout(
+func (srv *server) withLayout(
 	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, content ui.Console,
 ) ui.Console {
-	content.Frame, content.Home, content.Organization = ser.frame(page.Title), pages.Home(all, req.Caller,
+	content.Frame, content.Home, content.Organization = srv.frame(page.Title), pages.Home(all, req.Caller,
 		req.Organization.Slug), req.Organization.Name
 	content.Person, content.Menu, content.Self = req.Caller.Name, req.Menu(all, page), c.Request.URL.RequestURI()
 	content.Operator = req.Caller.Authority == api.Operator
 	content.Guest = req.Caller.Guest
 	content.Suspended = req.Organization.Suspended
-	content.Call, content.Closed = req.APIEndpoint(page, ser.Region.URL), pages.ForbiddenFunc(all, req.Caller,
+	content.Call, content.Closed = req.APIEndpoint(page, srv.Region.URL), pages.ForbiddenFunc(all, req.Caller,
 		req.Organization.Slug)
 	return content
 }
 
 // redirectWithFlash redirects the browser after a successful form submission. The next page shows the result as a flash
 // message.
-func (ser *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *pages.Page, done pages.Result) error {
+func (srv *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *pages.Page, done pages.Result) error {
 	if done.Text != "" {
-		language := ser.language(c)
+		language := srv.language(c)
 		for i, value := range done.Args {
 			if phrase, ok := value.(pages.APIMessage); ok {
 				done.Args[i] = language.TranslateText(string(phrase))
@@ -319,7 +319,7 @@ func (ser *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *p
 		if done.UndoPath != "" {
 			text += flashSeparator + req.URL(done.UndoPath)
 		}
-		ser.setFlash(c, text)
+		srv.setFlash(c, text)
 	}
 	if done.Redirect == "" {
 		return redirect(c, req.URL(strings.Replace(page.Path, ":id", url.PathEscape(req.ID), 1)))
@@ -330,16 +330,16 @@ func (ser *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *p
 // flashSeparator separates a flash message from its undo URL.
 const flashSeparator = "\x00"
 
-func (ser *server) setFlash(c *gin.Context, text string) {
-	ser.setCookie(c, ser.cookieName(flashCookie), base64.RawURLEncoding.EncodeToString([]byte(text)), flashMaxAge)
+func (srv *server) setFlash(c *gin.Context, text string) {
+	srv.setCookie(c, srv.cookieName(flashCookie), base64.RawURLEncoding.EncodeToString([]byte(text)), flashMaxAge)
 }
 
-func (ser *server) popFlash(c *gin.Context) (text, undo string) {
-	cookie, err := c.Request.Cookie(ser.cookieName(flashCookie))
+func (srv *server) popFlash(c *gin.Context) (text, undo string) {
+	cookie, err := c.Request.Cookie(srv.cookieName(flashCookie))
 	if err != nil {
 		return "", ""
 	}
-	ser.deleteCookie(c, cookie.Name)
+	srv.deleteCookie(c, cookie.Name)
 	decoded, _ := base64.RawURLEncoding.DecodeString(cookie.Value)
 	text, undo, hasUndo := strings.Cut(string(decoded), flashSeparator)
 	if hasUndo {
@@ -349,18 +349,18 @@ func (ser *server) popFlash(c *gin.Context) (text, undo string) {
 }
 
 // language returns the language that the user selected, or else the browser's preferred language.
-func (ser *server) language(c *gin.Context) *ui.Language {
-	return ser.pages.LanguageFor(cookieValue(c.Request, ser.cookieName(languageCookie)),
+func (srv *server) language(c *gin.Context) *ui.Language {
+	return srv.pages.LanguageFor(cookieValue(c.Request, srv.cookieName(languageCookie)),
 		c.Request.Header.Get("Accept-Language"))
 }
 
 // setLanguage handles POST /language, the target of the language form in the page footer.
-func (ser *server) setLanguage(c *gin.Context) error {
-	formValue, handled, err := ser.parseForm(c)
+func (srv *server) setLanguage(c *gin.Context) error {
+	formValue, handled, err := srv.parseForm(c)
 	if handled {
 		return err
 	}
-	ser.setCookie(c, ser.cookieName(languageCookie), ser.pages.LanguageFor(formValue("language"), "").Code, languageMaxAge)
+	srv.setCookie(c, srv.cookieName(languageCookie), srv.pages.LanguageFor(formValue("language"), "").Code, languageMaxAge)
 	return redirect(c, oidc.SanitizeReturnTo(formValue("page")))
 }
 

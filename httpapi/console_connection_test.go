@@ -18,39 +18,39 @@ import (
 func newTenantWithOwner(t *testing.T) (*testEnv, *tenant, *oidctest.Browser) {
 	t.Helper()
 	e := newTestEnv(t, false)
-	ten := e.addTenant("acme", "acme.example")
-	ten.propose(&command.ChangeGrants{
-		Put: []command.Grant{{User: ten.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	tn := e.addTenant("acme", "acme.example")
+	tn.propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: tn.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
 	})
 	b := e.browser()
 	e.signIn(b, "ada@acme.example")
-	return e, ten, b
+	return e, tn, b
 }
 
 // checkConsolePage opens a console page. It checks that the page contains all of the "present" strings and none of the
 // "absent" strings.
-func (ten *tenant) checkConsolePage(b *oidctest.Browser, path string, present, absent []string) reply {
-	ten.env.t.Helper()
-	page := ten.env.get(b, "/console/acme"+path)
+func (tn *tenant) checkConsolePage(b *oidctest.Browser, path string, present, absent []string) reply {
+	tn.env.t.Helper()
+	page := tn.env.get(b, "/console/acme"+path)
 	for _, text := range present {
 		if !strings.Contains(page.body, text) {
-			ten.env.t.Errorf("%s: status %d, page does not contain %q\n%s", path, page.status, text, page.body)
+			tn.env.t.Errorf("%s: status %d, page does not contain %q\n%s", path, page.status, text, page.body)
 		}
 	}
 	for _, text := range absent {
 		if strings.Contains(page.body, text) {
-			ten.env.t.Errorf("%s: status %d, page must not contain %q\n%s", path, page.status, text, page.body)
+			tn.env.t.Errorf("%s: status %d, page must not contain %q\n%s", path, page.status, text, page.body)
 		}
 	}
 	return page
 }
 
 // submitConsoleForm posts a console form and follows the redirect, if there is one.
-func (ten *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.Values) reply {
-	ten.env.t.Helper()
-	got := ten.env.do(b, http.MethodPost, path, form)
+func (tn *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.Values) reply {
+	tn.env.t.Helper()
+	got := tn.env.do(b, http.MethodPost, path, form)
 	if to := got.header.Get("Location"); got.status == http.StatusSeeOther {
-		return ten.env.get(b, to)
+		return tn.env.get(b, to)
 	}
 	return got
 }
@@ -58,8 +58,8 @@ func (ten *tenant) submitConsoleForm(b *oidctest.Browser, path string, form url.
 // Submitting a connection's form without edits has no effect. This holds even if the organization's settings change
 // before the resulting connection request is activated.
 func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
-	page := "/console/acme/connect/generic?connection=" + string(ten.connection)
+	e, tn, b := newTenantWithOwner(t)
+	page := "/console/acme/connect/generic?connection=" + string(tn.connection)
 	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
 	created := e.do(b, http.MethodPost, page, form)
 	request := created.header.Get("Location")
@@ -70,7 +70,7 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 		t.Errorf("an unedited form would change something\n%s", got.body)
 	}
 	service, operator := e.nodes[0].services().Console, api.Call{
-		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(ten.id),
+		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.id),
 	}
 	var patch api.Patch[api.OrganizationChange]
 	if err := patch.UnmarshalJSON([]byte(`{"break_glass":["it@acme.example"],"phone":{"may_change":true,"must_confirm":true}}`)); err != nil {
@@ -90,11 +90,11 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if got := ten.submitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body,
+	if got := tn.submitConsoleForm(b, request, url.Values{"do": {"activate"}}); !strings.Contains(got.body,
 		"Single sign-on is enabled. People now sign in through your identity provider.") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
-	if o := ten.record(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
+	if o := tn.record(); len(o.BreakGlass) != 1 || !o.Phone.MayChange || !o.Phone.MustConfirm {
 		t.Errorf("the organization has %v, %+v", o.BreakGlass, o.Phone)
 	}
 }
@@ -102,13 +102,13 @@ func TestConsole_uneditedConnectionFormChangesNothing(t *testing.T) {
 // The sign-in page and the overview flag a connection that has never been used. The sign-in page also lists the
 // connection's unverified domains.
 func TestConsole_flagsUnusedConnection(t *testing.T) {
-	_, ten, b := newTenantWithOwner(t)
-	ten.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
-	other := ten.addSubsidiary("new.example")
-	ten.checkConsolePage(b, "/sign-in", []string{
+	_, tn, b := newTenantWithOwner(t)
+	tn.checkConsolePage(b, "/sign-in", nil, []string{"No one has signed in through this connection yet"})
+	other := tn.addSubsidiary("new.example")
+	tn.checkConsolePage(b, "/sign-in", []string{
 		"No one has signed in through this connection yet", "once these domains are verified: new.example",
 	}, nil)
-	ten.checkConsolePage(b, "", []string{
+	tn.checkConsolePage(b, "", []string{
 		"No one has signed in through " + strings.TrimPrefix(other.provider.Issuer(), "https://"),
 	}, nil)
 }
@@ -116,9 +116,9 @@ func TestConsole_flagsUnusedConnection(t *testing.T) {
 // The log and the test sign-in both report the specific reason for a refusal, for example that the email address is a
 // break-glass address.
 func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
-	e, ten, _ := newTenantWithOwner(t)
-	sub := ten.addSubsidiary("sub.example") // has just-in-time provisioning enabled
-	ten.setBreakGlass("it@acme.example")
+	e, tn, _ := newTenantWithOwner(t)
+	sub := tn.addSubsidiary("sub.example") // has just-in-time provisioning enabled
+	tn.setBreakGlass("it@acme.example")
 	sub.addIdPUser("it", "it@acme.example", nil)
 	sub.addIdPUser("far", "far@else.example", nil)
 	for email, want := range map[string]struct {
@@ -151,11 +151,11 @@ func TestConsole_reportsSpecificRefusalReason(t *testing.T) {
 
 // The holder of a setup link is not allowed to see whether a break-glass address has been set up.
 func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
-	ten.setBreakGlass("it@acme.example")
-	ten.checkConsolePage(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
+	e, tn, b := newTenantWithOwner(t)
+	tn.setBreakGlass("it@acme.example")
+	tn.checkConsolePage(b, "/sign-in", []string{"it@acme.example", "sign-in not set up yet"}, []string{">ready"})
 	link, err := api.Run(t.Context(), e.nodes[0].services().Console, api.Do.CreateSetupLink, api.Call{
-		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(ten.id),
+		Caller: api.Caller{Actor: "operator", Authority: api.Operator}, Organization: string(tn.id),
 	}, api.NewSetupLink{Steps: []string{"sign-in"}})
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 	guest := e.browser()
 	address, _ := url.Parse(string(link.URL))
 	e.do(guest, http.MethodPost, address.Path, nil)
-	ten.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"},
+	tn.checkConsolePage(guest, "/sign-in", []string{"it@acme.example"},
 		[]string{">ready", "sign-in not set up yet", "Disable"})
 }
 
@@ -171,63 +171,63 @@ func TestConsole_hidesBreakGlassStatusFromSetupLinks(t *testing.T) {
 // refused, the overview shows a red status and the reason. The overview also reports when the operator has requested
 // changes.
 func TestConsole_warningsStayUntilResolved(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
+	e, tn, b := newTenantWithOwner(t)
 	const secretWarning, red = "rejects the new", `<span class="dot bad">`
 	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-		"do": {"replace-secret"}, "connection": {string(ten.connection)}, "client_secret": {"wrong"},
+		"do": {"replace-secret"}, "connection": {string(tn.connection)}, "client_secret": {"wrong"},
 		"replace_newest": {"true"},
 	})
 	for range 2 {
-		ten.checkConsolePage(b, "/sign-in", []string{secretWarning}, nil)
-		ten.checkConsolePage(b, "", []string{secretWarning}, []string{red})
+		tn.checkConsolePage(b, "/sign-in", []string{secretWarning}, nil)
+		tn.checkConsolePage(b, "", []string{secretWarning}, []string{red})
 	}
 	e.do(b, http.MethodPost, "/console/acme/sign-in", url.Values{
-		"do": {"replace-secret"}, "connection": {string(ten.connection)}, "client_secret": {"client secret of acme"},
+		"do": {"replace-secret"}, "connection": {string(tn.connection)}, "client_secret": {"client secret of acme"},
 		"replace_newest": {"true"},
 	})
-	ten.checkConsolePage(b, "/sign-in", nil, []string{secretWarning})
-	ten.checkConsolePage(b, "", nil, []string{secretWarning})
+	tn.checkConsolePage(b, "/sign-in", nil, []string{secretWarning})
+	tn.checkConsolePage(b, "", nil, []string{secretWarning})
 
-	ten.propose(&command.RecordRefusals{Rows: []directory.SignIn{{
+	tn.propose(&command.RecordRefusals{Rows: []directory.SignIn{{
 		At: directory.Time(e.ledger.Now().UnixMicro()), Method: directory.SignInProvider,
-		Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: ten.connection,
+		Reason: string(oidc.ReasonNotProvisioned), Reference: "4F2A9C01", Connection: tn.connection,
 	}}})
-	ten.checkConsolePage(b, "", []string{red, "No person here matches this account."}, nil)
+	tn.checkConsolePage(b, "", []string{red, "No person here matches this account."}, nil)
 	e.signIn(e.browser(), "ada@acme.example")
-	ten.checkConsolePage(b, "", nil, []string{red, "No person here matches this account."})
+	tn.checkConsolePage(b, "", nil, []string{red, "No person here matches this account."})
 
-	ten.propose(&command.PutConnectionRequest{
+	tn.propose(&command.PutConnectionRequest{
 		ID: "r", Connection: "new",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{
 			Issuer: "https://idp.example", ClientID: "new", ClientSecret: seal.Sealed("x"),
 			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},
 		},
 	})
-	ten.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestSubmitted})
-	ten.propose(&command.StepConnectionRequest{
+	tn.propose(&command.StepConnectionRequest{ID: "r", To: directory.ConnectionRequestSubmitted})
+	tn.propose(&command.StepConnectionRequest{
 		ID: "r", To: directory.ConnectionRequestReturned, Note: "Please use another client.",
 	})
-	ten.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
+	tn.checkConsolePage(b, "", []string{"The operator has requested changes to your request for Head office."}, nil)
 }
 
 // An owner can test and disable a connection from the connection list. Before disabling it, the console shows who would
 // no longer be able to sign in.
 func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
-	ten.addProvisionedUser("bob", "bob@acme.example")
-	page := ten.checkConsolePage(b, "/sign-in", []string{"Test sign-in"}, nil)
+	e, tn, b := newTenantWithOwner(t)
+	tn.addProvisionedUser("bob", "bob@acme.example")
+	page := tn.checkConsolePage(b, "/sign-in", []string{"Test sign-in"}, nil)
 	form := defaultFormValues(t, reply{body: page.body}, "disable")
 	confirmPage := e.do(b, http.MethodPost, "/console/acme/sign-in", form)
 	if !strings.Contains(confirmPage.body, "2 people could no longer sign in.") ||
 		!strings.Contains(confirmPage.body, "bob@acme.example") {
 		t.Fatalf("%d\n%s", confirmPage.status, confirmPage.body)
 	}
-	if c := ten.storedConnection(); !c.Enabled {
+	if c := tn.storedConnection(); !c.Enabled {
 		t.Fatal("the connection was disabled without confirmation")
 	}
 	confirmForm := defaultFormValues(t, reply{body: confirmPage.body}, "disable-now")
 	e.do(b, http.MethodPost, "/console/acme/sign-in", confirmForm)
-	if c := ten.storedConnection(); c.Enabled {
+	if c := tn.storedConnection(); c.Enabled {
 		t.Error("the connection is still enabled")
 	}
 	if status, _ := e.session(b); status != http.StatusUnauthorized {
@@ -235,21 +235,21 @@ func TestConsole_confirmsBeforeDisablingConnection(t *testing.T) {
 	}
 }
 
-func (ten *tenant) storedConnection() *directory.Connection {
-	o, _ := ten.env.ledger.FSM.View().Organization(ten.id)
-	c, _ := o.Connection(ten.connection)
+func (tn *tenant) storedConnection() *directory.Connection {
+	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
+	c, _ := o.Connection(tn.connection)
 	return c
 }
 
 // The connection form offers the same settings as the API, and the sign-in page links to the setup links.
 func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
-	ten.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
+	e, tn, b := newTenantWithOwner(t)
+	tn.checkConsolePage(b, "/sign-in", []string{`href="keys#links"`}, nil)
 	page := "/console/acme/connect/generic"
 	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
 	form["scopes"], form["phone.may_change"], form["phone.must_confirm"] = []string{"groups\r\nteams"}, []string{"false", "true"}, []string{"false"}
-	form["issuer"], form["client_id"], form["client_secret"], form["name"] = []string{ten.provider.Issuer()}, []string{"second"}, []string{"hush"}, []string{"Head office"}
-	got := ten.submitConsoleForm(b, page, form)
+	form["issuer"], form["client_id"], form["client_secret"], form["name"] = []string{tn.provider.Issuer()}, []string{"second"}, []string{"hush"}, []string{"Head office"}
+	got := tn.submitConsoleForm(b, page, form)
 	if got.status != http.StatusOK {
 		t.Fatalf("%d\n%s", got.status, got.body)
 	}
@@ -262,10 +262,10 @@ func TestConsole_connectionFormAcceptsAdvancedSettings(t *testing.T) {
 
 // The form shows each validation error next to its field, and the client secret does not have to be entered again.
 func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
+	e, tn, b := newTenantWithOwner(t)
 	page := "/console/acme/connect/generic"
 	form := defaultFormValues(t, reply{body: e.get(b, page).body}, "create")
-	form["issuer"], form["client_id"], form["client_secret"] = []string{ten.provider.Issuer()}, []string{"second"}, []string{"hush hush"}
+	form["issuer"], form["client_id"], form["client_secret"] = []string{tn.provider.Issuer()}, []string{"second"}, []string{"hush hush"}
 	form["domains"], form["scopes"], form["break_glass"] = []string{"gmail.com"}, []string{`a"b`}, []string{"it@else.example"}
 	got := e.do(b, http.MethodPost, page, form)
 	if n := strings.Count(got.body, `class="fault"`); got.status != http.StatusBadRequest || n != 3 ||
@@ -274,12 +274,12 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 	}
 	retry := defaultFormValues(t, reply{body: got.body}, "create")
 	retry["domains"], retry["scopes"], retry["break_glass"] = nil, nil, nil
-	if got := ten.submitConsoleForm(b, page, retry); got.status != http.StatusOK ||
+	if got := tn.submitConsoleForm(b, page, retry); got.status != http.StatusOK ||
 		!strings.Contains(got.body, "Submit for review") {
 		t.Errorf("%d\n%s", got.status, got.body)
 	}
 	var secret seal.Sealed
-	o, _ := e.ledger.FSM.View().Organization(ten.id)
+	o, _ := e.ledger.FSM.View().Organization(tn.id)
 	for r := range o.ConnectionRequests() {
 		secret = r.ClientSecret
 	}
@@ -292,31 +292,31 @@ func TestConsole_connectionFormShowsAllErrors(t *testing.T) {
 // does not prefill any domain, so submitting it unchanged reroutes no users. The page then reports that the new
 // connection is unused.
 func TestConsole_secondConnectionDoesNotTakeOverDomains(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
+	e, tn, b := newTenantWithOwner(t)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme/connect/generic").body}, "create")
 	if form.Get("domains") != "" {
 		t.Errorf("the form prefills %q, which belongs to another connection", form.Get("domains"))
 	}
-	ten.propose(&command.PutConnection{ID: "second", Issuer: ten.provider.Issuer(), ClientID: "second", Enabled: true})
-	body := ten.env.get(b, "/console/acme/sign-in").body
+	tn.propose(&command.PutConnection{ID: "second", Issuer: tn.provider.Issuer(), ClientID: "second", Enabled: true})
+	body := tn.env.get(b, "/console/acme/sign-in").body
 	if !strings.Contains(body, "not in use, because all your domains are assigned to ") ||
 		strings.Count(body, "all verified domains") != 1 {
 		t.Errorf("the page shows both connections as covering all domains\n%s", body)
 	}
-	ten.addSubsidiary("new.example")
-	ten.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
+	tn.addSubsidiary("new.example")
+	tn.checkConsolePage(b, "/sign-in", []string{"all verified domains that no other connection uses"}, nil)
 }
 
 // If a connection has a pending change request, the console links to that request. Submitting a form that was opened
 // before the request shows an error page with the same link.
 func TestConsole_linksToPendingConnectionChange(t *testing.T) {
-	e, ten, b := newTenantWithOwner(t)
-	page := "/connect/generic?connection=" + string(ten.connection)
+	e, tn, b := newTenantWithOwner(t)
+	page := "/connect/generic?connection=" + string(tn.connection)
 	form := defaultFormValues(t, reply{body: e.get(b, "/console/acme"+page).body}, "create")
 	request := e.do(b, http.MethodPost, "/console/acme"+page, form).header.Get("Location")
 	link := `href="` + strings.TrimPrefix(request, "/console/acme/") + `"`
-	ten.checkConsolePage(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
-	resubmitted := ten.submitConsoleForm(b, "/console/acme"+page, form)
+	tn.checkConsolePage(b, "/sign-in", []string{link + ">Continue the change"}, []string{"Edit connection"})
+	resubmitted := tn.submitConsoleForm(b, "/console/acme"+page, form)
 	if resubmitted.status != http.StatusConflict ||
 		!strings.Contains(resubmitted.body, `<a href="`+request+`">Open</a>`) ||
 		strings.Contains(resubmitted.body, "Request "+request[strings.LastIndexByte(request, '/')+1:]) {

@@ -14,14 +14,14 @@ import (
 // mergeConcurrentEdits merges a submitted form with changes that others have made since the page was loaded. Fields
 // that the user did not edit keep their current values. If the user and someone else changed the same field, it returns
 // a conflict error. The page then shows both values, and resubmitting the form overwrites the other change.
-func (ser *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
+func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
 	current := *req
 	current.Form = nil
 	data, err := page.Show(&current)
 	if err != nil {
 		return nil // the resource was deleted; the action will report that
 	}
-	forms, err := ser.pages.Forms(req.Language, ser.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
+	forms, err := srv.pages.Forms(req.Language, srv.withLayout(c, all, page, &current, ui.Console{File: page.File, Data: data}))
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (ser *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 
 // renderPageWithErrors renders a page with the errors of a rejected form or search. If conflictLink is not empty, it is
 // the path of the resource that caused the conflict.
-func (ser *server) renderPageWithErrors(
+func (srv *server) renderPageWithErrors(
 	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, err error, conflictLink string,
 ) error {
 	data, loadErr := page.Show(req)
@@ -60,38 +60,38 @@ func (ser *server) renderPageWithErrors(
 	if conflictLink != "" {
 		conflictLink = req.URL(conflictLink)
 	}
-	he := toHTTPError(err)
-	fieldErrors := []ui.FormError{{Field: he.field, Text: he.translate(req.Language)}}
-	for _, other := range he.also {
+	httpErr := toHTTPError(err)
+	fieldErrors := []ui.FormError{{Field: httpErr.field, Text: httpErr.translate(req.Language)}}
+	for _, other := range httpErr.others {
 		fieldErrors = append(fieldErrors, ui.FormError{
 			Field: other.Field, Text: ui.ToSentence(req.Language.Translate(other.Message())),
 		})
 	}
-	return ser.render(c, he.status, ser.withLayout(c, all, page, req, ui.Console{
+	return srv.render(c, httpErr.status, srv.withLayout(c, all, page, req, ui.Console{
 		File: page.File, Faults: fieldErrors, There: conflictLink, Typed: req.Form, Data: data,
 		Keep: func(field, secret string) string {
-			return ser.Console.SealFormSecret(secret, formSecretScope(c, req, field)...)
+			return srv.Console.SealFormSecret(secret, formSecretScope(c, req, field)...)
 		},
 	}))
 }
 
 // renderPageWithInput renders a page with the submitted values filled into one of its forms.
-func (ser *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
+func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
 	req.Form.Del("back")
 	data, err := page.Show(req)
 	if err != nil {
 		return err
 	}
-	return ser.render(c, http.StatusOK,
-		ser.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
+	return srv.render(c, http.StatusOK,
+		srv.withLayout(c, all, page, req, ui.Console{File: page.File, Typed: req.Form, Data: data}))
 }
 
 // restoreFormSecrets fills in the secrets that the user entered in an earlier, rejected submission of the form. Newly
 // entered secrets take precedence.
-func (ser *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
+func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")
-		if secret := ser.Console.OpenFormSecret(sealed, formSecretScope(c, req, field)...); secret != "" &&
+		if secret := srv.Console.OpenFormSecret(sealed, formSecretScope(c, req, field)...); secret != "" &&
 			req.Form.Get(field) == "" {
 			req.Form.Set(field, secret)
 		}

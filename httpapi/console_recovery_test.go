@@ -61,7 +61,7 @@ func TestRecovery_regionAPIKeyCanRestoreOwner(t *testing.T) {
 	}
 }
 
-func TestDeleteOrganization_savedCopyKeepsEncryptionKeyInUse(t *testing.T) {
+func TestDeleteOrganization_savedCopyStillNeedsEncryptionKey(t *testing.T) {
 	env := newAdminEnv(t)
 	env.enableBackups()
 	env.parts.Backups.ReadKeyIDs = func(io.Reader) ([]string, error) { return []string{"key-of-the-copy"}, nil }

@@ -35,12 +35,12 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 	})
 	env.do(adminRequest{method: "GET", path: "/api/v1/backup"}) // the region's page reports this backup
 	operator := env.signInAsOperator()
-	for i := range pages.OfRegion {
+	for i := range pages.RegionPages {
 		resource := application
-		if strings.HasPrefix(pages.OfRegion[i].Path, "/webhooks") {
+		if strings.HasPrefix(pages.RegionPages[i].Path, "/webhooks") {
 			resource = webhook
 		}
-		address := strings.Replace(pages.Root("")+pages.OfRegion[i].Path, ":id", resource["id"].(string), 1)
+		address := strings.Replace(pages.Root("")+pages.RegionPages[i].Path, ":id", resource["id"].(string), 1)
 		for who, c := range map[string]struct {
 			ask  adminRequest
 			want int

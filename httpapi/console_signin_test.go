@@ -18,9 +18,9 @@ import (
 // written to the ledger.
 func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 	e := newTestEnv(t, false)
-	ten := e.addTenant("acme", "acme.example")
-	ten.propose(&command.ChangeGrants{
-		Put: []command.Grant{{User: ten.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
+	tn := e.addTenant("acme", "acme.example")
+	tn.propose(&command.ChangeGrants{
+		Put: []command.Grant{{User: tn.addProvisionedUser("ada", "ada@acme.example"), Role: directory.RoleOwner}},
 	})
 	owner := func() *oidctest.Browser {
 		b := e.browser()
@@ -62,7 +62,7 @@ func TestConsole_testSignInReportsResultWithoutWriting(t *testing.T) {
 			t.Fatalf("the test sign-in did not start: %d\n%s", started.status, started.body)
 		}
 		callback := e.authenticateAtIdP(b, started.header.Get("Location"), email)
-		ten.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
+		tn.addProvisionedUser("new-"+email[:3], "new-"+email) // an unrelated write during the test sign-in
 		before := e.ledgerSeq()
 		if stranger := e.get(e.browser(), callback); strings.Contains(stranger.body, email) {
 			t.Errorf("another browser can see the test sign-in of %s", email)

@@ -10,43 +10,43 @@ import (
 )
 
 // cookieName adds the __Host- prefix to name. Development mode uses plain HTTP, where the prefix is not allowed.
-func (ser *server) cookieName(name string) string {
-	if ser.Dev {
+func (srv *server) cookieName(name string) string {
+	if srv.Dev {
 		return name
 	}
 	return "__Host-" + name
 }
 
-func (ser *server) setCookie(c *gin.Context, name, value string, age time.Duration) {
+func (srv *server) setCookie(c *gin.Context, name, value string, age time.Duration) {
 	http.SetCookie(c.Writer, &http.Cookie{
 		Name: name, Value: value, Path: "/", MaxAge: int(age.Seconds()),
-		Secure: !ser.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: !srv.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	})
 }
 
 // setTransactionCookie stores the state of a sign-in in progress in a cookie. If the identity provider responds by
 // posting a form from its own page, browsers send the cookie only if it has SameSite=None. That setting is not
 // available in development mode, which uses plain HTTP.
-func (ser *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
+func (srv *server) setTransactionCookie(c *gin.Context, redirect oidc.Redirect) {
 	site := http.SameSiteLaxMode
-	if redirect.CrossSite && !ser.Dev {
+	if redirect.CrossSite && !srv.Dev {
 		site = http.SameSiteNoneMode
 	}
 	http.SetCookie(c.Writer, &http.Cookie{
 		Name: redirect.CookieName, Value: redirect.CookieValue, Path: "/", MaxAge: int(redirect.MaxAge.Seconds()),
-		Secure: !ser.Dev, HttpOnly: true, SameSite: site,
+		Secure: !srv.Dev, HttpOnly: true, SameSite: site,
 	})
 }
 
-func (ser *server) deleteCookie(c *gin.Context, name string) {
-	ser.setCookie(c, name, "", -time.Second)
+func (srv *server) deleteCookie(c *gin.Context, name string) {
+	srv.setCookie(c, name, "", -time.Second)
 }
 
 // deleteCookiesIfSet deletes the named cookies, skipping any that the request does not include.
-func (ser *server) deleteCookiesIfSet(c *gin.Context, names ...string) {
+func (srv *server) deleteCookiesIfSet(c *gin.Context, names ...string) {
 	for _, name := range names {
 		if hasCookie(c.Request, name) {
-			ser.deleteCookie(c, name)
+			srv.deleteCookie(c, name)
 		}
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 // renderResubmitPage responds to a form that was submitted after the session ended. The page preserves the input, so
 // that the user can sign in and submit it again.
-func (ser *server) renderResubmitPage(c *gin.Context) error {
+func (srv *server) renderResubmitPage(c *gin.Context) error {
 	page := ui.Message{
-		Frame: ser.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
+		Frame: srv.frame("Your session has ended"), Tone: ui.ToneNotice, Heading: "Your session has ended",
 		Text:   "Your input has been preserved.",
 		Advice: "Open a new tab and sign in, then return to this page and submit the form again. If you used a link to get here, open it again.",
 		Action: "Sign in using a new tab", Link: withReturnTo(pathLogin, c.Request.URL.RequestURI()), Typed: c.Request.PostForm,
@@ -21,5 +21,5 @@ func (ser *server) renderResubmitPage(c *gin.Context) error {
 		page.Advice = "Run “domicile console” to get an operator link. Open the link in a new tab, then return to this page and submit the form again."
 		page.Action = ""
 	}
-	return ser.render(c, http.StatusUnauthorized, page)
+	return srv.render(c, http.StatusUnauthorized, page)
 }

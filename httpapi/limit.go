@@ -21,9 +21,9 @@ func rateLimitError(wait time.Duration, detail string) error {
 }
 
 // withThrottle wraps a handler with a rate limit that applies to each client network separately.
-func (ser *server) withThrottle(t *limit.Throttle, next handler) handler {
+func (srv *server) withThrottle(t *limit.Throttle, next handler) handler {
 	return func(c *gin.Context) error {
-		if wait := ser.Limiter.Charge(c.ClientIP(), t); wait > 0 {
+		if wait := srv.Limiter.Charge(c.ClientIP(), t); wait > 0 {
 			return rateLimitError(wait, "too many attempts from your network; wait a moment and try again")
 		}
 		return next(c)
@@ -32,10 +32,10 @@ func (ser *server) withThrottle(t *limit.Throttle, next handler) handler {
 
 // withOutboundLimit applies a per-organization rate limit to a handler that makes outbound requests. The operator is
 // exempt.
-func (ser *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
+func (srv *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 	return func(c *gin.Context) error {
 		if openapi.MustCaller(c).Authority != api.Operator {
-			if err := ser.checkOutboundLimit(c.Param("id")); err != nil {
+			if err := srv.checkOutboundLimit(c.Param("id")); err != nil {
 				return err
 			}
 		}
@@ -45,8 +45,8 @@ func (ser *server) withOutboundLimit(next openapi.Handler) openapi.Handler {
 
 // checkOutboundLimit counts an outbound request for the organization, and returns an error if the organization has
 // exceeded its limit.
-func (ser *server) checkOutboundLimit(organization string) error {
-	if wait := ser.Limiter.ChargeOutgoing(organization); wait > 0 {
+func (srv *server) checkOutboundLimit(organization string) error {
+	if wait := srv.Limiter.ChargeOutgoing(organization); wait > 0 {
 		return rateLimitError(wait, "too many requests to identity providers or DNS; wait a moment and try again")
 	}
 	return nil

@@ -34,8 +34,8 @@ func (p *localSignInPage) codePath() string { return p.path + "/code" }
 
 // localSignInURL returns the URL of the page for signing in without an identity provider, or "" if local sign-in is
 // disabled.
-func (ser *server) localSignInURL(slug, returnTo string) string {
-	if ser.Local == nil {
+func (srv *server) localSignInURL(slug, returnTo string) string {
+	if srv.Local == nil {
 		return ""
 	}
 	query := url.Values{}
@@ -51,18 +51,18 @@ func (ser *server) localSignInURL(slug, returnTo string) string {
 }
 
 // localSignInHandler returns the handler for GET /login/local or GET /login/emergency.
-func (ser *server) localSignInHandler(p *localSignInPage) handler {
+func (srv *server) localSignInHandler(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		return ser.renderLocalSignIn(c, p, http.StatusOK, c.Request.URL.Query().Get, "")
+		return srv.renderLocalSignIn(c, p, http.StatusOK, c.Request.URL.Query().Get, "")
 	}
 }
 
 // renderLocalSignIn renders a page that offers a passkey and the other available sign-in methods. It preserves values
 // from the submitted form or the link.
-func (ser *server) renderLocalSignIn(
+func (srv *server) renderLocalSignIn(
 	c *gin.Context, p *localSignInPage, status int, formValue func(string) string, notice string,
 ) error {
-	page := ui.LocalSignIn{Frame: ser.frame(p.title), Action: p.path, Emergency: p.emergency, Notice: notice}
+	page := ui.LocalSignIn{Frame: srv.frame(p.title), Action: p.path, Emergency: p.emergency, Notice: notice}
 	if hint := formValue(fieldHint); directory.EmailDomain(hint) != "" {
 		page.Email = directory.Truncate(hint, maxInputLength)
 	}
@@ -75,33 +75,33 @@ func (ser *server) renderLocalSignIn(
 	if target := oidc.SanitizeReturnTo(formValue("return_to")); target != "/" {
 		page.ReturnTo = target
 	}
-	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), ser.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
-	if link := ser.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") {
+	page.Back, page.Self = withReturnTo(pathLogin, page.ReturnTo), srv.brandedLink(c, withReturnTo(p.path, page.ReturnTo))
+	if link := srv.brandedLink(c, page.Back); !strings.HasPrefix(link, pathLocal+"?") {
 		// the organization has an identity provider
 		page.Back = link
 	}
-	prompt, err := ser.Local.BeginPasskeySignIn(c.Request.Context())
+	prompt, err := srv.Local.BeginPasskeySignIn(c.Request.Context())
 	if err != nil {
-		return ser.renderLocalRefusal(c, err, p.path, page.ReturnTo)
+		return srv.renderLocalRefusal(c, err, p.path, page.ReturnTo)
 	}
-	page.Options = ser.startPasskeyPrompt(c, prompt)
-	return ser.render(c, status, page)
+	page.Options = srv.startPasskeyPrompt(c, prompt)
+	return srv.render(c, status, page)
 }
 
 // startPasskeyPrompt stores the challenge of a passkey prompt in a cookie, and returns the WebAuthn options for the
 // page.
-func (ser *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
+func (srv *server) startPasskeyPrompt(c *gin.Context, prompt local.Prompt) string {
 	if len(prompt.Options) > 0 {
-		ser.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
+		srv.setCookie(c, prompt.Cookie.Name, prompt.Cookie.Value, prompt.Cookie.MaxAge)
 	}
 	return string(prompt.Options)
 }
 
 // parseForm checks that a form was submitted from our own origin, and parses it. If handled is true, the form was
 // rejected, and the caller must stop and return err.
-func (ser *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
-	if !ser.isSameOrigin(c.Request) {
-		return nil, true, ser.rejectCrossOriginForm(c)
+func (srv *server) parseForm(c *gin.Context) (formValue func(string) string, handled bool, err error) {
+	if !srv.isSameOrigin(c.Request) {
+		return nil, true, srv.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return nil, true, bodyReadError(err)
@@ -109,77 +109,77 @@ func (ser *server) parseForm(c *gin.Context) (formValue func(string) string, han
 	return c.Request.PostForm.Get, false, nil
 }
 
-func (ser *server) clientInfo(c *gin.Context) local.Browser {
+func (srv *server) clientInfo(c *gin.Context) local.Browser {
 	return local.Browser{
 		Cookies:  c.Request.Cookies(),
 		Agent:    oidc.BrowserFamily(c.Request.UserAgent()),
 		Address:  c.ClientIP(),
-		Language: ser.language(c),
+		Language: srv.language(c),
 	}
 }
 
 // signInWithPasskey returns the handler for POST /login/local/passkey or POST /login/emergency/passkey.
-func (ser *server) signInWithPasskey(p *localSignInPage) handler {
+func (srv *server) signInWithPasskey(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		formValue, handled, err := ser.parseForm(c)
+		formValue, handled, err := srv.parseForm(c)
 		if handled {
 			return err
 		}
-		step, err := ser.Local.CheckPasskey(c.Request.Context(), ser.clientInfo(c), []byte(formValue("response")))
+		step, err := srv.Local.CheckPasskey(c.Request.Context(), srv.clientInfo(c), []byte(formValue("response")))
 		if err != nil {
-			return ser.renderLocalRefusal(c, err, p.path, formValue("return_to"))
+			return srv.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 		}
-		ser.deleteCookie(c, step.ClearCookie)
+		srv.deleteCookie(c, step.ClearCookie)
 		if step.SignedIn != nil {
-			return ser.finishLocalSignIn(c, *step.SignedIn, formValue("return_to"))
+			return srv.finishLocalSignIn(c, *step.SignedIn, formValue("return_to"))
 		}
-		return ser.redirectToCodePage(c, p, step.Code, formValue("return_to"))
+		return srv.redirectToCodePage(c, p, step.Code, formValue("return_to"))
 	}
 }
 
 // signInWithRecoveryCode handles POST /login/emergency/recovery.
-func (ser *server) signInWithRecoveryCode(c *gin.Context) error {
-	return ser.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
-		return ser.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
-			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: ser.clientInfo(c),
+func (srv *server) signInWithRecoveryCode(c *gin.Context) error {
+	return srv.handleFirstStep(c, breakGlassSignIn, noticeRecovery, func(formValue func(string) string) (local.Cookie, error) {
+		return srv.Local.CheckRecovery(c.Request.Context(), local.RecoveryRequest{
+			Email: normalizeEmail(formValue("email")), Code: formValue("recovery"), Browser: srv.clientInfo(c),
 		})
 	})
 }
 
 // signInWithEmail handles POST /login/local/mail.
-func (ser *server) signInWithEmail(c *gin.Context) error {
+func (srv *server) signInWithEmail(c *gin.Context) error {
 	network, site := limit.Networks(c.ClientIP())
-	return ser.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
-		return ser.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
-			Email: normalizeEmail(formValue("email")), Organization: ser.resolveSlug(c, formValue("organization"), true),
-			Network: cmp.Or(site, network), Browser: ser.clientInfo(c),
+	return srv.handleFirstStep(c, invitedSignIn, noticeEmail, func(formValue func(string) string) (local.Cookie, error) {
+		return srv.Local.RequestEmailCode(c.Request.Context(), local.EmailCodeRequest{
+			Email: normalizeEmail(formValue("email")), Organization: srv.resolveSlug(c, formValue("organization"), true),
+			Network: cmp.Or(site, network), Browser: srv.clientInfo(c),
 		})
 	})
 }
 
 // handleFirstStep calls submit with the sign-in form, and then redirects to the code entry page. The response is the
 // same whether or not a user matches the form. If the form is malformed, it is shown again with the given notice.
-func (ser *server) handleFirstStep(
+func (srv *server) handleFirstStep(
 	c *gin.Context, p *localSignInPage, notice string, submit func(formValue func(string) string) (local.Cookie, error),
 ) error {
-	formValue, handled, err := ser.parseForm(c)
+	formValue, handled, err := srv.parseForm(c)
 	if handled {
 		return err
 	}
 	cookie, err := submit(formValue)
 	switch {
 	case localRefusalClass(err) == local.ClassForm:
-		return ser.renderLocalSignIn(c, p, http.StatusBadRequest, formValue, notice)
+		return srv.renderLocalSignIn(c, p, http.StatusBadRequest, formValue, notice)
 	case err != nil:
-		return ser.renderLocalRefusal(c, err, p.path, formValue("return_to"))
+		return srv.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 	}
-	return ser.redirectToCodePage(c, p, cookie, formValue("return_to"))
+	return srv.redirectToCodePage(c, p, cookie, formValue("return_to"))
 }
 
 // redirectToCodePage redirects to the page for entering the emailed code.
-func (ser *server) redirectToCodePage(c *gin.Context, p *localSignInPage, cookie local.Cookie, returnTo string) error {
-	ser.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
-	ser.saveBrand(c)
+func (srv *server) redirectToCodePage(c *gin.Context, p *localSignInPage, cookie local.Cookie, returnTo string) error {
+	srv.setCookie(c, cookie.Name, cookie.Value, cookie.MaxAge)
+	srv.saveBrand(c)
 	return redirect(c, withReturnTo(p.codePath(), returnTo))
 }
 
@@ -189,58 +189,58 @@ func withReturnTo(page, returnTo string) string {
 }
 
 // codePageHandler returns the handler for GET /login/local/code or GET /login/emergency/code.
-func (ser *server) codePageHandler(p *localSignInPage) handler {
-	return func(c *gin.Context) error { return ser.renderCodePage(c, p, http.StatusOK, c.Query("return_to"), "") }
+func (srv *server) codePageHandler(p *localSignInPage) handler {
+	return func(c *gin.Context) error { return srv.renderCodePage(c, p, http.StatusOK, c.Query("return_to"), "") }
 }
 
-func (ser *server) renderCodePage(c *gin.Context, p *localSignInPage, status int, returnTo, notice string) error {
-	ser.restoreBrand(c)
+func (srv *server) renderCodePage(c *gin.Context, p *localSignInPage, status int, returnTo, notice string) error {
+	srv.restoreBrand(c)
 	page := ui.MailedCode{
-		Frame:    ser.frame(p.title),
+		Frame:    srv.frame(p.title),
 		Action:   p.codePath(),
 		ReturnTo: oidc.SanitizeReturnTo(returnTo),
-		Back:     ser.brandedLink(c, withReturnTo(p.path, returnTo)),
+		Back:     srv.brandedLink(c, withReturnTo(p.path, returnTo)),
 		Notice:   notice,
 	}
 	page.Self = withReturnTo(p.codePath(), returnTo)
-	return ser.render(c, status, page)
+	return srv.render(c, status, page)
 }
 
 // signInWithCode returns the handler for POST /login/local/code or POST /login/emergency/code.
-func (ser *server) signInWithCode(p *localSignInPage) handler {
+func (srv *server) signInWithCode(p *localSignInPage) handler {
 	return func(c *gin.Context) error {
-		formValue, handled, err := ser.parseForm(c)
+		formValue, handled, err := srv.parseForm(c)
 		if handled {
 			return err
 		}
-		ser.restoreBrand(c)
-		done, err := ser.Local.CheckCode(c.Request.Context(), ser.clientInfo(c), formValue("code"))
+		srv.restoreBrand(c)
+		done, err := srv.Local.CheckCode(c.Request.Context(), srv.clientInfo(c), formValue("code"))
 		switch class := localRefusalClass(err); {
 		case class == local.ClassForm, class == local.ClassWrongCode:
-			return ser.renderCodePage(c, p, http.StatusBadRequest, formValue("return_to"), noticeCode)
+			return srv.renderCodePage(c, p, http.StatusBadRequest, formValue("return_to"), noticeCode)
 		case err != nil:
-			return ser.renderLocalRefusal(c, err, p.path, formValue("return_to"))
+			return srv.renderLocalRefusal(c, err, p.path, formValue("return_to"))
 		}
-		return ser.finishLocalSignIn(c, done, formValue("return_to"))
+		return srv.finishLocalSignIn(c, done, formValue("return_to"))
 	}
 }
 
 // finishLocalSignIn replaces the browser's previous session with the new one, and redirects to returnTo. A break-glass
 // user goes to our home page instead, because a break-glass session is only for repairing sign-in and grants no access
 // to applications.
-func (ser *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
-	if oldToken := ser.sessionToken(c.Request); oldToken != "" {
+func (srv *server) finishLocalSignIn(c *gin.Context, done local.SignedIn, returnTo string) error {
+	if oldToken := srv.sessionToken(c.Request); oldToken != "" {
 		// An error is harmless: the cookie is replaced anyway, and the old session eventually expires.
-		_ = ser.SignIn.Close(c.Request.Context(), oldToken)
+		_ = srv.SignIn.Close(c.Request.Context(), oldToken)
 	}
-	ser.deleteCookiesIfSet(c, done.ClearCookie, ser.SignIn.HintCookie(), ser.linkCookieName())
+	srv.deleteCookiesIfSet(c, done.ClearCookie, srv.SignIn.HintCookie(), srv.linkCookieName())
 	telemetry.EventFrom(c.Request.Context()).SetOrganization(string(done.Organization))
-	ser.setCookie(c, ser.SignIn.SessionCookie(), done.Token.Reveal(), done.MaxAge)
-	ser.setCookie(c, ser.cookieName(regionCookie), ser.Region.ID, regionMaxAge)
+	srv.setCookie(c, srv.SignIn.SessionCookie(), done.Token.Reveal(), done.MaxAge)
+	srv.setCookie(c, srv.cookieName(regionCookie), srv.Region.ID, regionMaxAge)
 	if done.BreakGlass {
 		return redirect(c, "/")
 	}
-	return ser.redirectAfterSignIn(c, returnTo)
+	return srv.redirectAfterSignIn(c, returnTo)
 }
 
 // localRefusalClass returns the class of a local sign-in refusal. If err is nil or is not such a refusal, it returns

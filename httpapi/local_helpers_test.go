@@ -167,7 +167,7 @@ func (env *localEnv) signInWithPasskey(b *oidctest.Browser, path string, key *lo
 	if err != nil {
 		env.testEnv.t.Fatal(err)
 	}
-	address := mustURL(env.testEnv.t, path)
+	address := mustParseURL(env.testEnv.t, path)
 	return env.post(b, address.Path+"/passkey", url.Values{
 		"response": {string(response)}, "return_to": {address.Query().Get("return_to")},
 	})

@@ -23,39 +23,39 @@ const (
 var reauthenticateURL = pathLocal + "?return_to=" + url.QueryEscape(pathKeys)
 
 // requireUser returns the signed-in user. If there is none, it writes a response and sets handled to true.
-func (ser *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err error) {
-	principal, err := ser.currentUser(c)
+func (srv *server) requireUser(c *gin.Context) (p local.Caller, handled bool, err error) {
+	principal, err := srv.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
 		return local.Caller{
-			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: ser.language(c),
+			User: principal.User, Organization: principal.Organization, Session: principal.Session, Language: srv.language(c),
 		}, false, nil
 	case directory.KindUnauthenticated:
 		return local.Caller{}, true, redirect(c, reauthenticateURL)
 	default:
-		return local.Caller{}, true, ser.renderUnavailable(c, false)
+		return local.Caller{}, true, srv.renderUnavailable(c, false)
 	}
 }
 
 // getPasskeysPage handles GET /account/keys, which lists the user's local sign-in methods.
-func (ser *server) getPasskeysPage(c *gin.Context) error {
-	p, handled, err := ser.requireUser(c)
+func (srv *server) getPasskeysPage(c *gin.Context) error {
+	p, handled, err := srv.requireUser(c)
 	if handled {
 		return err
 	}
-	return ser.renderPasskeysPage(c, p, http.StatusOK, "")
+	return srv.renderPasskeysPage(c, p, http.StatusOK, "")
 }
 
-func (ser *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, notice string) error {
-	keys, err := ser.Local.ListCredentials(c.Request.Context(), p)
+func (srv *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int, notice string) error {
+	keys, err := srv.Local.ListCredentials(c.Request.Context(), p)
 	if err != nil {
-		return ser.renderLocalRefusal(c, err, pathKeys, "")
+		return srv.renderLocalRefusal(c, err, pathKeys, "")
 	}
 	page := ui.Keys{
-		Frame:   ser.frame("Passkeys"),
+		Frame:   srv.frame("Passkeys"),
 		Email:   keys.Email,
 		Action:  pathKeys,
-		Options: ser.startPasskeyPrompt(c, keys.Prompt),
+		Options: srv.startPasskeyPrompt(c, keys.Prompt),
 		Root:    keys.Root,
 		Codes:   keys.CanHaveCodes,
 		Left:    keys.RemainingCodes,
@@ -75,20 +75,20 @@ func (ser *server) renderPasskeysPage(c *gin.Context, p local.Caller, status int
 		}
 		page.Passkeys = append(page.Passkeys, row)
 	}
-	return ser.render(c, status, page)
+	return srv.render(c, status, page)
 }
 
 // credentialFormHandler returns a handler that parses a form, requires a signed-in user, and then calls the change
 // function.
-func (ser *server) credentialFormHandler(
+func (srv *server) credentialFormHandler(
 	change func(c *gin.Context, p local.Caller, formValue func(string) string) error,
 ) handler {
 	return func(c *gin.Context) error {
-		formValue, handled, err := ser.parseForm(c)
+		formValue, handled, err := srv.parseForm(c)
 		if handled {
 			return err
 		}
-		p, handled, err := ser.requireUser(c)
+		p, handled, err := srv.requireUser(c)
 		if handled {
 			return err
 		}
@@ -97,45 +97,45 @@ func (ser *server) credentialFormHandler(
 			return redirect(c, pathKeys) // that page asks the user to sign in again
 		}
 		if _, ok := err.(*local.Refusal); ok {
-			return ser.renderLocalRefusal(c, err, pathKeys, "")
+			return srv.renderLocalRefusal(c, err, pathKeys, "")
 		}
 		return err
 	}
 }
 
 // addPasskey handles POST /account/keys/passkey.
-func (ser *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
-	added, err := ser.Local.AddPasskey(c.Request.Context(), p, ser.clientInfo(c), passkeyFromForm(formValue))
+func (srv *server) addPasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
+	added, err := srv.Local.AddPasskey(c.Request.Context(), p, srv.clientInfo(c), passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
-		return ser.renderPasskeysPage(c, p, http.StatusBadRequest, passkeyErrorNotice(err))
+		return srv.renderPasskeysPage(c, p, http.StatusBadRequest, passkeyErrorNotice(err))
 	case err != nil:
 		return err
 	}
-	ser.deleteCookie(c, added.ClearCookie)
+	srv.deleteCookie(c, added.ClearCookie)
 	return redirect(c, pathKeys)
 }
 
 // removePasskey handles POST /account/keys/remove.
-func (ser *server) removePasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
+func (srv *server) removePasskey(c *gin.Context, p local.Caller, formValue func(string) string) error {
 	id, err := base64.RawURLEncoding.DecodeString(formValue("id"))
 	if err != nil {
 		return directory.Errorf(directory.KindInvalid, "id", "invalid passkey ID")
 	}
-	if err := ser.Local.RemovePasskey(c.Request.Context(), p, string(id)); err != nil {
+	if err := srv.Local.RemovePasskey(c.Request.Context(), p, string(id)); err != nil {
 		return err
 	}
 	return redirect(c, pathKeys)
 }
 
 // renewRecoveryCodes handles POST /account/keys/codes.
-func (ser *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
-	renewed, err := ser.Local.RegenerateRecoveryCodes(c.Request.Context(), p)
+func (srv *server) renewRecoveryCodes(c *gin.Context, p local.Caller, _ func(string) string) error {
+	renewed, err := srv.Local.RegenerateRecoveryCodes(c.Request.Context(), p)
 	if err != nil {
 		return err
 	}
-	return ser.render(c, http.StatusOK, ui.RecoveryCodes{
-		Frame:  ser.frame("Recovery codes"),
+	return srv.render(c, http.StatusOK, ui.RecoveryCodes{
+		Frame:  srv.frame("Recovery codes"),
 		Email:  renewed.Email,
 		Codes:  collections.Map(renewed.Recovery, seal.Secret.Reveal),
 		Where:  renewed.RecoveryURL,

@@ -29,13 +29,13 @@ const (
 // renderLocalRefusal renders the page for a refused local sign-in or credential change. The page shows a reference ID
 // and a fixed message that depends on the class of the refusal. It also links to the path in back, where the user can
 // start over and then continue to returnTo.
-func (ser *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
+func (srv *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo string) error {
 	refusal, ok := errors.AsType[*local.Refusal](err)
 	if !ok {
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
-	if refusal.Reason == local.ReasonReplayed && ser.isSignedIn(c) { // a double click or the Back button
+	if refusal.Reason == local.ReasonReplayed && srv.isSignedIn(c) { // a double click or the Back button
 		return redirect(c, oidc.SanitizeReturnTo(returnTo))
 	}
 	response := refusals.LocalPage(refusal)
@@ -43,13 +43,13 @@ func (ser *server) renderLocalRefusal(c *gin.Context, err error, back, returnTo 
 		response = refusals.NoCookiesPage()
 	}
 	page := response.Message
-	page.Frame = ser.frame(page.Heading)
+	page.Frame = srv.frame(page.Heading)
 	page.Reference = refusal.Reference
 	if page.Action != "" && page.Link == "" {
-		page.Link = ser.brandedLink(c, withReturnTo(back, returnTo))
+		page.Link = srv.brandedLink(c, withReturnTo(back, returnTo))
 	}
 	if response.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", pageRetrySeconds)
 	}
-	return ser.render(c, response.Status, page)
+	return srv.render(c, response.Status, page)
 }

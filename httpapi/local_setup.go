@@ -14,22 +14,22 @@ import (
 )
 
 // getEnrollmentPage handles GET /login/setup/:token, the page that an enrollment link opens.
-func (ser *server) getEnrollmentPage(c *gin.Context) error {
-	return ser.renderEnrollmentPage(c, http.StatusOK, "")
+func (srv *server) getEnrollmentPage(c *gin.Context) error {
+	return srv.renderEnrollmentPage(c, http.StatusOK, "")
 }
 
-func (ser *server) renderEnrollmentPage(c *gin.Context, status int, notice string) error {
+func (srv *server) renderEnrollmentPage(c *gin.Context, status int, notice string) error {
 	token := c.Param("token")
-	setup, err := ser.Local.BeginEnrollment(c.Request.Context(), token)
+	setup, err := srv.Local.BeginEnrollment(c.Request.Context(), token)
 	if err != nil {
-		return ser.renderLocalRefusal(c, err, c.Request.URL.Path, "")
+		return srv.renderLocalRefusal(c, err, c.Request.URL.Path, "")
 	}
-	return ser.render(c, status, ui.SetUp{
-		Frame:        ser.frame("Set up your sign-in"),
+	return srv.render(c, status, ui.SetUp{
+		Frame:        srv.frame("Set up your sign-in"),
 		Action:       local.EnrollmentPath + token,
 		Organization: setup.Organization,
 		Email:        setup.Email,
-		Options:      ser.startPasskeyPrompt(c, setup.Prompt),
+		Options:      srv.startPasskeyPrompt(c, setup.Prompt),
 		Passkeys:     setup.Passkeys,
 		Codes:        setup.CanHaveCodes,
 		Mail:         setup.AllowsEmailCode,
@@ -38,45 +38,45 @@ func (ser *server) renderEnrollmentPage(c *gin.Context, status int, notice strin
 }
 
 // enrollPasskey handles POST /login/setup/:token/passkey.
-func (ser *server) enrollPasskey(c *gin.Context) error {
-	formValue, handled, err := ser.parseForm(c)
+func (srv *server) enrollPasskey(c *gin.Context) error {
+	formValue, handled, err := srv.parseForm(c)
 	if handled {
 		return err
 	}
-	enrolled, err := ser.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), ser.clientInfo(c),
+	enrolled, err := srv.Local.EnrollPasskey(c.Request.Context(), c.Param("token"), srv.clientInfo(c),
 		passkeyFromForm(formValue))
 	switch {
 	case canRetryPasskey(err):
-		return ser.renderEnrollmentPage(c, http.StatusBadRequest, passkeyErrorNotice(err))
+		return srv.renderEnrollmentPage(c, http.StatusBadRequest, passkeyErrorNotice(err))
 	case err != nil:
-		return ser.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
+		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return ser.renderEnrollmentResult(c, enrolled, pathLocal)
+	return srv.renderEnrollmentResult(c, enrolled, pathLocal)
 }
 
 // enrollRecoveryCodes handles POST /login/setup/:token/codes.
-func (ser *server) enrollRecoveryCodes(c *gin.Context) error {
-	if _, handled, err := ser.parseForm(c); handled {
+func (srv *server) enrollRecoveryCodes(c *gin.Context) error {
+	if _, handled, err := srv.parseForm(c); handled {
 		return err
 	}
-	enrolled, err := ser.Local.EnrollRecoveryCodes(c.Request.Context(), c.Param("token"))
+	enrolled, err := srv.Local.EnrollRecoveryCodes(c.Request.Context(), c.Param("token"))
 	if err != nil {
-		return ser.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
+		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return ser.renderEnrollmentResult(c, enrolled, breakGlassSignIn.path)
+	return srv.renderEnrollmentResult(c, enrolled, breakGlassSignIn.path)
 }
 
 // enrollWithEmailCode handles POST /login/setup/:token/mail, which lets an invited user continue with an emailed code.
-func (ser *server) enrollWithEmailCode(c *gin.Context) error {
-	if _, handled, err := ser.parseForm(c); handled {
+func (srv *server) enrollWithEmailCode(c *gin.Context) error {
+	if _, handled, err := srv.parseForm(c); handled {
 		return err
 	}
 	network, site := limit.Networks(c.ClientIP())
-	cookie, err := ser.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), ser.clientInfo(c))
+	cookie, err := srv.Local.SkipEnrollment(c.Request.Context(), c.Param("token"), cmp.Or(site, network), srv.clientInfo(c))
 	if err != nil {
-		return ser.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
+		return srv.renderLocalRefusal(c, err, local.EnrollmentPath+c.Param("token"), "")
 	}
-	return ser.redirectToCodePage(c, invitedSignIn, cookie, "")
+	return srv.redirectToCodePage(c, invitedSignIn, cookie, "")
 }
 
 func passkeyFromForm(formValue func(string) string) local.Registration {
@@ -99,14 +99,14 @@ func canRetryPasskey(err error) bool {
 
 // renderEnrollmentResult shows the passkey or recovery codes that were created. The recovery codes are never shown
 // again.
-func (ser *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
+func (srv *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollResult, next string) error {
 	if enrolled.ClearCookie != "" {
-		ser.deleteCookie(c, enrolled.ClearCookie)
+		srv.deleteCookie(c, enrolled.ClearCookie)
 	}
-	next = ser.brandedLink(c, next)
+	next = srv.brandedLink(c, next)
 	if len(enrolled.Recovery) == 0 {
-		return ser.render(c, http.StatusOK, ui.Message{
-			Frame:   ser.frame("Passkey added"),
+		return srv.render(c, http.StatusOK, ui.Message{
+			Frame:   srv.frame("Passkey added"),
 			Tone:    ui.ToneCalm,
 			Heading: "Your passkey is ready",
 			Text:    "“%s” was added. You can sign in with it now.",
@@ -116,7 +116,7 @@ func (ser *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollR
 		})
 	}
 	page := ui.RecoveryCodes{
-		Frame:   ser.frame("Recovery codes"),
+		Frame:   srv.frame("Recovery codes"),
 		Passkey: enrolled.Passkey,
 		Email:   enrolled.Email,
 		Codes:   collections.Map(enrolled.Recovery, seal.Secret.Reveal),
@@ -124,8 +124,8 @@ func (ser *server) renderEnrollmentResult(c *gin.Context, enrolled local.EnrollR
 		Link:    next,
 		Action:  "I have saved them, continue to sign-in",
 	}
-	if ser.Local.SupportsPasskeys() {
+	if srv.Local.SupportsPasskeys() {
 		page.Next = local.EnrollmentPath + enrolled.NextToken
 	}
-	return ser.render(c, http.StatusOK, page)
+	return srv.render(c, http.StatusOK, page)
 }

@@ -189,7 +189,7 @@ func TestAttack54_localResponsesAreIdentical(t *testing.T) {
 
 // A code becomes invalid after five wrong guesses, counted across both nodes. The number of emails that can be
 // requested is limited too.
-func TestAttack55_bruteForce(t *testing.T) {
+func TestAttack55_codesCannotBeBruteForced(t *testing.T) {
 	env := newLocalEnv(t)
 	b := env.browser()
 	env.wantRedirect(env.post(b, "/login/local/mail", url.Values{"email": {invitedEmail}, "organization": {"acme"}}),
@@ -219,7 +219,7 @@ func TestAttack55_bruteForce(t *testing.T) {
 }
 
 // A challenge is bound to one browser, one purpose and one region, and works only once.
-func TestAttack55_challenges(t *testing.T) {
+func TestAttack55_challengesCannotBeReused(t *testing.T) {
 	env := newLocalEnv(t)
 	key := env.newAuthenticator()
 	env.enroll(rootEmail, key)
@@ -364,10 +364,10 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 
 // Adding or replacing passkeys and recovery codes requires a local sign-in. A session from an identity provider is not
 // accepted.
-func TestAttack56_keysAreNotForProviderSessions(t *testing.T) {
+func TestAttack56_ssoSessionCannotChangeLocalCredentials(t *testing.T) {
 	e := newTestEnv(t, false)
-	ten := e.addTenant("acme", "acme.example")
-	ten.addProvisionedUser("ada", "ada@acme.example")
+	tn := e.addTenant("acme", "acme.example")
+	tn.addProvisionedUser("ada", "ada@acme.example")
 	b := e.browser()
 	if a := e.signIn(b, "ada@acme.example"); a.status != http.StatusSeeOther {
 		t.Fatalf("status %d", a.status)

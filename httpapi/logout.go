@@ -30,65 +30,65 @@ var (
 )
 
 // logoutRoutes returns the routes that let users and identity providers end sessions.
-func (ser *server) logoutRoutes() []route {
+func (srv *server) logoutRoutes() []route {
 	return []route{
-		{http.MethodGet, pathLogout, classSignIn, ser.confirmLogout, nil},
-		{http.MethodPost, pathLogout, classSignIn, ser.logout, nil},
-		{http.MethodGet, directory.PathSignedOut, classSignIn, ser.finishLogout, nil},
+		{http.MethodGet, pathLogout, classSignIn, srv.confirmLogout, nil},
+		{http.MethodPost, pathLogout, classSignIn, srv.logout, nil},
+		{http.MethodGet, directory.PathSignedOut, classSignIn, srv.finishLogout, nil},
 		{
 			http.MethodPost, "/backchannel-logout/:connection", classLogout,
-			ser.withThrottle(limit.Logout, ser.backchannelLogout), nil,
+			srv.withThrottle(limit.Logout, srv.backchannelLogout), nil,
 		},
 		{
 			http.MethodGet, "/frontchannel-logout/:connection", classLogout,
-			ser.withThrottle(limit.Logout, ser.frontchannelLogout), nil,
+			srv.withThrottle(limit.Logout, srv.frontchannelLogout), nil,
 		},
-		{http.MethodPost, "/revoke/:connection", classLogout, ser.withThrottle(limit.Logout, ser.revokeUser), nil},
+		{http.MethodPost, "/revoke/:connection", classLogout, srv.withThrottle(limit.Logout, srv.revokeUser), nil},
 	}
 }
 
 // confirmLogout handles GET /logout. It asks for confirmation, because following a link must not sign a user out.
-func (ser *server) confirmLogout(c *gin.Context) error {
-	principal, err := ser.currentUser(c)
+func (srv *server) confirmLogout(c *gin.Context) error {
+	principal, err := srv.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
 		name, _ := displayIdentity(principal)
-		return ser.render(c, http.StatusOK, ui.SignOut{Frame: ser.frame("Sign out"), Name: name})
+		return srv.render(c, http.StatusOK, ui.SignOut{Frame: srv.frame("Sign out"), Name: name})
 	case directory.KindUnauthenticated:
 		text := "Your session has ended. You may still be signed in at your identity provider."
 		if c.Request.URL.Query().Has(fieldLocalSession) {
 			text = "Your session has ended."
 		}
-		return ser.showSignedOut(c, text)
+		return srv.showSignedOut(c, text)
 	default:
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	}
 }
 
 // logout handles POST /logout. It ends the session on all nodes of the region. If the identity provider supports
 // logout, it then redirects there to end that session too.
-func (ser *server) logout(c *gin.Context) error {
-	if !ser.isSameOrigin(c.Request) {
-		return ser.rejectCrossOriginForm(c)
+func (srv *server) logout(c *gin.Context) error {
+	if !srv.isSameOrigin(c.Request) {
+		return srv.rejectCrossOriginForm(c)
 	}
-	return ser.signOut(c, apps.LogoutResult{})
+	return srv.signOut(c, apps.LogoutResult{})
 }
 
 // signOut ends the browser's session and redirects to the identity provider's logout endpoint, if there is one. If an
 // application requested a post-logout URL, the browser ends up at that URL.
-func (ser *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
+func (srv *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 	var idpLogout oidc.LogoutRedirect
-	if session := ser.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
-		_, _ = ser.currentUser(c) // selects the brand of the signed-out page
-		ser.saveBrand(c)
+	if session := srv.sessionToken(c.Request); session != "" { // without a session, there is no need to contact the cluster
+		_, _ = srv.currentUser(c) // selects the brand of the signed-out page
+		srv.saveBrand(c)
 		var err error
-		idpLogout, err = ser.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, ser.SignIn.HintCookie()))
+		idpLogout, err = srv.SignIn.SignOut(c.Request.Context(), session, cookieValue(c.Request, srv.SignIn.HintCookie()))
 		if err != nil {
-			return ser.renderUnavailable(c, false)
+			return srv.renderUnavailable(c, false)
 		}
 	}
-	ser.deleteCookie(c, ser.SignIn.SessionCookie())
-	ser.deleteCookiesIfSet(c, ser.SignIn.HintCookie(), ser.linkCookieName(), ser.cookieName(postLogoutCookie))
+	srv.deleteCookie(c, srv.SignIn.SessionCookie())
+	srv.deleteCookiesIfSet(c, srv.SignIn.HintCookie(), srv.linkCookieName(), srv.cookieName(postLogoutCookie))
 	switch {
 	case appLogout.Location != "" && (idpLogout.URL == "" || appLogout.SealedLocation == ""):
 		return redirectExternal(c, appLogout.Location)
@@ -98,42 +98,42 @@ func (ser *server) signOut(c *gin.Context, appLogout apps.LogoutResult) error {
 		return redirect(c, pathLogout)
 	}
 	if appLogout.SealedLocation != "" {
-		ser.setCookie(c, ser.cookieName(postLogoutCookie), appLogout.SealedLocation, oidc.LogoutStateLifetime)
+		srv.setCookie(c, srv.cookieName(postLogoutCookie), appLogout.SealedLocation, oidc.LogoutStateLifetime)
 	}
-	ser.setCookie(c, ser.SignIn.LogoutStateCookie(), idpLogout.State, oidc.LogoutStateLifetime)
+	srv.setCookie(c, srv.SignIn.LogoutStateCookie(), idpLogout.State, oidc.LogoutStateLifetime)
 	c.Redirect(http.StatusSeeOther, idpLogout.URL)
 	return nil
 }
 
 // setLogoutHint sets a cookie with the hint that the identity provider expects at logout. If this sign-in has no hint,
 // it deletes any cookie left by an earlier sign-in.
-func (ser *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
-	name := ser.SignIn.HintCookie()
+func (srv *server) setLogoutHint(c *gin.Context, done oidc.SignedIn) {
+	name := srv.SignIn.HintCookie()
 	switch {
 	case done.LogoutHint != "":
-		ser.setCookie(c, name, done.LogoutHint, done.Lifetime)
+		srv.setCookie(c, name, done.LogoutHint, done.Lifetime)
 	case hasCookie(c.Request, name):
-		ser.deleteCookie(c, name)
+		srv.deleteCookie(c, name)
 	}
 }
 
 // finishLogout handles GET /logout/done, where the browser returns after signing out at the identity provider. If an
 // application started the logout, finishLogout redirects to that application. Otherwise it shows the signed-out page.
-func (ser *server) finishLogout(c *gin.Context) error {
-	name := ser.SignIn.LogoutStateCookie()
-	mismatch := ser.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
-	ser.deleteCookiesIfSet(c, name, ser.cookieName(postLogoutCookie))
-	if location := ser.postLogoutURL(c); location != "" && !mismatch {
+func (srv *server) finishLogout(c *gin.Context) error {
+	name := srv.SignIn.LogoutStateCookie()
+	mismatch := srv.SignIn.RecordLogoutReturn(c.Query("state"), cookieValue(c.Request, name))
+	srv.deleteCookiesIfSet(c, name, srv.cookieName(postLogoutCookie))
+	if location := srv.postLogoutURL(c); location != "" && !mismatch {
 		return redirectExternal(c, location)
 	}
-	return ser.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
+	return srv.showSignedOut(c, "Your session has ended. You were also signed out at your identity provider.")
 }
 
-func (ser *server) showSignedOut(c *gin.Context, text string) error {
-	ser.restoreBrand(c)
-	return ser.render(c, http.StatusOK, ui.Message{
-		Frame: ser.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
-		Action: "Sign in", Link: ser.brandedLink(c, pathLogin),
+func (srv *server) showSignedOut(c *gin.Context, text string) error {
+	srv.restoreBrand(c)
+	return srv.render(c, http.StatusOK, ui.Message{
+		Frame: srv.frame("Signed out"), Tone: ui.ToneCalm, Heading: "You are signed out", Text: text,
+		Action: "Sign in", Link: srv.brandedLink(c, pathLogin),
 	})
 }
 
@@ -146,7 +146,7 @@ func cookieValue(r *http.Request, name string) string {
 }
 
 // backchannelLogout handles POST /backchannel-logout/:connection (OpenID Connect Back-Channel Logout 1.0 §2.5, §2.8).
-func (ser *server) backchannelLogout(c *gin.Context) error {
+func (srv *server) backchannelLogout(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return bodyReadError(err)
 	}
@@ -154,7 +154,7 @@ func (ser *server) backchannelLogout(c *gin.Context) error {
 	if len(tokens) != 1 {
 		return directory.Errorf(directory.KindInvalid, "", "the form must contain exactly one logout_token")
 	}
-	err := ser.SignIn.BackchannelLogout(c.Request.Context(), connectionParam(c), tokens[0])
+	err := srv.SignIn.BackchannelLogout(c.Request.Context(), connectionParam(c), tokens[0])
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
 			return logoutError{http.StatusBadRequest, codeInvalidRequest, "the logout token is invalid"}
@@ -166,7 +166,7 @@ func (ser *server) backchannelLogout(c *gin.Context) error {
 }
 
 // revokeUser handles POST /revoke/:connection (draft-parecki-oauth-global-token-revocation §3).
-func (ser *server) revokeUser(c *gin.Context) error {
+func (srv *server) revokeUser(c *gin.Context) error {
 	body, err := io.ReadAll(c.Request.Body)
 	if err != nil {
 		return bodyReadError(err)
@@ -176,7 +176,7 @@ func (ser *server) revokeUser(c *gin.Context) error {
 		return directory.Errorf(directory.KindUnauthenticated, "",
 			"a token from the identity provider is required; send it as Authorization: Bearer <token>")
 	}
-	if err := ser.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
+	if err := srv.SignIn.RevokeUser(c.Request.Context(), connectionParam(c), token, body); err != nil {
 		return mapLogoutRefusal(c, err, revocationError)
 	}
 	c.Writer.WriteHeader(http.StatusNoContent)
@@ -186,11 +186,11 @@ func (ser *server) revokeUser(c *gin.Context) error {
 
 // frontchannelLogout handles GET /frontchannel-logout/:connection (OpenID Connect Front-Channel Logout 1.0 §2). Only
 // the identity provider's pages may embed the response in a frame.
-func (ser *server) frontchannelLogout(c *gin.Context) error {
+func (srv *server) frontchannelLogout(c *gin.Context) error {
 	if c.Request.Method == http.MethodHead {
 		return routingError(http.StatusMethodNotAllowed) // a HEAD request must not end a session
 	}
-	origin, err := ser.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
+	origin, err := srv.SignIn.FrontchannelLogout(c.Request.Context(), connectionParam(c), c.Request.URL.Query())
 	if err != nil {
 		return mapLogoutRefusal(c, err, func(oidc.Reason) logoutError {
 			return logoutError{
@@ -273,9 +273,9 @@ func toLogoutHTTPError(err error) *httpError {
 	if e, ok := errors.AsType[logoutError](err); ok {
 		return &httpError{status: e.status, title: e.code, detail: e.detail}
 	}
-	he := toOAuthHTTPError(err)
-	if he.status == http.StatusUnauthorized {
-		he.title = "invalid_token"
+	httpErr := toOAuthHTTPError(err)
+	if httpErr.status == http.StatusUnauthorized {
+		httpErr.title = "invalid_token"
 	}
-	return he
+	return httpErr
 }

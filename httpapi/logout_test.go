@@ -27,28 +27,28 @@ func newLogoutEnv(t *testing.T) (*testEnv, *tenant) {
 }
 
 // registerLogoutURIs registers our back-channel and post-logout URIs with the identity provider.
-func (ten *tenant) registerLogoutURIs() {
-	ten.provider.SetClient(oidctest.Client{
-		ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug,
-		RedirectURIs:           []string{ten.env.server.URL + "/signin-oidc/" + string(ten.connection)},
-		PostLogoutRedirectURIs: []string{ten.env.server.URL + directory.PathSignedOut},
-		BackchannelLogoutURI:   ten.connectionURL("/backchannel-logout/"),
+func (tn *tenant) registerLogoutURIs() {
+	tn.provider.SetClient(oidctest.Client{
+		ID: "client-" + tn.slug, Secret: "client secret of " + tn.slug,
+		RedirectURIs:           []string{tn.env.server.URL + "/signin-oidc/" + string(tn.connection)},
+		PostLogoutRedirectURIs: []string{tn.env.server.URL + directory.PathSignedOut},
+		BackchannelLogoutURI:   tn.connectionURL("/backchannel-logout/"),
 	})
 }
 
 // connectionURL returns the URL for the given path, with the connection's ID appended.
-func (ten *tenant) connectionURL(path string) string {
-	return ten.env.server.URL + path + string(ten.connection)
+func (tn *tenant) connectionURL(path string) string {
+	return tn.env.server.URL + path + string(tn.connection)
 }
 
 // signInWithNewBrowser signs a user in with a new browser and returns that browser.
-func (ten *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
-	ten.env.t.Helper()
-	b := ten.env.browser()
-	if done := ten.env.signIn(b, email); done.status != http.StatusSeeOther {
-		ten.env.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
+func (tn *tenant) signInWithNewBrowser(email string) *oidctest.Browser {
+	tn.env.t.Helper()
+	b := tn.env.browser()
+	if done := tn.env.signIn(b, email); done.status != http.StatusSeeOther {
+		tn.env.t.Fatalf("sign-in of %s: %d\n%s", email, done.status, done.body)
 	}
-	ten.env.wantSignedIn(b, true)
+	tn.env.wantSignedIn(b, true)
 	return b
 }
 
@@ -67,11 +67,11 @@ func (e *testEnv) wantSignedIn(b *oidctest.Browser, want bool) {
 }
 
 // providerSIDs returns the identity provider's session IDs for all sessions that were opened through the connection.
-func (ten *tenant) providerSIDs() []string {
-	o, _ := ten.env.ledger.FSM.View().Organization(ten.id)
+func (tn *tenant) providerSIDs() []string {
+	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
 	var list []string
 	for session := range o.Sessions() {
-		if session.Connection == ten.connection {
+		if session.Connection == tn.connection {
 			list = append(list, session.ProviderSID)
 		}
 	}
@@ -81,20 +81,20 @@ func (ten *tenant) providerSIDs() []string {
 const formType = "application/x-www-form-urlencoded"
 
 // postLogoutToken posts a logout token to the connection's back-channel logout endpoint.
-func (ten *tenant) postLogoutToken(token string) reply {
-	ten.env.t.Helper()
-	return ten.env.send(http.MethodPost, ten.connectionURL("/backchannel-logout/"), formType,
+func (tn *tenant) postLogoutToken(token string) reply {
+	tn.env.t.Helper()
+	return tn.env.send(http.MethodPost, tn.connectionURL("/backchannel-logout/"), formType,
 		url.Values{"logout_token": {token}}.Encode())
 }
 
 // logoutToken returns a logout token that the tenant's identity provider has signed for the tenant's client.
-func (ten *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
-	ten.env.t.Helper()
-	ten.provider.Script(oidctest.Faults{Lasting: faults})
-	defer ten.provider.Script(oidctest.Faults{})
-	token, err := ten.provider.LogoutToken("client-"+ten.slug, sub, sid)
+func (tn *tenant) logoutToken(sub, sid string, faults ...oidctest.Fault) string {
+	tn.env.t.Helper()
+	tn.provider.Script(oidctest.Faults{Lasting: faults})
+	defer tn.provider.Script(oidctest.Faults{})
+	token, err := tn.provider.LogoutToken("client-"+tn.slug, sub, sid)
 	if err != nil {
-		ten.env.t.Fatal(err)
+		tn.env.t.Fatal(err)
 	}
 	return token
 }
@@ -134,7 +134,7 @@ func TestLogout_withoutSessionNeedsNoLedger(t *testing.T) {
 
 // The subtests are named after the modules of the OpenID Foundation's back-channel logout test plan for relying
 // parties.
-func TestOIDF_backchannelLogout(t *testing.T) {
+func TestOIDF_passesBackchannelLogoutPlan(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	t.Run("oidcc-client-test-rp-backchannel-rpinitlogout", func(t *testing.T) {
 		e.t = t
@@ -178,7 +178,7 @@ func TestOIDF_backchannelLogout(t *testing.T) {
 
 // The subtests are named after the modules of the OpenID Foundation's test plans for RP-initiated and front-channel
 // logout.
-func TestOIDF_rpInitiatedLogout(t *testing.T) {
+func TestOIDF_passesRPInitiatedLogoutPlan(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	for module, change := range map[string]func(url.Values){
 		"oidcc-client-test-rp-init-logout":             func(url.Values) {},
@@ -190,7 +190,7 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 			b := acme.signInWithNewBrowser("alice@acme.example")
 			logoutResp := e.do(b, http.MethodPost, "/logout", nil)
 			e.wantSignedIn(b, false)
-			location := mustURL(t, logoutResp.header.Get("Location"))
+			location := mustParseURL(t, logoutResp.header.Get("Location"))
 			query := location.Query()
 			if logoutResp.status != http.StatusSeeOther ||
 				!strings.HasPrefix(location.String(), acme.provider.Issuer()+"/logout?") ||
@@ -232,7 +232,7 @@ func TestOIDF_rpInitiatedLogout(t *testing.T) {
 	})
 }
 
-func mustURL(t testing.TB, address string) *url.URL {
+func mustParseURL(t testing.TB, address string) *url.URL {
 	t.Helper()
 	u, err := url.Parse(address)
 	if err != nil {
@@ -243,9 +243,9 @@ func mustURL(t testing.TB, address string) *url.URL {
 
 // frontchannelLogout sends the request that an iframe on the identity provider's logout page would send, without
 // cookies.
-func (e *testEnv) frontchannelLogout(ten *tenant, query url.Values) reply {
+func (e *testEnv) frontchannelLogout(tn *tenant, query url.Values) reply {
 	e.t.Helper()
-	return e.send(http.MethodGet, ten.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
+	return e.send(http.MethodGet, tn.connectionURL("/frontchannel-logout/")+"?"+query.Encode(), "", "")
 }
 
 // A logout token with a session ID ends that session. A token with only a subject ends all of the subject's sessions
@@ -383,7 +383,7 @@ func TestBackchannelLogout_rejectsInvalidRequests(t *testing.T) {
 
 // If a token cannot be verified because the identity provider is down, the response is a retryable error, not a
 // permanent rejection.
-func TestBackchannelLogout_isRetryableWhileIdPIsDown(t *testing.T) {
+func TestBackchannelLogout_isRetryableWhileProviderIsDown(t *testing.T) {
 	e, acme := newLogoutEnv(t)
 	token := acme.logoutToken("sub-alice", "")
 	acme.provider.Script(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.KeysFail, oidctest.DiscoveryFails}})
@@ -544,12 +544,12 @@ func TestLogout_bindsIDTokenHintToSession(t *testing.T) {
 	}
 	// An attacker plants the hint cookie of another session.
 	second.SetCookies(e.serverURL(), []*http.Cookie{{Name: hint[0].Name, Value: hint[0].Value, Path: "/", Secure: true}})
-	location := mustURL(t, e.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
+	location := mustParseURL(t, e.do(second, http.MethodPost, "/logout", nil).header.Get("Location"))
 	if location.Query().Has("id_token_hint") || location.Query().Get("client_id") != "client-acme" {
 		t.Errorf("redirected to %s", location)
 	}
 	done := e.do(first, http.MethodPost, "/logout", nil)
-	if !mustURL(t, done.header.Get("Location")).Query().Has("id_token_hint") {
+	if !mustParseURL(t, done.header.Get("Location")).Query().Has("id_token_hint") {
 		t.Errorf("redirected to %s", done.header.Get("Location"))
 	}
 	if left := e.cookies(first, "domicile_"); slices.ContainsFunc(left, func(c *http.Cookie) bool {

@@ -37,13 +37,13 @@ type header struct {
 }
 
 // newRouteHandler returns the gin handler for a route.
-func (ser *server) newRouteHandler(r route) gin.HandlerFunc {
+func (srv *server) newRouteHandler(r route) gin.HandlerFunc {
 	if r.doc != nil && r.doc.IsPublic() { // other API routes check the query after authentication; see apiRoutes
 		r.handler = handler(openapi.RejectUnknownParameters(r.doc, nil, openapi.Handler(r.handler)))
 	}
 	rh := &routeHandler{
-		server: ser, route: r, span: ser.newServerSpan(r),
-		metrics: ser.Metrics.Class(r.class.name), headers: ser.responseHeaders(r.class),
+		server: srv, route: r, span: srv.newServerSpan(r),
+		metrics: srv.Metrics.Class(r.class.name), headers: srv.responseHeaders(r.class),
 	}
 	return rh.serve
 }
@@ -122,7 +122,7 @@ func bearerToken(r *http.Request) (string, bool) {
 }
 
 // responseHeaders returns the fixed headers of all responses in a route class.
-func (ser *server) responseHeaders(cl *routeClass) []header {
+func (srv *server) responseHeaders(cl *routeClass) []header {
 	fixed := map[string]string{
 		"X-Content-Type-Options": "nosniff",
 	}
@@ -133,7 +133,7 @@ func (ser *server) responseHeaders(cl *routeClass) []header {
 		fixed["Content-Security-Policy"] = "default-src 'none'"
 	case cl == classSignIn || cl == classConsole || cl == classUnmatched:
 		fixed["Cache-Control"] = "no-store"
-		fixed["Content-Security-Policy"] = ser.defaultPageCSP()
+		fixed["Content-Security-Policy"] = srv.defaultPageCSP()
 		fixed["X-Frame-Options"] = "DENY"
 		fixed["Referrer-Policy"] = "no-referrer"
 	default:
@@ -141,7 +141,7 @@ func (ser *server) responseHeaders(cl *routeClass) []header {
 		fixed["Content-Security-Policy"] = "default-src 'none'; frame-ancestors 'none'"
 		fixed["Referrer-Policy"] = "no-referrer"
 	}
-	if ser.secure {
+	if srv.secure {
 		fixed["Strict-Transport-Security"] = "max-age=31536000"
 	}
 	var headers []header
@@ -151,9 +151,9 @@ func (ser *server) responseHeaders(cl *routeClass) []header {
 	return headers
 }
 
-// handleUnmatched installs the handlers for requests that match no route. The path determines the format of the error
+// registerUnmatchedHandlers installs the handlers for requests that match no route. The path determines the format of the error
 // response.
-func (ser *server) handleUnmatched(engine *gin.Engine) {
+func (srv *server) registerUnmatchedHandlers(engine *gin.Engine) {
 	newHandler := func(status int) gin.HandlerFunc {
 		handlers := make(map[string]*routeHandler)
 		for _, root := range []string{scimRoot, apiRoot, "/"} {
@@ -166,11 +166,11 @@ func (ser *server) handleUnmatched(engine *gin.Engine) {
 				return routingError(status)
 			}
 			handlers[root] = &routeHandler{
-				server:  ser,
+				server:  srv,
 				route:   route{path: root + "*", class: &cl, handler: handle},
-				span:    ser.newServerSpan(route{path: root}),
-				metrics: ser.Metrics.Class(cl.name),
-				headers: ser.responseHeaders(classUnmatched),
+				span:    srv.newServerSpan(route{path: root}),
+				metrics: srv.Metrics.Class(cl.name),
+				headers: srv.responseHeaders(classUnmatched),
 			}
 		}
 		return func(c *gin.Context) { handlers[pathRoot(c.Request.URL.Path)].serve(c) }

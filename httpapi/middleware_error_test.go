@@ -20,11 +20,11 @@ import (
 	"domicile/scim"
 )
 
-// serveOne starts a server with a single handler at /x, wrapped in the same middleware as a real route.
-func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
+// startSingleRouteServer starts a server with a single handler at /x, wrapped in the same middleware as a real route.
+func startSingleRouteServer(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
-	ser := &server{
+	srv := &server{
 		Deps: Deps{
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now,
 			Region: directory.Region{ID: "us", Name: "United States"}, Brand: func() *ui.Brand { return ui.Domicile },
@@ -34,7 +34,7 @@ func serveOne(t *testing.T, cl routeClass, handle handler) *httptest.Server {
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	engine.POST("/x", ser.newRouteHandler(route{method: http.MethodPost, path: "/x", class: &cl, handler: handle}))
+	engine.POST("/x", srv.newRouteHandler(route{method: http.MethodPost, path: "/x", class: &cl, handler: handle}))
 	server := httptest.NewUnstartedServer(engine)
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.Start()
@@ -102,7 +102,7 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server := serveOne(t, routeClass{
+			server := startSingleRouteServer(t, routeClass{
 				name: "test", protocol: test.protocol, maxBody: 10, timeout: 50 * time.Millisecond,
 			}, test.handle)
 			resp, body, err := post(t, server, strings.Repeat("x", 100))
@@ -124,7 +124,7 @@ func TestMiddleware_rendersErrorsForEachProtocol(t *testing.T) {
 }
 
 func TestMiddleware_abortsPartialResponseOnPanic(t *testing.T) {
-	server := serveOne(t, routeClass{name: "test", protocol: protocolProblem, maxBody: 10, timeout: time.Second},
+	server := startSingleRouteServer(t, routeClass{name: "test", protocol: protocolProblem, maxBody: 10, timeout: time.Second},
 		func(c *gin.Context) error {
 			c.Writer.WriteHeader(http.StatusOK)
 			_, _ = c.Writer.WriteString("half")

@@ -12,16 +12,16 @@ import (
 	"domicile/internal/ui"
 )
 
-// unlessMoved wraps the handler of a page on which users identify their organization. If the organization has moved,
+// withMovedCheck wraps the handler of a page on which users identify their organization. If the organization has moved,
 // the wrapper shows a link to the new location instead of the page. It does not redirect, because a redirect could send
 // the user's input or data from an identity provider to another region.
-func (ser *server) unlessMoved(next handler) handler {
+func (srv *server) withMovedCheck(next handler) handler {
 	return func(c *gin.Context) error {
 		if err := c.Request.ParseForm(); err != nil && c.Request.Method == http.MethodPost {
 			return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 		}
-		if move, moved := ser.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
-			return ser.renderMovedPage(c, move)
+		if move, moved := srv.Console.FindMoved(c.Request.Context(), requestedOrganization(c)); moved {
+			return srv.renderMovedPage(c, move)
 		}
 		return next(c)
 	}
@@ -38,13 +38,13 @@ func requestedOrganization(c *gin.Context) string {
 	return directory.EmailDomain(normalizeEmail(form.Get("email")))
 }
 
-func (ser *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
+func (srv *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 	link := move.Other.Region.LoginURL + "/" + url.PathEscape(move.NewSlug)
 	if len(move.Connections) == 0 {
-		link = move.Other.Region.Origin() + ser.localSignInURL(move.NewSlug, "")
+		link = move.Other.Region.Origin() + srv.localSignInURL(move.NewSlug, "")
 	}
-	link = cmp.Or(ser.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
-	frame := ser.frame("Your organization has moved")
+	link = cmp.Or(srv.appSignInURL(c, move.Other.Region, c.Request.Form.Get("return_to")), link)
+	frame := srv.frame("Your organization has moved")
 	frame.Region = "" // the organization's data is no longer stored here
 	message := ui.Message{
 		Frame:   frame,
@@ -56,8 +56,8 @@ func (ser *server) renderMovedPage(c *gin.Context, move *directory.Move) error {
 		Action:  "Go to sign-in",
 		Link:    link,
 	}
-	if move.Other.Region.ID == ser.Region.ID {
+	if move.Other.Region.ID == srv.Region.ID {
 		message.Text = "It is still hosted in %s, but on another cluster."
 	}
-	return ser.render(c, http.StatusMisdirectedRequest, message)
+	return srv.render(c, http.StatusMisdirectedRequest, message)
 }

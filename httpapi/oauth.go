@@ -25,22 +25,22 @@ var (
 
 // oauthRoutes returns the routes of the OAuth 2.0 authorization server, whose clients are identity providers. The
 // consent page uses the same route class as the sign-in pages.
-func (ser *server) oauthRoutes() []route {
-	if ser.OAuth == nil {
+func (srv *server) oauthRoutes() []route {
+	if srv.OAuth == nil {
 		return nil
 	}
 	return []route{
-		{http.MethodGet, oauth.PathMetadata, classOAuth, ser.getOAuthMetadata, nil},
-		{http.MethodGet, oauth.PathAuthorize, classSignIn, ser.getConsent, nil},
-		{http.MethodPost, oauth.PathAuthorize, classSignIn, ser.postConsent, nil},
-		{http.MethodPost, oauth.PathToken, classOAuth, ser.issueOAuthTokens, nil},
-		{http.MethodPost, oauth.PathRevoke, classOAuth, ser.revokeGrant, nil},
+		{http.MethodGet, oauth.PathMetadata, classOAuth, srv.getOAuthMetadata, nil},
+		{http.MethodGet, oauth.PathAuthorize, classSignIn, srv.getConsent, nil},
+		{http.MethodPost, oauth.PathAuthorize, classSignIn, srv.postConsent, nil},
+		{http.MethodPost, oauth.PathToken, classOAuth, srv.issueOAuthTokens, nil},
+		{http.MethodPost, oauth.PathRevoke, classOAuth, srv.revokeGrant, nil},
 	}
 }
 
 // getOAuthMetadata handles GET /.well-known/oauth-authorization-server (RFC 8414 §3).
-func (ser *server) getOAuthMetadata(c *gin.Context) error {
-	return openapi.Respond(c, http.StatusOK, ser.OAuth.Metadata())
+func (srv *server) getOAuthMetadata(c *gin.Context) error {
+	return openapi.Respond(c, http.StatusOK, srv.OAuth.Metadata())
 }
 
 // oauthTokenResponse is a successful access token response (RFC 6749 §5.1).
@@ -53,12 +53,12 @@ type oauthTokenResponse struct {
 }
 
 // issueOAuthTokens handles POST /oauth/token.
-func (ser *server) issueOAuthTokens(c *gin.Context) error {
+func (srv *server) issueOAuthTokens(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
-	tokens, err := ser.OAuth.Token(c.Request.Context(), request)
+	tokens, err := srv.OAuth.Token(c.Request.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -69,12 +69,12 @@ func (ser *server) issueOAuthTokens(c *gin.Context) error {
 }
 
 // revokeGrant handles POST /oauth/revoke (RFC 7009 §2.2). The response is empty, whether or not the token existed.
-func (ser *server) revokeGrant(c *gin.Context) error {
+func (srv *server) revokeGrant(c *gin.Context) error {
 	request, err := parseOAuthRequest(c)
 	if err != nil {
 		return err
 	}
-	if err := ser.OAuth.Revoke(c.Request.Context(), request); err != nil {
+	if err := srv.OAuth.Revoke(c.Request.Context(), request); err != nil {
 		return err
 	}
 	c.Writer.WriteHeader(http.StatusOK)
@@ -99,42 +99,42 @@ func parseOAuthRequest(c *gin.Context) (authserver.Request, error) {
 }
 
 // getConsent handles GET /oauth/authorize, the page on which an owner approves a client.
-func (ser *server) getConsent(c *gin.Context) error {
-	prompt, err := ser.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
+func (srv *server) getConsent(c *gin.Context) error {
+	prompt, err := srv.OAuth.Authorize(c.Request.Context(), c.Request.URL.Query())
 	if err != nil {
-		return ser.handleConsentError(c, err)
+		return srv.handleConsentError(c, err)
 	}
-	return ser.render(c, http.StatusOK, ser.newConsentPage(prompt, ""))
+	return srv.render(c, http.StatusOK, srv.newConsentPage(prompt, ""))
 }
 
 // postConsent handles POST /oauth/authorize. It redirects to the client, or shows the page again if the approval code
 // is invalid.
-func (ser *server) postConsent(c *gin.Context) error {
-	if !ser.isSameOrigin(c.Request) {
-		return ser.rejectCrossOriginForm(c)
+func (srv *server) postConsent(c *gin.Context) error {
+	if !srv.isSameOrigin(c.Request) {
+		return srv.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	values := c.Request.PostForm
-	location, err := ser.OAuth.Decide(c.Request.Context(), values)
+	location, err := srv.OAuth.Decide(c.Request.Context(), values)
 	if errors.Is(err, oauth.ErrApproval) {
-		prompt, authorizeErr := ser.OAuth.Authorize(c.Request.Context(), values)
+		prompt, authorizeErr := srv.OAuth.Authorize(c.Request.Context(), values)
 		if authorizeErr != nil {
-			return ser.handleConsentError(c, authorizeErr)
+			return srv.handleConsentError(c, authorizeErr)
 		}
-		return ser.render(c, http.StatusForbidden, ser.newConsentPage(prompt, ui.ToSentence(oauth.ErrApproval.Detail)))
+		return srv.render(c, http.StatusForbidden, srv.newConsentPage(prompt, ui.ToSentence(oauth.ErrApproval.Detail)))
 	}
 	if err != nil {
-		return ser.handleConsentError(c, err)
+		return srv.handleConsentError(c, err)
 	}
 	c.Redirect(http.StatusSeeOther, location)
 	return nil
 }
 
-func (ser *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Connect {
+func (srv *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Connect {
 	page := ui.Connect{
-		Frame: ser.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
+		Frame: srv.frame("Connect"), Client: q.Client, Organization: q.Organization, Host: q.Redirect.Host, Notice: notice,
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Parameters)) {
 		page.Hidden = append(page.Hidden, ui.Field{Name: name, Value: q.Parameters.Get(name)})
@@ -144,7 +144,7 @@ func (ser *server) newConsentPage(q *oauth.ConsentRequest, notice string) ui.Con
 
 // handleConsentError sends an error to the client's redirect URI if that URI has been validated. Otherwise it shows the
 // error to the user (RFC 6749 §4.1.2.1).
-func (ser *server) handleConsentError(c *gin.Context, err error) error {
+func (srv *server) handleConsentError(c *gin.Context, err error) error {
 	authErr, ok := errors.AsType[*authserver.Error](err)
 	if !ok {
 		return err
@@ -154,8 +154,8 @@ func (ser *server) handleConsentError(c *gin.Context, err error) error {
 		c.Redirect(http.StatusSeeOther, authErr.Redirect)
 		return nil
 	}
-	return ser.render(c, http.StatusBadRequest, ui.Message{
-		Frame:     ser.frame("Connection failed"),
+	return srv.render(c, http.StatusBadRequest, ui.Message{
+		Frame:     srv.frame("Connection failed"),
 		Tone:      ui.ToneTrouble,
 		Heading:   "The connection failed",
 		Text:      ui.ToSentence(authErr.Detail),
@@ -173,32 +173,32 @@ type oauthErrorResponse struct {
 // toOAuthHTTPError is like toHTTPError, but sets the title to an OAuth 2.0 error code.
 func toOAuthHTTPError(err error) *httpError {
 	if authErr, ok := errors.AsType[*authserver.Error](err); ok {
-		he := &httpError{
+		httpErr := &httpError{
 			status: http.StatusBadRequest, kind: directory.KindInvalid, title: string(authErr.Code), detail: authErr.Detail,
 		}
 		switch authErr.Code {
 		case authserver.CodeInvalidClient:
-			he.status = http.StatusUnauthorized
-			he.kind = directory.KindUnauthenticated
-			he.challenge = `Basic realm="domicile"`
+			httpErr.status = http.StatusUnauthorized
+			httpErr.kind = directory.KindUnauthenticated
+			httpErr.challenge = `Basic realm="domicile"`
 		case authserver.CodeInvalidToken:
-			he.status = http.StatusUnauthorized
-			he.kind = directory.KindUnauthenticated
+			httpErr.status = http.StatusUnauthorized
+			httpErr.kind = directory.KindUnauthenticated
 		}
-		return he
+		return httpErr
 	}
-	he := *toHTTPError(err)
+	httpErr := *toHTTPError(err)
 	switch {
-	case he.status == http.StatusServiceUnavailable:
-		he.title = "temporarily_unavailable"
-	case he.status >= http.StatusInternalServerError:
-		he.title = "server_error"
+	case httpErr.status == http.StatusServiceUnavailable:
+		httpErr.title = "temporarily_unavailable"
+	case httpErr.status >= http.StatusInternalServerError:
+		httpErr.title = "server_error"
 	default:
-		he.title = string(authserver.CodeInvalidRequest)
+		httpErr.title = string(authserver.CodeInvalidRequest)
 	}
-	return &he
+	return &httpErr
 }
 
-func writeOAuthError(_ *server, c *gin.Context, he *httpError, _ string) {
-	openapi.WriteJSON(c, he.status, "application/json", oauthErrorResponse{Error: he.title, Description: he.detail})
+func writeOAuthError(_ *server, c *gin.Context, httpErr *httpError, _ string) {
+	openapi.WriteJSON(c, httpErr.status, "application/json", oauthErrorResponse{Error: httpErr.title, Description: httpErr.detail})
 }

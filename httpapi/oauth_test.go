@@ -105,7 +105,7 @@ func wantOAuthError(t *testing.T, r reply, status int, code authserver.Code) {
 }
 
 // A standard OAuth client can get a token with either authentication style and use it for SCIM requests.
-func TestOAuth_clientCredentials(t *testing.T) {
+func TestOAuth_supportsClientCredentialsGrant(t *testing.T) {
 	env := newOAuthEnv(t)
 	for name, style := range map[string]oauth2.AuthStyle{"basic": oauth2.AuthStyleInHeader, "post": oauth2.AuthStyleInParams} {
 		t.Run(name, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestOAuth_clientCredentials(t *testing.T) {
 
 // A standard OAuth client redirects the owner's browser, gets a code from one node, and exchanges it for tokens on
 // another node. It then refreshes and revokes the tokens.
-func TestOAuth_authorizationCode(t *testing.T) {
+func TestOAuth_supportsAuthorizationCodeGrant(t *testing.T) {
 	env := newOAuthEnv(t)
 	config := env.config()
 	verifier := oauth2.GenerateVerifier()
@@ -218,7 +218,7 @@ func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	}
 }
 
-func TestOAuth_tokenErrors(t *testing.T) {
+func TestOAuth_tokenEndpointReturnsStandardErrors(t *testing.T) {
 	env := newOAuthEnv(t)
 	good := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(env.client)}, "client_secret": {oauthSecret}}
 	wrong := url.Values{"grant_type": {"client_credentials"}, "client_id": {string(env.client)}, "client_secret": {"x"}}

@@ -19,8 +19,8 @@ func buildOpenAPI(routes []route, region directory.Region) ([]byte, error) {
 }
 
 // getOpenAPI handles GET /api/v1/openapi.json.
-func (ser *server) getOpenAPI(c *gin.Context) error {
-	document, err := ser.openAPI()
+func (srv *server) getOpenAPI(c *gin.Context) error {
+	document, err := srv.openAPI()
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ func releasedContract(t *testing.T, version string) contract {
 	file := "testdata/openapi-" + version + ".json"
 	text, err := os.ReadFile(file)
 	if err != nil {
-		t.Fatalf("%v; at the commit of %s, save it with: go test ./httpapi -run TestOpenAPI_isTheRoutes -openapi %s",
+		t.Fatalf("%v; at the commit of %s, save it with: go test ./httpapi -run TestOpenAPI_matchesRegisteredRoutes -openapi %s",
 			err, version, file)
 	}
 	return readContract(t, text)

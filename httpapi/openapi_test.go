@@ -36,7 +36,7 @@ func buildOpenAPIDocument(t *testing.T) (map[string]any, []route) {
 	return doc, routes
 }
 
-func TestOpenAPI_isTheRoutes(t *testing.T) {
+func TestOpenAPI_matchesRegisteredRoutes(t *testing.T) {
 	doc, routes := buildOpenAPIDocument(t)
 	described := make(map[string]bool)
 	for path, item := range doc["paths"].(map[string]any) {
@@ -122,10 +122,10 @@ func TestOpenAPI_hasValidStructure(t *testing.T) {
 	}
 }
 
-// TestOpenAPI_lint reimplements the Redocly and Spectral checks (make openapi) that have failed in the past, so that
+// TestOpenAPI_passesLintChecks reimplements the Redocly and Spectral checks (make openapi) that have failed in the past, so that
 // they also run without Node.js. Every operation must declare its security requirements, even if it is public.
 // Operations may use only the security schemes and tags that the document defines.
-func TestOpenAPI_lint(t *testing.T) {
+func TestOpenAPI_passesLintChecks(t *testing.T) {
 	doc, _ := buildOpenAPIDocument(t)
 	schemes := doc["components"].(map[string]any)["securitySchemes"].(map[string]any)
 	tags := make(map[any]bool)
@@ -239,7 +239,7 @@ func TestErrorKinds_haveStatusAndTitle(t *testing.T) {
 			t.Errorf("%s is %+v", kind, v)
 		}
 	}
-	if he := toHTTPError(directory.Errorf(200, "f", "d")); he.status != http.StatusInternalServerError || he.detail == "d" {
-		t.Errorf("an unknown kind is %+v", he)
+	if httpErr := toHTTPError(directory.Errorf(200, "f", "d")); httpErr.status != http.StatusInternalServerError || httpErr.detail == "d" {
+		t.Errorf("an unknown kind is %+v", httpErr)
 	}
 }

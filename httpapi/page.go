@@ -19,16 +19,16 @@ import (
 // Browsers also apply the form-action directive to the redirect that follows a form submission. The sign-in form
 // redirects to an identity provider, so the directive allows any HTTPS URL. In development mode, it also allows any
 // HTTP URL.
-func (ser *server) defaultPageCSP() string {
-	return buildCSP("form-action 'self' " + strings.Join(ser.formSchemes(), " ") + "; ")
+func (srv *server) defaultPageCSP() string {
+	return buildCSP("form-action 'self' " + strings.Join(srv.formSchemes(), " ") + "; ")
 }
 
 func buildCSP(formAction string) string {
 	return "default-src 'none'; style-src 'self'; img-src 'self'; " + formAction + "frame-ancestors 'none'; base-uri 'none'"
 }
 
-func (ser *server) formSchemes() []string {
-	if ser.Dev {
+func (srv *server) formSchemes() []string {
+	if srv.Dev {
 		return []string{"https:", "http:"}
 	}
 	return []string{"https:"}
@@ -39,11 +39,11 @@ func (ser *server) formSchemes() []string {
 // The redirects after a sign-in or sign-out form may end at a mobile or desktop application with a custom URL scheme.
 // If the region has such an application, the form-action directive is omitted, except on console pages. Listing every
 // scheme instead could exceed the header size limit, and would add no security, since "https:" is already allowed.
-func (ser *server) pageCSP(c *gin.Context, page ui.Page) string {
-	policy := ser.defaultPageCSP()
+func (srv *server) pageCSP(c *gin.Context, page ui.Page) string {
+	policy := srv.defaultPageCSP()
 	if _, isConsole := page.(ui.Console); isConsole {
 		policy += "; connect-src 'self'" // console pages fetch live updates
-	} else if ser.Apps != nil && ser.Apps.UsesOtherSchemes(c.Request.Context(), ser.formSchemes()) {
+	} else if srv.Apps != nil && srv.Apps.UsesOtherSchemes(c.Request.Context(), srv.formSchemes()) {
 		policy = buildCSP("")
 	}
 	if ui.UsesScript(page) {
@@ -52,19 +52,19 @@ func (ser *server) pageCSP(c *gin.Context, page ui.Page) string {
 	return policy
 }
 
-func (ser *server) frame(title string) ui.Frame {
-	return ui.Frame{Title: title, Region: ser.Region.Name, Brand: ser.Brand(), Dev: ser.Dev}
+func (srv *server) frame(title string) ui.Frame {
+	return ui.Frame{Title: title, Region: srv.Region.Name, Brand: srv.Brand(), Dev: srv.Dev}
 }
 
 // render writes an HTML page as the response.
-func (ser *server) render(c *gin.Context, status int, page ui.Page) error {
+func (srv *server) render(c *gin.Context, status int, page ui.Page) error {
 	var body bytes.Buffer
-	if err := ser.pages.Render(&body, ser.language(c), ser.applyBrand(c, page)); err != nil {
+	if err := srv.pages.Render(&body, srv.language(c), srv.applyBrand(c, page)); err != nil {
 		return err
 	}
 	h := c.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	h.Set("Content-Security-Policy", ser.pageCSP(c, page))
+	h.Set("Content-Security-Policy", srv.pageCSP(c, page))
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	c.Writer.WriteHeader(status)
 	_, _ = c.Writer.Write(body.Bytes()) // fails only if the client disconnected
@@ -73,27 +73,27 @@ func (ser *server) render(c *gin.Context, status int, page ui.Page) error {
 
 // renderUnavailable renders the 503 page that is shown when this node cannot check the session. If autoRetry is true,
 // the page reloads automatically. Set autoRetry only if the request is safe to repeat.
-func (ser *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
+func (srv *server) renderUnavailable(c *gin.Context, autoRetry bool) error {
 	h := c.Writer.Header()
 	h.Set("Retry-After", pageRetrySeconds)
 	if autoRetry {
 		h.Set("Refresh", pageRetrySeconds)
 	}
 	page := ui.Message{
-		Frame: ser.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
+		Frame: srv.frame("Temporarily unavailable"), Tone: ui.ToneTrouble, Heading: "Temporarily unavailable",
 		Text: "The service is temporarily unavailable, usually for only a few seconds. You are still signed in.",
 	}
 	page.Action, page.Link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
 	if autoRetry {
 		page.Advice, page.Link = "This page retries automatically.", oidc.SanitizeReturnTo(c.Request.URL.RequestURI())
 	}
-	return ser.render(c, http.StatusServiceUnavailable, page)
+	return srv.render(c, http.StatusServiceUnavailable, page)
 }
 
 // rejectCrossOriginForm responds to a form that was submitted from another site.
-func (ser *server) rejectCrossOriginForm(c *gin.Context) error {
-	return ser.render(c, http.StatusForbidden, ui.Message{
-		Frame: ser.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
+func (srv *server) rejectCrossOriginForm(c *gin.Context) error {
+	return srv.render(c, http.StatusForbidden, ui.Message{
+		Frame: srv.frame("Not accepted"), Tone: ui.ToneTrouble, Heading: "This form was not accepted",
 		Text: "It was not sent from one of our pages.", Action: "Go to sign-in", Link: pathLogin,
 	})
 }
@@ -101,12 +101,12 @@ func (ser *server) rejectCrossOriginForm(c *gin.Context) error {
 // isSameOrigin reports whether a write request comes from one of our own pages. Current browsers send Sec-Fetch-Site
 // (Fetch Metadata), and older ones send Origin. A client that sends neither is not a browser, so it cannot be tricked
 // into sending a victim's cookies.
-func (ser *server) isSameOrigin(r *http.Request) bool {
+func (srv *server) isSameOrigin(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
 		return site == "same-origin" || site == "none"
 	}
 	origin := r.Header.Get("Origin")
-	if origin == "" || origin == ser.loginOrigin() {
+	if origin == "" || origin == srv.loginOrigin() {
 		return true
 	}
 	u, err := url.Parse(origin)
@@ -114,8 +114,8 @@ func (ser *server) isSameOrigin(r *http.Request) bool {
 }
 
 // loginOrigin returns the public origin (scheme, host and port) of the sign-in page.
-func (ser *server) loginOrigin() string {
-	u, err := url.Parse(ser.Region.LoginURL)
+func (srv *server) loginOrigin() string {
+	u, err := url.Parse(srv.Region.LoginURL)
 	if err != nil {
 		return ""
 	}
@@ -135,10 +135,10 @@ func redirect(c *gin.Context, path string) error {
 }
 
 // getAsset handles GET /static/:file.
-func (ser *server) getAsset(c *gin.Context) error {
-	asset, ok := ser.pages.Asset(c.Param("file"))
+func (srv *server) getAsset(c *gin.Context) error {
+	asset, ok := srv.pages.Asset(c.Param("file"))
 	if !ok {
-		asset, ok = ser.Brand().Asset(c.Param("file"))
+		asset, ok = srv.Brand().Asset(c.Param("file"))
 	}
 	return sendAsset(c, asset, ok)
 }

@@ -23,7 +23,7 @@ type httpError struct {
 	field      string
 	detail     string
 	message    message.Message    // translatable form of detail; zero if detail has no format string
-	also       []*directory.Error // further errors in the same request
+	others     []*directory.Error // further errors in the same request
 	retryAfter time.Duration
 	scimType   string // set only for SCIM errors
 	challenge  string // overrides the default WWW-Authenticate value
@@ -32,22 +32,22 @@ type httpError struct {
 }
 
 // Error implements error.
-func (he *httpError) Error() string { return he.title + ": " + he.detail }
+func (httpErr *httpError) Error() string { return httpErr.title + ": " + httpErr.detail }
 
 // Unwrap returns the cause.
-func (he *httpError) Unwrap() error { return he.cause }
+func (httpErr *httpError) Unwrap() error { return httpErr.cause }
 
 // translate returns the detail as a sentence in the reader's language.
-func (he *httpError) translate(l *ui.Language) string {
-	if he.message.String() != he.detail { // The detail has no format string, or it was replaced.
-		return ui.ToSentence(l.TranslateText(he.detail))
+func (httpErr *httpError) translate(l *ui.Language) string {
+	if httpErr.message.String() != httpErr.detail { // The detail has no format string, or it was replaced.
+		return ui.ToSentence(l.TranslateText(httpErr.detail))
 	}
-	return ui.ToSentence(l.Translate(he.message))
+	return ui.ToSentence(l.Translate(httpErr.message))
 }
 
 // additionalErrors returns the request's other errors in the API format.
-func (he *httpError) additionalErrors() (errs []api.Fault) {
-	for _, other := range he.also {
+func (httpErr *httpError) additionalErrors() (errs []api.Fault) {
+	for _, other := range httpErr.others {
 		errs = append(errs, api.Fault{Field: other.Field, Detail: other.Detail})
 	}
 	return errs
@@ -79,18 +79,18 @@ var statusByKind = map[directory.Kind]errorStatus{
 // toHTTPError converts any error to a protocol-independent httpError. Errors of unknown types are treated as internal,
 // and their text is never sent to the client.
 func toHTTPError(err error) *httpError {
-	if he, ok := errors.AsType[*httpError](err); ok {
-		return he
+	if httpErr, ok := errors.AsType[*httpError](err); ok {
+		return httpErr
 	}
 	if e, ok := errors.AsType[*openapi.StatusError](err); ok {
 		return &httpError{status: e.Status, title: http.StatusText(e.Status), detail: e.Detail}
 	}
 	if e, ok := errors.AsType[*directory.Error](err); ok {
-		he := fromDirectoryError(e)
+		httpErr := fromDirectoryError(e)
 		if outdated, ok := errors.AsType[*api.StalePreviewError](err); ok {
-			he.preview = &outdated.Preview
+			httpErr.preview = &outdated.Preview
 		}
-		return he
+		return httpErr
 	}
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return fromDirectoryError(directory.Errorf(directory.KindTooLarge, "",
@@ -113,39 +113,39 @@ func fromDirectoryError(e *directory.Error) *httpError {
 	if e.Kind == directory.KindTooLarge && e.RetryAfter > 0 { // a rate limit, not a size limit
 		v = errorStatus{http.StatusTooManyRequests, http.StatusText(http.StatusTooManyRequests)}
 	}
-	he := &httpError{
-		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail, message: e.Message(), also: e.Also,
+	httpErr := &httpError{
+		status: v.status, kind: e.Kind, title: v.title, field: e.Field, detail: e.Detail, message: e.Message(), others: e.Others,
 		retryAfter: e.RetryAfter, cause: e.Err,
 	}
 	if e.Kind == directory.KindInternal {
-		he.field = ""
-		he.detail = "an internal error occurred; include the reference (request ID) when you report it"
-		he.cause = e
+		httpErr.field = ""
+		httpErr.detail = "an internal error occurred; include the reference (request ID) when you report it"
+		httpErr.cause = e
 	}
-	if he.status == http.StatusServiceUnavailable && he.detail == "" {
-		he.detail = "try again in a moment"
+	if httpErr.status == http.StatusServiceUnavailable && httpErr.detail == "" {
+		httpErr.detail = "try again in a moment"
 	}
-	return he
+	return httpErr
 }
 
 // toSCIMHTTPError is like toHTTPError, but lets package scim choose the status, scimType and detail that SCIM clients
 // expect.
 func toSCIMHTTPError(err error) *httpError {
-	he := toHTTPError(err)
-	if he.kind == 0 || he.status == http.StatusRequestEntityTooLarge {
-		return he // an error of the HTTP layer
+	httpErr := toHTTPError(err)
+	if httpErr.kind == 0 || httpErr.status == http.StatusRequestEntityTooLarge {
+		return httpErr // an error of the HTTP layer
 	}
 	scimErr := scim.ToError(err)
-	he.status = scimErr.Status
-	he.scimType = scimErr.ScimType
-	he.detail = scimErr.Detail
-	he.challenge = scimErr.Challenge
-	he.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
-	if he.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
+	httpErr.status = scimErr.Status
+	httpErr.scimType = scimErr.ScimType
+	httpErr.detail = scimErr.Detail
+	httpErr.challenge = scimErr.Challenge
+	httpErr.retryAfter = time.Duration(scimErr.RetryAfter) * time.Second
+	if httpErr.kind == directory.KindInternal && scimErr.Status != http.StatusInternalServerError {
 		// the SCIM engine rejected the request, so this is not an internal error
-		he.kind, he.cause = kindForStatus(scimErr.Status), nil
+		httpErr.kind, httpErr.cause = kindForStatus(scimErr.Status), nil
 	}
-	return he
+	return httpErr
 }
 
 // kindForStatus returns the error kind that corresponds to an HTTP status. It is used to log errors that have a status

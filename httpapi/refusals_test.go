@@ -60,10 +60,10 @@ func TestErrorPages_areTranslated(t *testing.T) {
 	for kind := range statusByKind {
 		all = append(all, toHTTPError(directory.Errorf(kind, "", "team %q not found", "x")))
 	}
-	for _, he := range all {
-		uitest.CheckTextTranslated(t, token.Position{Filename: "problem.go"}, he.title)
-		if german := ui.New().LanguageFor("de", ""); he.translate(german) == ui.ToSentence(he.detail) {
-			t.Errorf("translations/de/api.json has no %q", he.detail)
+	for _, httpErr := range all {
+		uitest.CheckTextTranslated(t, token.Position{Filename: "problem.go"}, httpErr.title)
+		if german := ui.New().LanguageFor("de", ""); httpErr.translate(german) == ui.ToSentence(httpErr.detail) {
+			t.Errorf("translations/de/api.json has no %q", httpErr.detail)
 		}
 	}
 }

@@ -24,8 +24,8 @@ import (
 
 // protocol defines how a service reports errors.
 type protocol struct {
-	convert func(err error) *httpError                                         // converts an error for this protocol
-	write   func(ser *server, c *gin.Context, he *httpError, requestID string) // writes the error response
+	convert func(err error) *httpError                                              // converts an error for this protocol
+	write   func(srv *server, c *gin.Context, httpErr *httpError, requestID string) // writes the error response
 }
 
 // Error formats for SCIM, the JSON API and HTML pages.
@@ -49,28 +49,28 @@ func protocolForRoot(root string) *protocol {
 
 // writeError records err and writes it in the format of protocol p. It writes nothing if the response has already
 // started.
-func (ser *server) writeError(c *gin.Context, p *protocol, err error) {
-	he := p.convert(err)
+func (srv *server) writeError(c *gin.Context, p *protocol, err error) {
+	httpErr := p.convert(err)
 	ctx := c.Request.Context()
-	if he.kind != 0 {
-		telemetry.EventFrom(ctx).SetError(cmp.Or(he.scimType, he.kind.String()))
+	if httpErr.kind != 0 {
+		telemetry.EventFrom(ctx).SetError(cmp.Or(httpErr.scimType, httpErr.kind.String()))
 	}
-	if he.kind == directory.KindInternal && he.cause != nil {
-		ser.Logger.LogAttrs(ctx, slog.LevelError, "request failed", slog.String("route", c.FullPath()),
-			slog.Any("error", he.cause))
+	if httpErr.kind == directory.KindInternal && httpErr.cause != nil {
+		srv.Logger.LogAttrs(ctx, slog.LevelError, "request failed", slog.String("route", c.FullPath()),
+			slog.Any("error", httpErr.cause))
 	}
 	if c.Writer.Written() {
 		return
 	}
 	c.Abort()
 	h := c.Writer.Header()
-	if he.status == http.StatusServiceUnavailable || he.retryAfter > 0 {
-		h.Set("Retry-After", strconv.Itoa(retrySeconds(he.retryAfter)))
+	if httpErr.status == http.StatusServiceUnavailable || httpErr.retryAfter > 0 {
+		h.Set("Retry-After", strconv.Itoa(retrySeconds(httpErr.retryAfter)))
 	}
-	if he.status == http.StatusUnauthorized {
-		h.Set("WWW-Authenticate", cmp.Or(he.challenge, bearerChallenge(c.Request)))
+	if httpErr.status == http.StatusUnauthorized {
+		h.Set("WWW-Authenticate", cmp.Or(httpErr.challenge, bearerChallenge(c.Request)))
 	}
-	p.write(ser, c, he, h.Get("X-Request-Id"))
+	p.write(srv, c, httpErr, h.Get("X-Request-Id"))
 }
 
 // bearerChallenge returns the value of the WWW-Authenticate header. It includes an error code only if the request has a
@@ -82,61 +82,61 @@ func bearerChallenge(r *http.Request) string {
 	return `Bearer realm="domicile"`
 }
 
-func writeProblem(_ *server, c *gin.Context, he *httpError, requestID string) {
+func writeProblem(_ *server, c *gin.Context, httpErr *httpError, requestID string) {
 	p := api.Problem{
 		Type:      "about:blank",
-		Title:     he.title,
-		Status:    he.status,
-		Detail:    he.detail,
-		Field:     he.field,
-		Also:      he.additionalErrors(),
+		Title:     httpErr.title,
+		Status:    httpErr.status,
+		Detail:    httpErr.detail,
+		Field:     httpErr.field,
+		Also:      httpErr.additionalErrors(),
 		RequestID: requestID,
-		Preview:   he.preview,
+		Preview:   httpErr.preview,
 	}
-	if he.kind != 0 {
-		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(he.kind.String(), " ", "-")
+	if httpErr.kind != 0 {
+		p.Type = "urn:domicile:problem:" + strings.ReplaceAll(httpErr.kind.String(), " ", "-")
 	}
-	openapi.WriteJSON(c, he.status, "application/problem+json", p)
+	openapi.WriteJSON(c, httpErr.status, "application/problem+json", p)
 }
 
-func writeSCIMError(_ *server, c *gin.Context, he *httpError, _ string) {
-	scimErr := scim.Error{Status: he.status, ScimType: he.scimType, Detail: he.detail}
+func writeSCIMError(_ *server, c *gin.Context, httpErr *httpError, _ string) {
+	scimErr := scim.Error{Status: httpErr.status, ScimType: httpErr.scimType, Detail: httpErr.detail}
 	c.Writer.Header()["Content-Type"] = []string{scimResponseType(c.Request)}
-	c.Writer.WriteHeader(he.status)
+	c.Writer.WriteHeader(httpErr.status)
 	_, _ = c.Writer.Write(scimErr.Body())
 }
 
-func writeErrorPage(ser *server, c *gin.Context, he *httpError, requestID string) {
+func writeErrorPage(srv *server, c *gin.Context, httpErr *httpError, requestID string) {
 	tone := ui.ToneNotice
-	if he.status >= http.StatusInternalServerError {
+	if httpErr.status >= http.StatusInternalServerError {
 		tone = ui.ToneTrouble
 	}
 	var page bytes.Buffer
 	action, link, form := "Go to sign-in", pathLogin, url.Values(nil)
 	switch path := c.Request.URL.Path; {
 	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.Root("")):
-	case he.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
+	case httpErr.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
 		// the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm
-	case he.status == http.StatusServiceUnavailable:
+	case httpErr.status == http.StatusServiceUnavailable:
 		action, link = "Try again", oidc.SanitizeReturnTo(c.Request.URL.EscapedPath())
 	default: // the remaining errors occur only for signed-in users
 		action, link = "Back to the console", pathConsole
 	}
-	err := ser.pages.Render(&page, ser.language(c), ser.applyBrand(c, ui.Message{
-		Frame:     ser.frame(he.title),
+	err := srv.pages.Render(&page, srv.language(c), srv.applyBrand(c, ui.Message{
+		Frame:     srv.frame(httpErr.title),
 		Tone:      tone,
-		Heading:   he.title,
-		Text:      he.translate(ser.language(c)),
+		Heading:   httpErr.title,
+		Text:      httpErr.translate(srv.language(c)),
 		Reference: requestID,
 		Action:    action,
 		Link:      link,
 		Typed:     form,
 	}))
 	if err != nil {
-		page.WriteString(template.HTMLEscapeString(he.title)) // fall back to the bare title
+		page.WriteString(template.HTMLEscapeString(httpErr.title)) // fall back to the bare title
 	}
 	c.Writer.Header()["Content-Type"] = []string{"text/html; charset=utf-8"}
-	c.Writer.WriteHeader(he.status)
+	c.Writer.WriteHeader(httpErr.status)
 	_, _ = c.Writer.Write(page.Bytes())
 }

@@ -55,14 +55,14 @@ var (
 )
 
 // routes returns the complete routing table.
-func (ser *server) routes() []route {
-	return slices.Concat(ser.scimRoutes(), ser.signInRoutes(), ser.logoutRoutes(), ser.localRoutes(), ser.accountRoutes(),
-		ser.phoneRoutes(), ser.consoleRoutes(), ser.oauthRoutes(), ser.appRoutes(), ser.apiRoutes())
+func (srv *server) routes() []route {
+	return slices.Concat(srv.scimRoutes(), srv.signInRoutes(), srv.logoutRoutes(), srv.localRoutes(), srv.accountRoutes(),
+		srv.phoneRoutes(), srv.consoleRoutes(), srv.oauthRoutes(), srv.appRoutes(), srv.apiRoutes())
 }
 
 // scimRoutes returns the SCIM endpoints (RFC 7644 §3.2).
-func (ser *server) scimRoutes() []route {
-	s := &scimAPI{server: ser, engine: ser.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
+func (srv *server) scimRoutes() []route {
+	s := &scimAPI{server: srv, engine: srv.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
 	users, groups := scim.Users, scim.Groups
 	s.canonical = []route{
 		{http.MethodGet, pathSCIM, classSCIMRead, s.withoutBody(s.listAll), nil},
@@ -114,74 +114,74 @@ func (ser *server) scimRoutes() []route {
 }
 
 // signInRoutes returns the routes for browsers: sign-in, the user's own sessions, links and static assets.
-func (ser *server) signInRoutes() []route {
-	start := func(next handler) handler { return ser.withThrottle(limit.Start, ser.unlessMoved(next)) }
-	begin := func(next handler) handler { return start(ser.requireLoginHost(next)) }
-	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
-	finish := ser.withThrottle(limit.Callback, ser.finishSignIn)
+func (srv *server) signInRoutes() []route {
+	start := func(next handler) handler { return srv.withThrottle(limit.Start, srv.withMovedCheck(next)) }
+	begin := func(next handler) handler { return start(srv.requireLoginHost(next)) }
+	throttle := func(next handler) handler { return srv.withThrottle(limit.Code, next) }
+	finish := srv.withThrottle(limit.Callback, srv.finishSignIn)
 	return []route{
-		{http.MethodGet, "/", classSignIn, ser.getHome, nil},
-		{http.MethodGet, pathLogin, classSignIn, begin(ser.login), nil},
-		{http.MethodPost, pathLogin, classSignIn, start(ser.initiateSignIn), nil},
-		{http.MethodGet, pathStart, classSignIn, ser.redirectToParent, nil},
-		{http.MethodPost, pathStart, classSignIn, start(ser.startSignIn), nil},
-		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(ser.loginOrganization), nil},
-		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(ser.initiateSignIn), nil},
-		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(ser.initiateSignIn), nil},
-		{http.MethodGet, pathBack + ":id", classSignIn, ser.followReturnURL, nil},
+		{http.MethodGet, "/", classSignIn, srv.getHome, nil},
+		{http.MethodGet, pathLogin, classSignIn, begin(srv.login), nil},
+		{http.MethodPost, pathLogin, classSignIn, start(srv.initiateSignIn), nil},
+		{http.MethodGet, pathStart, classSignIn, srv.redirectToParent, nil},
+		{http.MethodPost, pathStart, classSignIn, start(srv.startSignIn), nil},
+		{http.MethodGet, pathLogin + "/:slug", classSignIn, begin(srv.loginOrganization), nil},
+		{http.MethodGet, pathInitiate + ":connection", classSignIn, begin(srv.initiateSignIn), nil},
+		{http.MethodPost, pathInitiate + ":connection", classSignIn, start(srv.initiateSignIn), nil},
+		{http.MethodGet, pathBack + ":id", classSignIn, srv.followReturnURL, nil},
 		{http.MethodGet, pathCallback, classSignIn, finish, nil},
 		{http.MethodPost, pathCallback, classSignIn, finish, nil},
 		{http.MethodGet, pathCallback + "/:connection", classSignIn, finish, nil},
 		{http.MethodPost, pathCallback + "/:connection", classSignIn, finish, nil},
-		{http.MethodGet, "/.well-known/client-keys.json", classSignIn, ser.getClientKeys, nil},
-		{http.MethodGet, "/.well-known/client-certificate.pem", classSignIn, ser.getClientCertificate, nil},
-		selfServiceRoute(api.Do.GetSession.Spec, ser.getSession),
-		selfServiceRoute(api.Do.ListOwnSessions.Spec, ser.listOwnSessions),
-		selfServiceRoute(api.Do.EndOtherSessions.Spec, ser.endOtherSessions),
-		selfServiceRoute(api.Do.EndOwnSession.Spec, ser.endOwnSession),
-		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(ser.getLink), nil},
-		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(ser.postLink), nil},
-		{http.MethodGet, ui.StaticRoot + ":file", classStatic, ser.getAsset, nil},
-		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, ser.getBrandAsset, nil},
+		{http.MethodGet, "/.well-known/client-keys.json", classSignIn, srv.getClientKeys, nil},
+		{http.MethodGet, "/.well-known/client-certificate.pem", classSignIn, srv.getClientCertificate, nil},
+		selfServiceRoute(api.Do.GetSession.Spec, srv.getSession),
+		selfServiceRoute(api.Do.ListOwnSessions.Spec, srv.listOwnSessions),
+		selfServiceRoute(api.Do.EndOtherSessions.Spec, srv.endOtherSessions),
+		selfServiceRoute(api.Do.EndOwnSession.Spec, srv.endOwnSession),
+		{http.MethodGet, admin.EnterPath + ":secret", classSignIn, throttle(srv.getLink), nil},
+		{http.MethodPost, admin.EnterPath + ":secret", classSignIn, throttle(srv.postLink), nil},
+		{http.MethodGet, ui.StaticRoot + ":file", classStatic, srv.getAsset, nil},
+		{http.MethodGet, ui.BrandsRoot + ":organization/:file", classStatic, srv.getBrandAsset, nil},
 	}
 }
 
 // localRoutes returns the routes for users who sign in without an identity provider.
-func (ser *server) localRoutes() []route {
-	if ser.Local == nil {
+func (srv *server) localRoutes() []route {
+	if srv.Local == nil {
 		return nil
 	}
-	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
+	throttle := func(next handler) handler { return srv.withThrottle(limit.Code, next) }
 	setup := local.EnrollmentPath + ":token"
 	undo := local.UndoAddressPath + ":token"
 	routes := []route{
-		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(ser.unlessMoved(ser.signInWithEmail)), nil},
-		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(ser.signInWithRecoveryCode), nil},
+		{http.MethodPost, invitedSignIn.path + "/mail", classSignIn, throttle(srv.withMovedCheck(srv.signInWithEmail)), nil},
+		{http.MethodPost, breakGlassSignIn.path + "/recovery", classSignIn, throttle(srv.signInWithRecoveryCode), nil},
 
-		{http.MethodGet, setup, classSignIn, throttle(ser.getEnrollmentPage), nil},
-		{http.MethodPost, setup + "/passkey", classSignIn, throttle(ser.enrollPasskey), nil},
-		{http.MethodPost, setup + "/codes", classSignIn, throttle(ser.enrollRecoveryCodes), nil},
-		{http.MethodPost, setup + "/mail", classSignIn, throttle(ser.enrollWithEmailCode), nil},
+		{http.MethodGet, setup, classSignIn, throttle(srv.getEnrollmentPage), nil},
+		{http.MethodPost, setup + "/passkey", classSignIn, throttle(srv.enrollPasskey), nil},
+		{http.MethodPost, setup + "/codes", classSignIn, throttle(srv.enrollRecoveryCodes), nil},
+		{http.MethodPost, setup + "/mail", classSignIn, throttle(srv.enrollWithEmailCode), nil},
 
-		{http.MethodGet, pathKeys, classSignIn, ser.getPasskeysPage, nil},
-		{http.MethodPost, pathKeys + "/passkey", classSignIn, ser.credentialFormHandler(ser.addPasskey), nil},
-		{http.MethodPost, pathKeys + "/remove", classSignIn, ser.credentialFormHandler(ser.removePasskey), nil},
-		{http.MethodPost, pathKeys + "/codes", classSignIn, ser.credentialFormHandler(ser.renewRecoveryCodes), nil},
-		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(ser.credentialFormHandler(ser.requestEmailChange)), nil},
-		{http.MethodGet, pathAddress, classSignIn, ser.getEmailChangeForm, nil},
-		{http.MethodPost, pathAddress, classSignIn, throttle(ser.credentialFormHandler(ser.confirmEmailChange)), nil},
-		{http.MethodGet, undo, classSignIn, throttle(ser.confirmUndoEmailChange), nil},
-		{http.MethodPost, undo, classSignIn, throttle(ser.undoEmailChange), nil},
+		{http.MethodGet, pathKeys, classSignIn, srv.getPasskeysPage, nil},
+		{http.MethodPost, pathKeys + "/passkey", classSignIn, srv.credentialFormHandler(srv.addPasskey), nil},
+		{http.MethodPost, pathKeys + "/remove", classSignIn, srv.credentialFormHandler(srv.removePasskey), nil},
+		{http.MethodPost, pathKeys + "/codes", classSignIn, srv.credentialFormHandler(srv.renewRecoveryCodes), nil},
+		{http.MethodPost, pathKeys + "/address", classSignIn, throttle(srv.credentialFormHandler(srv.requestEmailChange)), nil},
+		{http.MethodGet, pathAddress, classSignIn, srv.getEmailChangeForm, nil},
+		{http.MethodPost, pathAddress, classSignIn, throttle(srv.credentialFormHandler(srv.confirmEmailChange)), nil},
+		{http.MethodGet, undo, classSignIn, throttle(srv.confirmUndoEmailChange), nil},
+		{http.MethodPost, undo, classSignIn, throttle(srv.undoEmailChange), nil},
 	}
 	for _, p := range []*localSignInPage{invitedSignIn, breakGlassSignIn} {
 		routes = append(routes,
 			route{
 				http.MethodGet, p.path, classSignIn,
-				ser.withThrottle(limit.Start, ser.unlessMoved(ser.requireLoginHost(ser.localSignInHandler(p)))), nil,
+				srv.withThrottle(limit.Start, srv.withMovedCheck(srv.requireLoginHost(srv.localSignInHandler(p)))), nil,
 			},
-			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(ser.signInWithPasskey(p)), nil},
-			route{http.MethodGet, p.codePath(), classSignIn, ser.codePageHandler(p), nil},
-			route{http.MethodPost, p.codePath(), classSignIn, throttle(ser.signInWithCode(p)), nil})
+			route{http.MethodPost, p.path + "/passkey", classSignIn, throttle(srv.signInWithPasskey(p)), nil},
+			route{http.MethodGet, p.codePath(), classSignIn, srv.codePageHandler(p), nil},
+			route{http.MethodPost, p.codePath(), classSignIn, throttle(srv.signInWithCode(p)), nil})
 	}
 	for _, formPath := range []string{
 		invitedSignIn.path + "/mail", invitedSignIn.path + "/passkey",
@@ -189,7 +189,7 @@ func (ser *server) localRoutes() []route {
 		setup + "/passkey", setup + "/codes", setup + "/mail", pathKeys + "/passkey", pathKeys + "/remove",
 		pathKeys + "/codes", pathKeys + "/address",
 	} {
-		routes = append(routes, route{http.MethodGet, formPath, classSignIn, ser.redirectToParent, nil})
+		routes = append(routes, route{http.MethodGet, formPath, classSignIn, srv.redirectToParent, nil})
 	}
 	return routes
 }

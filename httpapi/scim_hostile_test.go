@@ -112,7 +112,7 @@ func newPopulatedSCIMEnv(t *testing.T) (env *scimEnv, user, group string, state 
 }
 
 // Every malicious JSON body is sent to every endpoint that reads a body.
-func TestSCIMHostile_rejectsBodies(t *testing.T) {
+func TestSCIM_rejectsMaliciousBodies(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileJSON() {
@@ -137,7 +137,7 @@ func TestSCIMHostile_rejectsBodies(t *testing.T) {
 }
 
 // Every malicious filter, PATCH path and query parameter must be rejected without changing anything.
-func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
+func TestSCIM_rejectsMaliciousFiltersPathsAndParameters(t *testing.T) {
 	env, user, _, state := newPopulatedSCIMEnv(t)
 	before := state()
 	for _, in := range scimtest.HostileFilters() {
@@ -192,7 +192,7 @@ func TestSCIMHostile_rejectsFiltersPathsAndParameters(t *testing.T) {
 }
 
 // These requests are invalid because of their credentials, path, method, headers or size.
-func TestSCIMHostile_rejectsInvalidHTTPRequests(t *testing.T) {
+func TestSCIM_rejectsInvalidHTTPRequests(t *testing.T) {
 	env, user, group, state := newPopulatedSCIMEnv(t)
 	before := state()
 	oversize := strings.Repeat(" ", 1<<20)

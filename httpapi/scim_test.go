@@ -84,7 +84,7 @@ func TestSCIMConversations(t *testing.T) {
 }
 
 // The conversations must also pass with the strict profile, except for those that depend on a quirk.
-func TestSCIMConversations_strict(t *testing.T) {
+func TestSCIMConversations_passWithStrictProfile(t *testing.T) {
 	env := newSCIMEnv(t)
 	conversations, err := scimtest.Conversations()
 	if err != nil {

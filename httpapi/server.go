@@ -98,7 +98,7 @@ func New(deps Deps) (http.Handler, error) {
 		deps.Brand = func() *ui.Brand { return ui.Domicile }
 	}
 	deps.ClientHeader = http.CanonicalHeaderKey(cmp.Or(deps.ClientHeader, defaultClientHeader))
-	ser := &server{
+	srv := &server{
 		Deps:   deps,
 		events: telemetry.NewEventLog(deps.Logger, deps.Events),
 		pages:  ui.New(),
@@ -106,33 +106,33 @@ func New(deps Deps) (http.Handler, error) {
 		tracer: deps.Tracing.Tracer("httpapi"),
 		secure: strings.HasPrefix(deps.Region.URL, "https://"),
 	}
-	engine, err := ser.newRouter()
+	engine, err := srv.newRouter()
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	return requestNormalizer{legacySCIMPaths{engine, ser.SCIM}, ser.ClientHeader}, nil
+	return requestNormalizer{legacySCIMPaths{engine, srv.SCIM}, srv.ClientHeader}, nil
 }
 
-func (ser *server) newRouter() (*gin.Engine, error) {
+func (srv *server) newRouter() (*gin.Engine, error) {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	engine.RedirectTrailingSlash = false
 	engine.HandleMethodNotAllowed = true
 	engine.UseRawPath = true                            // an escaped slash in an ID is not a path separator
-	engine.RemoteIPHeaders = []string{ser.ClientHeader} // clients could forge any other header
-	if err := engine.SetTrustedProxies(collections.Map(ser.TrustedProxies, netip.Prefix.String)); err != nil {
+	engine.RemoteIPHeaders = []string{srv.ClientHeader} // clients could forge any other header
+	if err := engine.SetTrustedProxies(collections.Map(srv.TrustedProxies, netip.Prefix.String)); err != nil {
 		return nil, fmt.Errorf("trusted proxies: %w", err)
 	}
-	routes := ser.routes()
-	ser.openAPI = sync.OnceValues(func() ([]byte, error) { return buildOpenAPI(routes, ser.Region) })
+	routes := srv.routes()
+	srv.openAPI = sync.OnceValues(func() ([]byte, error) { return buildOpenAPI(routes, srv.Region) })
 	for _, r := range routes {
-		engine.Handle(r.method, r.path, ser.newRouteHandler(r))
+		engine.Handle(r.method, r.path, srv.newRouteHandler(r))
 		if r.method == http.MethodGet { // a resource that supports GET must also support HEAD (RFC 9110 §9.1)
 			r.method = http.MethodHead
-			engine.Handle(r.method, r.path, ser.newRouteHandler(r))
+			engine.Handle(r.method, r.path, srv.newRouteHandler(r))
 		}
 	}
-	ser.handleUnmatched(engine)
+	srv.registerUnmatchedHandlers(engine)
 	return engine, nil
 }
 

@@ -15,8 +15,8 @@ import (
 
 // currentUser returns the user that the request's session cookie belongs to. It returns a KindUnauthenticated error if
 // the session is invalid, and a KindUnavailable error if this node cannot check it.
-func (ser *server) currentUser(c *gin.Context) (oidc.Principal, error) {
-	principal, err := ser.SignIn.Resolve(c.Request.Context(), ser.sessionToken(c.Request))
+func (srv *server) currentUser(c *gin.Context) (oidc.Principal, error) {
+	principal, err := srv.SignIn.Resolve(c.Request.Context(), srv.sessionToken(c.Request))
 	if err == nil {
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(principal.Organization.ID))
 		c.Set(keySessionOrganization, string(principal.Organization.ID))
@@ -24,8 +24,8 @@ func (ser *server) currentUser(c *gin.Context) (oidc.Principal, error) {
 	return principal, err
 }
 
-func (ser *server) sessionToken(r *http.Request) string {
-	cookie, err := r.Cookie(ser.SignIn.SessionCookie())
+func (srv *server) sessionToken(r *http.Request) string {
+	cookie, err := r.Cookie(srv.SignIn.SessionCookie())
 	if err != nil {
 		return ""
 	}
@@ -34,8 +34,8 @@ func (ser *server) sessionToken(r *http.Request) string {
 
 // getSession handles GET /api/v1/session. It responds with 401 if no user is signed in, and with 503 if this node
 // cannot check the session.
-func (ser *server) getSession(c *gin.Context) error {
-	principal, err := ser.currentUser(c)
+func (srv *server) getSession(c *gin.Context) error {
+	principal, err := srv.currentUser(c)
 	if err != nil {
 		return err
 	}
@@ -50,25 +50,25 @@ func (ser *server) getSession(c *gin.Context) error {
 		Organization: api.SessionOrganization{
 			ID: string(principal.Organization.ID), Slug: principal.Organization.Slug, Name: principal.Organization.Name,
 		},
-		Region: ser.Region.ID, Kind: principal.Kind.String(), Expires: principal.Session.Expires.UTC(),
+		Region: srv.Region.ID, Kind: principal.Kind.String(), Expires: principal.Session.Expires.UTC(),
 	})
 }
 
 // getHome handles GET /, which shows the signed-in user and their organization.
-func (ser *server) getHome(c *gin.Context) error {
-	principal, err := ser.currentUser(c)
+func (srv *server) getHome(c *gin.Context) error {
+	principal, err := srv.currentUser(c)
 	switch directory.KindOf(err) {
 	case 0:
 	case directory.KindUnauthenticated:
 		return redirect(c, pathLogin)
 	default:
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	}
 	if principal.Kind == directory.SessionBreakGlass { // break-glass sessions are for repairs in the console
-		return ser.openConsole(c)
+		return srv.openConsole(c)
 	}
 	page := ui.Home{
-		Frame:        ser.frame("Signed in"),
+		Frame:        srv.frame("Signed in"),
 		Organization: principal.Organization.Name,
 		Suspended:    principal.Organization.Suspended,
 		Expires:      principal.Session.Expires.UTC(),
@@ -77,13 +77,13 @@ func (ser *server) getHome(c *gin.Context) error {
 	if page.Name, page.Email = displayIdentity(principal); page.Email == page.Name {
 		page.Email = ""
 	}
-	if page.Manage, err = ser.managementLinks(c.Request.Context(), principal); err != nil {
-		return ser.renderUnavailable(c, true)
+	if page.Manage, err = srv.managementLinks(c.Request.Context(), principal); err != nil {
+		return srv.renderUnavailable(c, true)
 	}
-	if ser.Apps != nil && !page.Suspended {
-		applications, err := ser.Apps.Links(c.Request.Context())
+	if srv.Apps != nil && !page.Suspended {
+		applications, err := srv.Apps.Links(c.Request.Context())
 		if err != nil {
-			return ser.renderUnavailable(c, true)
+			return srv.renderUnavailable(c, true)
 		}
 		for _, app := range applications {
 			page.Applications = append(page.Applications, ui.Destination{
@@ -91,7 +91,7 @@ func (ser *server) getHome(c *gin.Context) error {
 			})
 		}
 	}
-	return ser.render(c, http.StatusOK, page)
+	return srv.render(c, http.StatusOK, page)
 }
 
 // displayIdentity returns the name and email address of the user who signed in. A break-glass session acts as the root

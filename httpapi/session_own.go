@@ -18,12 +18,12 @@ func selfServiceRoute(operation api.Spec, run handler) route {
 }
 
 // listOwnSessions handles GET /api/v1/session/sessions.
-func (ser *server) listOwnSessions(c *gin.Context) error {
-	principal, err := ser.currentUser(c)
+func (srv *server) listOwnSessions(c *gin.Context) error {
+	principal, err := srv.currentUser(c)
 	if err != nil {
 		return err
 	}
-	sessions, err := ser.SignIn.Sessions(c.Request.Context(), principal)
+	sessions, err := srv.SignIn.Sessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
@@ -39,8 +39,8 @@ func (ser *server) listOwnSessions(c *gin.Context) error {
 }
 
 // endOwnSession handles DELETE /api/v1/session/sessions/:session.
-func (ser *server) endOwnSession(c *gin.Context) error {
-	principal, err := ser.currentUserForWrite(c)
+func (srv *server) endOwnSession(c *gin.Context) error {
+	principal, err := srv.currentUserForWrite(c)
 	if err != nil {
 		return err
 	}
@@ -48,23 +48,23 @@ func (ser *server) endOwnSession(c *gin.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := ser.SignIn.EndSession(c.Request.Context(), principal, directory.SessionID(id)); err != nil {
+	if err := srv.SignIn.EndSession(c.Request.Context(), principal, directory.SessionID(id)); err != nil {
 		return err
 	}
 	if directory.SessionID(id) == principal.Session.ID {
-		ser.deleteCookie(c, ser.SignIn.SessionCookie())
+		srv.deleteCookie(c, srv.SignIn.SessionCookie())
 	}
 	return openapi.RespondNoContent(c)
 }
 
 // endOtherSessions handles DELETE /api/v1/session/sessions, which ends all of the user's sessions except the current
 // one.
-func (ser *server) endOtherSessions(c *gin.Context) error {
-	principal, err := ser.currentUserForWrite(c)
+func (srv *server) endOtherSessions(c *gin.Context) error {
+	principal, err := srv.currentUserForWrite(c)
 	if err != nil {
 		return err
 	}
-	ended, err := ser.SignIn.EndOtherSessions(c.Request.Context(), principal)
+	ended, err := srv.SignIn.EndOtherSessions(c.Request.Context(), principal)
 	if err != nil {
 		return err
 	}
@@ -72,9 +72,9 @@ func (ser *server) endOtherSessions(c *gin.Context) error {
 }
 
 // currentUserForWrite is like currentUser, but also rejects cross-origin requests.
-func (ser *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
-	if !ser.isSameOrigin(c.Request) {
+func (srv *server) currentUserForWrite(c *gin.Context) (oidc.Principal, error) {
+	if !srv.isSameOrigin(c.Request) {
 		return oidc.Principal{}, directory.Errorf(directory.KindForbidden, "", "cross-origin requests are not allowed")
 	}
-	return ser.currentUser(c)
+	return srv.currentUser(c)
 }

@@ -18,17 +18,17 @@ const phoneCookie = "domicile_phone" // holds the challenge for a code that was 
 var bodyPhoneChoice, bodyPhoneConfirmation = openapi.RequestSchema[api.PhoneChoice](), openapi.RequestSchema[api.PhoneConfirmation]()
 
 // phoneRoutes returns the routes for managing the signed-in user's phone number.
-func (ser *server) phoneRoutes() []route {
-	if ser.Phone == nil {
+func (srv *server) phoneRoutes() []route {
+	if srv.Phone == nil {
 		return nil
 	}
-	throttle := func(next handler) handler { return ser.withThrottle(limit.Code, next) }
+	throttle := func(next handler) handler { return srv.withThrottle(limit.Code, next) }
 	return []route{
-		selfServiceRoute(api.Do.GetOwnPhone.Spec, ser.getPhone),
-		selfServiceRoute(api.Do.PutOwnPhone.Spec, throttle(ser.putPhone)),
-		selfServiceRoute(api.Do.DeleteOwnPhone.Spec, throttle(ser.deletePhone)),
-		selfServiceRoute(api.Do.SendPhoneCode.Spec, throttle(ser.sendPhoneCode)),
-		selfServiceRoute(api.Do.ConfirmOwnPhone.Spec, throttle(ser.confirmPhone)),
+		selfServiceRoute(api.Do.GetOwnPhone.Spec, srv.getPhone),
+		selfServiceRoute(api.Do.PutOwnPhone.Spec, throttle(srv.putPhone)),
+		selfServiceRoute(api.Do.DeleteOwnPhone.Spec, throttle(srv.deletePhone)),
+		selfServiceRoute(api.Do.SendPhoneCode.Spec, throttle(srv.sendPhoneCode)),
+		selfServiceRoute(api.Do.ConfirmOwnPhone.Spec, throttle(srv.confirmPhone)),
 	}
 }
 
@@ -47,16 +47,16 @@ func newPhoneCall(principal oidc.Principal, err error) (api.Call, error) {
 	}, nil
 }
 
-func (ser *server) getPhone(c *gin.Context) error {
-	call, err := newPhoneCall(ser.currentUser(c))
+func (srv *server) getPhone(c *gin.Context) error {
+	call, err := newPhoneCall(srv.currentUser(c))
 	if err != nil {
 		return err
 	}
-	return phoneResponder(c)(ser.Phone.Get(c.Request.Context(), call))
+	return newPhoneResponder(c)(srv.Phone.Get(c.Request.Context(), call))
 }
 
-func (ser *server) putPhone(c *gin.Context) error {
-	call, err := newPhoneCall(ser.currentUserForWrite(c))
+func (srv *server) putPhone(c *gin.Context) error {
+	call, err := newPhoneCall(srv.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
@@ -64,32 +64,32 @@ func (ser *server) putPhone(c *gin.Context) error {
 	if err := openapi.ReadBody(c, bodyPhoneChoice, &choice); err != nil {
 		return err
 	}
-	return phoneResponder(c)(ser.Phone.SetNumber(c.Request.Context(), call, choice))
+	return newPhoneResponder(c)(srv.Phone.SetNumber(c.Request.Context(), call, choice))
 }
 
-func (ser *server) deletePhone(c *gin.Context) error {
-	call, err := newPhoneCall(ser.currentUserForWrite(c))
+func (srv *server) deletePhone(c *gin.Context) error {
+	call, err := newPhoneCall(srv.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	return phoneResponder(c)(ser.Phone.ResetNumber(c.Request.Context(), call))
+	return newPhoneResponder(c)(srv.Phone.ResetNumber(c.Request.Context(), call))
 }
 
-func (ser *server) sendPhoneCode(c *gin.Context) error {
-	call, err := newPhoneCall(ser.currentUserForWrite(c))
+func (srv *server) sendPhoneCode(c *gin.Context) error {
+	call, err := newPhoneCall(srv.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
-	challenge, sent, err := ser.Phone.SendCode(c.Request.Context(), call)
+	challenge, sent, err := srv.Phone.SendCode(c.Request.Context(), call)
 	if err != nil {
 		return err
 	}
-	ser.setCookie(c, ser.cookieName(phoneCookie), challenge, phone.CodeTTL)
+	srv.setCookie(c, srv.cookieName(phoneCookie), challenge, phone.CodeTTL)
 	return openapi.Respond(c, http.StatusOK, sent)
 }
 
-func (ser *server) confirmPhone(c *gin.Context) error {
-	call, err := newPhoneCall(ser.currentUserForWrite(c))
+func (srv *server) confirmPhone(c *gin.Context) error {
+	call, err := newPhoneCall(srv.currentUserForWrite(c))
 	if err != nil {
 		return err
 	}
@@ -98,18 +98,18 @@ func (ser *server) confirmPhone(c *gin.Context) error {
 		return err
 	}
 	challenge := ""
-	if cookie, err := c.Request.Cookie(ser.cookieName(phoneCookie)); err == nil {
+	if cookie, err := c.Request.Cookie(srv.cookieName(phoneCookie)); err == nil {
 		challenge = cookie.Value
 	}
-	n, err := ser.Phone.Confirm(c.Request.Context(), call, challenge, confirmation)
+	n, err := srv.Phone.Confirm(c.Request.Context(), call, challenge, confirmation)
 	if err != nil {
 		return err
 	}
-	ser.deleteCookie(c, ser.cookieName(phoneCookie))
+	srv.deleteCookie(c, srv.cookieName(phoneCookie))
 	return openapi.Respond(c, http.StatusOK, n)
 }
 
-func phoneResponder(c *gin.Context) func(api.OwnPhone, error) error {
+func newPhoneResponder(c *gin.Context) func(api.OwnPhone, error) error {
 	return func(n api.OwnPhone, err error) error {
 		if err != nil {
 			return err

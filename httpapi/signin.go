@@ -33,31 +33,31 @@ const (
 
 // login handles GET /login, which asks for the region and the email address. Identity providers also use this URL to
 // initiate a sign-in, in which case the query contains the issuer.
-func (ser *server) login(c *gin.Context) error {
+func (srv *server) login(c *gin.Context) error {
 	if c.Request.URL.Query().Has(fieldIssuer) {
-		return ser.initiateSignIn(c)
+		return srv.initiateSignIn(c)
 	}
-	if ser.resumeIfSignedIn(c, c.Query("return_to")) {
+	if srv.resumeIfSignedIn(c, c.Query("return_to")) {
 		return nil
 	}
 	notice := ""
 	if c.Query(fieldUnknown) != "" {
 		notice = noticeNotHere
 	}
-	return ser.render(c, http.StatusOK, ser.newLoginPage(c, notice))
+	return srv.render(c, http.StatusOK, srv.newLoginPage(c, notice))
 }
 
 // newLoginPage returns the page that asks for an email address. The notice must be a fixed string, never user input.
-func (ser *server) newLoginPage(c *gin.Context, notice string) ui.Login {
-	return ser.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
+func (srv *server) newLoginPage(c *gin.Context, notice string) ui.Login {
+	return srv.newLoginPageWithReturn(c, notice, c.Request.FormValue("return_to"))
 }
 
 // newLoginPageWithReturn is like newLoginPage, but takes the return path as an argument.
-func (ser *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
+func (srv *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo string) ui.Login {
 	page := ui.Login{
-		Frame:      ser.frame("Sign in"),
-		Regions:    ser.regionLinks(c, "", returnTo),
-		Remembered: ser.isRegionRemembered(c),
+		Frame:      srv.frame("Sign in"),
+		Regions:    srv.regionLinks(c, "", returnTo),
+		Remembered: srv.isRegionRemembered(c),
 		Notice:     notice,
 	}
 	if target := oidc.SanitizeReturnTo(returnTo); target != "/" {
@@ -69,64 +69,64 @@ func (ser *server) newLoginPageWithReturn(c *gin.Context, notice, returnTo strin
 	if email := c.Request.PostForm.Get("email"); email != "" { // keep the input so that the user can correct it
 		page.Email = directory.Truncate(email, maxInputLength)
 	}
-	page.Local, page.Back, page.Self = ser.localSignInURL("",
+	page.Local, page.Back, page.Self = srv.localSignInURL("",
 		page.ReturnTo), abandonURL(page.ReturnTo), withReturnTo(pathLogin, page.ReturnTo)
 	return page
 }
 
 // loginOrganization handles GET /login/:slug, an organization's own sign-in page. That page does not ask for an email
 // address.
-func (ser *server) loginOrganization(c *gin.Context) error {
+func (srv *server) loginOrganization(c *gin.Context) error {
 	slug := c.Param("slug")
-	organization, ok, err := ser.SignIn.Organization(c.Request.Context(), slug)
+	organization, ok, err := srv.SignIn.Organization(c.Request.Context(), slug)
 	switch {
 	case err != nil:
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	case !ok:
-		return ser.render(c, http.StatusNotFound, ser.newLoginPage(c, noticeUnknownOrganization))
+		return srv.render(c, http.StatusNotFound, srv.newLoginPage(c, noticeUnknownOrganization))
 	}
-	page := ser.newLoginPage(c, "")
-	page.Regions = ser.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
+	page := srv.newLoginPage(c, "")
+	page.Regions = srv.regionLinks(c, "/"+organization.Slug, page.ReturnTo)
 	page.Organization, page.Slug, page.Plain = organization.Name, organization.Slug, withReturnTo(pathLogin, page.ReturnTo)
 	page.Self = withReturnTo(pathLogin+"/"+organization.Slug, page.ReturnTo)
-	page.Local = ser.localSignInURL(organization.Slug, page.ReturnTo)
-	return ser.render(c, http.StatusOK, page)
+	page.Local = srv.localSignInURL(organization.Slug, page.ReturnTo)
+	return srv.render(c, http.StatusOK, page)
 }
 
 // regionLinks returns a link for each region. If an application's request is pending at returnTo, the link restarts the
 // sign-in through that application. Otherwise it points to the same page in that region. The links contain no data from
 // the current request.
-func (ser *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
-	links := make([]ui.Region, 0, len(ser.Regions))
-	for _, region := range ser.Regions {
-		link := cmp.Or(ser.appSignInURL(c, region, returnTo), region.LoginURL+path)
-		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: link, Current: region.ID == ser.Region.ID})
+func (srv *server) regionLinks(c *gin.Context, path, returnTo string) []ui.Region {
+	links := make([]ui.Region, 0, len(srv.Regions))
+	for _, region := range srv.Regions {
+		link := cmp.Or(srv.appSignInURL(c, region, returnTo), region.LoginURL+path)
+		links = append(links, ui.Region{ID: region.ID, Name: region.Name, URL: link, Current: region.ID == srv.Region.ID})
 	}
 	return links
 }
 
 // isRegionRemembered reports whether this browser has signed in to this region before. The cookie contains only the
 // region ID.
-func (ser *server) isRegionRemembered(c *gin.Context) bool {
-	cookie, err := c.Request.Cookie(ser.cookieName(regionCookie))
-	return err == nil && cookie.Value == ser.Region.ID
+func (srv *server) isRegionRemembered(c *gin.Context) bool {
+	cookie, err := c.Request.Cookie(srv.cookieName(regionCookie))
+	return err == nil && cookie.Value == srv.Region.ID
 }
 
 // startSignIn handles POST /login/start, which redirects to the identity provider.
-func (ser *server) startSignIn(c *gin.Context) error {
-	if !ser.isSameOrigin(c.Request) {
-		return ser.rejectCrossOriginForm(c)
+func (srv *server) startSignIn(c *gin.Context) error {
+	if !srv.isSameOrigin(c.Request) {
+		return srv.rejectCrossOriginForm(c)
 	}
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.PostForm
 	if id := form.Get(fieldRegion); id != "" {
-		return ser.switchRegion(c, id, form.Get("email"), form.Get("return_to"))
+		return srv.switchRegion(c, id, form.Get("email"), form.Get("return_to"))
 	}
 	request := oidc.StartRequest{
 		Email:            normalizeEmail(form.Get("email")),
-		OrganizationSlug: ser.resolveSlug(c, form.Get("organization"), false),
+		OrganizationSlug: srv.resolveSlug(c, form.Get("organization"), false),
 		Connection:       directory.ConnectionID(form.Get("connection")),
 		ReturnTo:         form.Get("return_to"),
 		Cookies:          c.Request.Cookies(),
@@ -134,21 +134,21 @@ func (ser *server) startSignIn(c *gin.Context) error {
 	request.Requirements = oidc.AuthRequirements{
 		Login: form.Get(fieldSwitchAccount) == "login", Select: form.Has(fieldSwitchAccount),
 	}
-	if !request.Requirements.Select && ser.isAlreadySignedIn(c, request) && ser.resumeIfSignedIn(c, request.ReturnTo) {
+	if !request.Requirements.Select && srv.isAlreadySignedIn(c, request) && srv.resumeIfSignedIn(c, request.ReturnTo) {
 		return nil
 	}
-	return ser.beginSignIn(c, request)
+	return srv.beginSignIn(c, request)
 }
 
 // switchRegion redirects the browser to another region. If an application's request is pending at returnTo, the sign-in
 // restarts through that application. Otherwise the browser goes to that region's sign-in page. The email address is
 // passed along, since the user would enter it there anyway.
-func (ser *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
-	for _, region := range ser.Regions {
+func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
+	for _, region := range srv.Regions {
 		if region.ID != id {
 			continue
 		}
-		if link := ser.appSignInURL(c, region, returnTo); link != "" {
+		if link := srv.appSignInURL(c, region, returnTo); link != "" {
 			return redirectExternal(c, link)
 		}
 		query := ""
@@ -162,8 +162,8 @@ func (ser *server) switchRegion(c *gin.Context, id, input, returnTo string) erro
 
 // isAlreadySignedIn reports whether the user who is starting a sign-in already has a session in this browser. This
 // happens if the user signed in from another tab after the form was loaded.
-func (ser *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
-	principal, err := ser.currentUser(c)
+func (srv *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) bool {
+	principal, err := srv.currentUser(c)
 	if err != nil {
 		return false
 	}
@@ -173,36 +173,36 @@ func (ser *server) isAlreadySignedIn(c *gin.Context, request oidc.StartRequest) 
 }
 
 // beginSignIn redirects the browser to the identity provider, or renders an error page.
-func (ser *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
-	if err := ser.redirectToProvider(c, request); err != nil {
-		return ser.renderSignInRefusal(c, err, request)
+func (srv *server) beginSignIn(c *gin.Context, request oidc.StartRequest) error {
+	if err := srv.redirectToProvider(c, request); err != nil {
+		return srv.renderSignInRefusal(c, err, request)
 	}
 	return nil
 }
 
 // redirectToProvider redirects the browser to the identity provider. If it returns an error, it has not written a
 // response.
-func (ser *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
-	target := ser.shortenReturnURL(c, request.ReturnTo)
-	_, demand := ser.pendingApplication(c, request.ReturnTo)
+func (srv *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
+	target := srv.shortenReturnURL(c, request.ReturnTo)
+	_, demand := srv.pendingApplication(c, request.ReturnTo)
 	demand.Login = demand.Login || request.Requirements.Login
 	demand.Select = demand.Select || request.Requirements.Select
 	request.Requirements = demand
 	request.UserAgent, request.Address = c.Request.UserAgent(), c.ClientIP()
 	start := request
 	start.ReturnTo, start.ExtraCookieBytes = target.short, len(target.long)
-	redirect, err := ser.SignIn.Start(c.Request.Context(), start)
+	redirect, err := srv.SignIn.Start(c.Request.Context(), start)
 	if err != nil {
 		return err
 	}
 	for _, name := range redirect.Drop {
-		ser.deleteCookie(c, name)
+		srv.deleteCookie(c, name)
 	}
 	if target.long != "" {
-		ser.setReturnCookie(c, target.short, target.long)
+		srv.setReturnCookie(c, target.short, target.long)
 	}
-	ser.setTransactionCookie(c, redirect)
-	ser.setCookie(c, ser.cookieName(regionCookie), ser.Region.ID, regionMaxAge)
+	srv.setTransactionCookie(c, redirect)
+	srv.setCookie(c, srv.cookieName(regionCookie), srv.Region.ID, regionMaxAge)
 	c.Redirect(http.StatusSeeOther, redirect.URL)
 	return nil
 }
@@ -210,7 +210,7 @@ func (ser *server) redirectToProvider(c *gin.Context, request oidc.StartRequest)
 // finishSignIn handles the identity provider's callback, which is a GET or POST to /signin-oidc/:connection.
 // Connections that use the shared redirect URI use /signin-oidc instead. A POST is cross-site by design (OAuth 2.0 Form
 // Post Response Mode), and is protected by the sign-in's transaction cookie.
-func (ser *server) finishSignIn(c *gin.Context) error {
+func (srv *server) finishSignIn(c *gin.Context) error {
 	switch {
 	case c.Request.Method == http.MethodHead: // a HEAD request must not consume the authorization code
 		return routingError(http.StatusMethodNotAllowed)
@@ -219,14 +219,14 @@ func (ser *server) finishSignIn(c *gin.Context) error {
 			status: http.StatusTooEarly, title: http.StatusText(http.StatusTooEarly), detail: "this page cannot be prefetched",
 		}
 	}
-	if wait := ser.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
+	if wait := srv.Limiter.Peek(c.ClientIP(), limit.Failure); wait > 0 { // check before contacting the identity provider
 		return rateLimitError(wait, "too many failed sign-ins from your network; wait a moment and try again")
 	}
 	values := url.Values{} // if parsing fails, the service rejects the empty values and counts the failure
 	if err := c.Request.ParseForm(); err == nil {
 		values = c.Request.Form
 	}
-	if c.Request.Method == http.MethodPost && ser.shouldRetryAsGet(c.Request, values) {
+	if c.Request.Method == http.MethodPost && srv.shouldRetryAsGet(c.Request, values) {
 		return redirect(c, c.Request.URL.EscapedPath()+"?"+values.Encode())
 	}
 	connection := directory.ConnectionID(c.Param("connection"))
@@ -234,19 +234,19 @@ func (ser *server) finishSignIn(c *gin.Context) error {
 		Connection: connection, Values: values, Cookies: c.Request.Cookies(),
 		UserAgent: c.Request.UserAgent(), Address: c.ClientIP(),
 	}
-	if name, ok := ser.SignIn.FindTestSignIn(callback); ok {
-		return ser.finishTestSignIn(c, name, callback)
+	if name, ok := srv.SignIn.FindTestSignIn(callback); ok {
+		return srv.finishTestSignIn(c, name, callback)
 	}
-	done, err := ser.SignIn.Finish(c.Request.Context(), callback)
+	done, err := srv.SignIn.Finish(c.Request.Context(), callback)
 	if err != nil {
-		ser.recordCallbackFailure(c, err, values)
-		return ser.retryFailedSignIn(c, err, connection)
+		srv.recordCallbackFailure(c, err, values)
+		return srv.retryFailedSignIn(c, err, connection)
 	}
-	ser.deleteCookie(c, done.TransactionCookie)
-	ser.deleteCookiesIfSet(c, ser.linkCookieName())
-	ser.setCookie(c, ser.SignIn.SessionCookie(), done.SessionToken.Reveal(), done.Lifetime)
-	ser.setLogoutHint(c, done)
-	return ser.redirectAfterSignIn(c, done.ReturnTo)
+	srv.deleteCookie(c, done.TransactionCookie)
+	srv.deleteCookiesIfSet(c, srv.linkCookieName())
+	srv.setCookie(c, srv.SignIn.SessionCookie(), done.SessionToken.Reveal(), done.Lifetime)
+	srv.setLogoutHint(c, done)
+	return srv.redirectAfterSignIn(c, done.ReturnTo)
 }
 
 // isPrefetch reports whether r is a speculative request by the browser (Fetch, Sec-Purpose).
@@ -262,31 +262,31 @@ func isPrefetch(r *http.Request) bool {
 // includes the other cookies, which show whether the user is already signed in.
 //
 // Forms that contain tokens are never repeated, so that tokens do not appear in URLs.
-func (ser *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
-	return !hasCookie(r, ser.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
+func (srv *server) shouldRetryAsGet(r *http.Request, values url.Values) bool {
+	return !hasCookie(r, srv.SignIn.TransactionCookie(values)) && values.Get("state") != "" &&
 		!values.Has("id_token") && !values.Has("access_token") && len(values.Encode()) <= maxRedirectQuery
 }
 
 // retryFailedSignIn responds to a failed callback. It recovers from a duplicate callback and from lost sign-in state.
 // In those cases, the user either keeps an existing session or starts a new sign-in, which the identity provider
 // completes without interaction. Other failures show an error page.
-func (ser *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
+func (srv *server) retryFailedSignIn(c *gin.Context, err error, connection directory.ConnectionID) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
 	}
-	_, demand := ser.pendingApplication(c, refusal.ReturnTo)
+	_, demand := srv.pendingApplication(c, refusal.ReturnTo)
 	switch {
-	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && ser.isSignedIn(c):
+	case refusals.MayBeRepeatedCallback(refusal) && demand == (oidc.AuthRequirements{}) && srv.isSignedIn(c):
 		return redirect(c, oidc.SanitizeReturnTo(refusal.ReturnTo))
 	case refusal.Retry != nil:
 		retry := *refusal.Retry
 		retry.Cookies = c.Request.Cookies()
-		if ser.redirectToProvider(c, retry) == nil {
+		if srv.redirectToProvider(c, retry) == nil {
 			return nil
 		}
 	}
-	return ser.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
+	return srv.renderSignInRefusal(c, err, oidc.StartRequest{Connection: connection})
 }
 
 // recordCallbackFailure deletes the transaction cookie of a failed sign-in, and counts the failure against the client's
@@ -294,33 +294,33 @@ func (ser *server) retryFailedSignIn(c *gin.Context, err error, connection direc
 //
 // If the region was unavailable, the failure is not counted. If the authorization code is also still unused, the cookie
 // is kept so that the callback can be retried.
-func (ser *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
+func (srv *server) recordCallbackFailure(c *gin.Context, err error, values url.Values) {
 	refusal, _ := errors.AsType[*oidc.Refusal](err)
 	unavailable := directory.KindOf(err) == directory.KindUnavailable
 	if unavailable && (refusal == nil || !refusal.CodeUsed) {
 		return
 	}
-	if name := ser.SignIn.TransactionCookie(values); hasCookie(c.Request, name) {
-		ser.deleteCookie(c, name)
+	if name := srv.SignIn.TransactionCookie(values); hasCookie(c.Request, name) {
+		srv.deleteCookie(c, name)
 	}
 	if !unavailable {
-		ser.Limiter.Charge(c.ClientIP(), limit.Failure)
+		srv.Limiter.Charge(c.ClientIP(), limit.Failure)
 	}
 }
 
 // isSignedIn reports whether the request has a valid session. It returns false if this node cannot check the session.
-func (ser *server) isSignedIn(c *gin.Context) bool {
-	token := ser.sessionToken(c.Request)
+func (srv *server) isSignedIn(c *gin.Context) bool {
+	token := srv.sessionToken(c.Request)
 	if token == "" {
 		return false
 	}
-	_, err := ser.SignIn.Resolve(c.Request.Context(), token)
+	_, err := srv.SignIn.Resolve(c.Request.Context(), token)
 	return err == nil
 }
 
 // renderSignInRefusal renders the page for a refused sign-in. The page shows a reference ID and a fixed message that
 // depends on the class of the refusal.
-func (ser *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
+func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.StartRequest) error {
 	refusal, ok := errors.AsType[*oidc.Refusal](err)
 	if !ok {
 		return err
@@ -332,14 +332,14 @@ func (ser *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 		if request.OrganizationSlug != "" {
 			notice = noticeUnknownOrganization
 		}
-		return ser.render(c, http.StatusNotFound, ser.newLoginPageWithReturn(c, notice, request.ReturnTo))
+		return srv.render(c, http.StatusNotFound, srv.newLoginPageWithReturn(c, notice, request.ReturnTo))
 	}
 	setBrandOrganization(c,
 		cmp.Or(string(refusal.Connection), string(request.Connection), request.OrganizationSlug,
 			directory.EmailDomain(request.Email)))
 	response := refusals.SignInPage(refusal)
 	page := response.Message
-	page.Frame = ser.frame(page.Heading)
+	page.Frame = srv.frame(page.Heading)
 	page.Reference = refusal.Reference
 	returnTo := oidc.SanitizeReturnTo(cmp.Or(refusal.ReturnTo, request.ReturnTo))
 	page.Back = abandonURL(returnTo)
@@ -357,5 +357,5 @@ func (ser *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 	if response.Status == http.StatusServiceUnavailable {
 		c.Writer.Header().Set("Retry-After", pageRetrySeconds)
 	}
-	return ser.render(c, response.Status, page)
+	return srv.render(c, response.Status, page)
 }

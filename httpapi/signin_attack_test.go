@@ -22,7 +22,7 @@ import (
 // identifiers from the table in test/attacks. Missing numbers are tested elsewhere.
 
 // These attacks use responses from the identity provider, or from an attacker who impersonates it.
-func TestAttacks_idpResponses(t *testing.T) {
+func TestAttacks_maliciousProviderResponsesAreRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -127,7 +127,7 @@ func TestAttacks_idpResponses(t *testing.T) {
 }
 
 // Harmless quirks of legitimate identity providers must not prevent users from signing in.
-func TestSignIn_toleratesIdPQuirks(t *testing.T) {
+func TestSignIn_toleratesProviderQuirks(t *testing.T) {
 	tests := []struct {
 		name   string
 		faults []oidctest.Fault
@@ -165,7 +165,7 @@ func TestSignIn_toleratesIdPQuirks(t *testing.T) {
 }
 
 // A callback is refused if this browser did not start the sign-in. The code is not sent to the identity provider.
-func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
+func TestAttack13_callbackFromAnotherBrowserIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -204,7 +204,7 @@ func TestAttack13_callbackFromAnotherBrowser(t *testing.T) {
 }
 
 // A transaction that was started for one connection is refused at the callback of another connection.
-func TestAttack14_callbackForAnotherConnection(t *testing.T) {
+func TestAttack14_callbackForAnotherConnectionIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -220,7 +220,7 @@ func TestAttack14_callbackForAnotherConnection(t *testing.T) {
 
 // A malicious discovery document sends browsers to another identity provider. The attack fails because each connection
 // has its own redirect URI, which the other identity provider does not accept.
-func TestAttack17_redirectPerConnection(t *testing.T) {
+func TestAttack17_separateRedirectURIsPreventMixUp(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -234,7 +234,7 @@ func TestAttack17_redirectPerConnection(t *testing.T) {
 	}
 }
 
-func TestAttack20_replay(t *testing.T) {
+func TestAttack20_replayedCallbackIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -255,7 +255,7 @@ func TestAttack20_replay(t *testing.T) {
 	}
 }
 
-func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
+func TestAttack20_replayOnTwoNodesAtOnceIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -297,28 +297,28 @@ func TestAttack20_replayOnTwoNodesAtOnce(t *testing.T) {
 	}
 }
 
-func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
+func TestAttack21_connectionChangeAbortsPendingSignIn(t *testing.T) {
 	changes := map[string]func(*tenant){
-		"disabled": func(ten *tenant) { ten.putConnection(false) },
-		"another client": func(ten *tenant) {
-			ten.propose(&command.PutConnection{
-				ID: ten.connection, Issuer: ten.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
+		"disabled": func(tn *tenant) { tn.putConnection(false) },
+		"another client": func(tn *tenant) {
+			tn.propose(&command.PutConnection{
+				ID: tn.connection, Issuer: tn.provider.Issuer(), ClientID: "another", ClientSecret: []byte("sealed"),
 				Enabled:            true,
-				ConnectionSettings: ten.settings,
+				ConnectionSettings: tn.settings,
 			})
 		},
-		"stricter": func(ten *tenant) {
-			ten.settings.ACRValues = []string{"phr"}
-			ten.putConnection(true)
+		"stricter": func(tn *tenant) {
+			tn.settings.ACRValues = []string{"phr"}
+			tn.putConnection(true)
 		},
-		"deleted": func(ten *tenant) { ten.propose(&command.DeleteConnection{ID: ten.connection}) },
-		"recreated": func(ten *tenant) {
-			ten.propose(&command.DeleteConnection{ID: ten.connection})
-			ten.env.ledger.Advance(time.Second)
-			ten.putConnection(true)
+		"deleted": func(tn *tenant) { tn.propose(&command.DeleteConnection{ID: tn.connection}) },
+		"recreated": func(tn *tenant) {
+			tn.propose(&command.DeleteConnection{ID: tn.connection})
+			tn.env.ledger.Advance(time.Second)
+			tn.putConnection(true)
 		},
-		"organization deleted": func(ten *tenant) {
-			ten.propose(&command.DeleteOrganization{})
+		"organization deleted": func(tn *tenant) {
+			tn.propose(&command.DeleteOrganization{})
 		},
 	}
 	for name, change := range changes {
@@ -337,7 +337,7 @@ func TestAttack21_connectionChangedDuringSignIn(t *testing.T) {
 	}
 }
 
-func TestAttack22_transactionCookie(t *testing.T) {
+func TestAttack22_invalidTransactionCookieIsRefused(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -388,7 +388,7 @@ func TestAttack22_transactionCookie(t *testing.T) {
 }
 
 // foreignTransaction returns a transaction cookie from another region that uses the same encryption keys.
-func (e *testEnv) foreignTransaction(ten *tenant) string {
+func (e *testEnv) foreignTransaction(tn *tenant) string {
 	e.t.Helper()
 	service := oidc.New(oidc.Deps{
 		Proposer: e.ledger, Viewer: e.ledger, Keyring: e.parts.Keyring,
@@ -396,7 +396,7 @@ func (e *testEnv) foreignTransaction(ten *tenant) string {
 		Region:   directory.Region{ID: "eu", URL: e.server.URL, LoginURL: e.server.URL + "/login"},
 		HTTP:     e.parts.Providers.HTTP(), Now: e.ledger.Now,
 	})
-	redirect, err := service.Start(e.t.Context(), oidc.StartRequest{Connection: ten.connection})
+	redirect, err := service.Start(e.t.Context(), oidc.StartRequest{Connection: tn.connection})
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -411,7 +411,7 @@ func differentChar(c byte) string {
 }
 
 // One tenant's identity provider asserts the email address of another tenant's user.
-func TestAttack24_emailFromAnotherTenant(t *testing.T) {
+func TestAttack24_providerCannotSignInUserOfAnotherTenant(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	evil := e.addTenant("evil", "evil.example")
@@ -435,7 +435,7 @@ func TestAttack24_emailFromAnotherTenant(t *testing.T) {
 }
 
 // A new subject cannot take over the account of a former employee who had the same email address.
-func TestAttack28_reusedEmailAddress(t *testing.T) {
+func TestAttack28_reusedEmailCannotTakeOverAccount(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -446,7 +446,7 @@ func TestAttack28_reusedEmailAddress(t *testing.T) {
 	e.wantRefusal(b, e.signIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
 }
 
-func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
+func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {
 	e := newTestEnv(t, false)
 	corp := e.addTenant("corp", "corp.example")
 	corp.addUser(directory.SourceSCIM, "ann", "b@corp.example")
@@ -470,7 +470,7 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 			// The sign-in form may normalize a lookalike address to the real address that it resembles. In that case,
 			// the login hint must be the normalized address.
 			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {address}})
-			if authURL != "" && mustURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
+			if authURL != "" && mustParseURL(t, authURL).Query().Get("login_hint") != "b@corp.example" {
 				t.Errorf("the address chose a provider: %d", page.status)
 			}
 		})
@@ -478,7 +478,7 @@ func TestAttack31_lookalikeEmailAddresses(t *testing.T) {
 }
 
 // An identity provider cannot sign in as the root user by asserting that user's name or email address.
-func TestAttack32_rootUser(t *testing.T) {
+func TestAttack32_idpCannotSignInAsRoot(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addUser(directory.SourceRoot, "admin", "root@acme.example")
@@ -495,7 +495,7 @@ func TestAttack32_rootUser(t *testing.T) {
 	}
 }
 
-func TestAttack33_deactivated(t *testing.T) {
+func TestAttack33_deactivatedUserCannotSignIn(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	id := acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -518,7 +518,7 @@ func TestAttack33_deactivated(t *testing.T) {
 }
 
 // A sign-in must not redirect to another site. The full list of malicious URLs is tested in package oidc.
-func TestAttack45_returnTo(t *testing.T) {
+func TestAttack45_signInDoesNotRedirectToOtherSites(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	for _, target := range []string{
@@ -534,7 +534,7 @@ func TestAttack45_returnTo(t *testing.T) {
 }
 
 // A session that an attacker planted before the sign-in must not become the victim's session.
-func TestAttack46_fixation(t *testing.T) {
+func TestAttack46_sessionFixationFails(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -555,7 +555,7 @@ func TestAttack46_fixation(t *testing.T) {
 }
 
 // Text from an identity provider or an owner is always escaped in HTML.
-func TestAttack48_markup(t *testing.T) {
+func TestAttack48_markupIsEscaped(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addIdPUser("sub-alice", "alice@acme.example", map[string]any{"name": "<img src=x onerror=alert(1)>"})
@@ -580,7 +580,7 @@ func TestAttack48_markup(t *testing.T) {
 }
 
 // A HEAD request to the callback must not consume the authorization code.
-func TestAttack_prefetch(t *testing.T) {
+func TestAttack_prefetchDoesNotConsumeCode(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.browser()

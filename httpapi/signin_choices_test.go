@@ -110,7 +110,7 @@ func (e *testEnv) initiate(b *oidctest.Browser, method, target string, form url.
 }
 
 // The generic sign-in page is shown if the issuer or connection is unknown, or if several connections share the issuer.
-func TestAttack53_initiated(t *testing.T) {
+func TestAttack53_unknownIssuerShowsGenericSignInPage(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	other := e.addTenant("other", "other.example")

@@ -14,11 +14,11 @@ import (
 
 // addSubsidiary adds a second connection to the tenant's organization. The connection has its own identity provider and
 // covers only the given domain.
-func (ten *tenant) addSubsidiary(domain string) *tenant {
-	e := ten.env
+func (tn *tenant) addSubsidiary(domain string) *tenant {
+	e := tn.env
 	e.t.Helper()
 	sub := &tenant{
-		env: e, id: ten.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
+		env: e, id: tn.id, slug: "subsidiary", connection: directory.ConnectionID(seal.NewID()), domains: []string{domain},
 	}
 	sub.settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true}
 	sub.startProvider()

@@ -36,91 +36,91 @@ const password = "correct horse"
 
 func (e *testEnv) addTenant(slug string, domains ...string) *tenant {
 	e.t.Helper()
-	ten := &tenant{
+	tn := &tenant{
 		env: e, id: directory.OrganizationID(seal.NewID()), slug: slug, connection: directory.ConnectionID(seal.NewID()),
 	}
-	ten.settings.AuthMethod = directory.AuthBasic
-	ten.startProvider()
-	ten.createOrg("Org "+slug, domains...)
-	ten.putConnection(true)
-	return ten
+	tn.settings.AuthMethod = directory.AuthBasic
+	tn.startProvider()
+	tn.createOrg("Org "+slug, domains...)
+	tn.putConnection(true)
+	return tn
 }
 
 // startProvider starts the identity provider, with the region registered as a client.
-func (ten *tenant) startProvider() {
-	e := ten.env
+func (tn *tenant) startProvider() {
+	e := tn.env
 	e.t.Helper()
 	var err error
-	ten.provider, err = oidctest.New(oidctest.Config{
+	tn.provider, err = oidctest.New(oidctest.Config{
 		TLS: e.tls, Now: e.ledger.Now, Outbound: e.parts.Providers.HTTP(),
 		Clients: []oidctest.Client{{
-			ID: "client-" + ten.slug, Secret: "client secret of " + ten.slug,
-			RedirectURIs: []string{e.origin() + "/signin-oidc/" + string(ten.connection)},
+			ID: "client-" + tn.slug, Secret: "client secret of " + tn.slug,
+			RedirectURIs: []string{e.origin() + "/signin-oidc/" + string(tn.connection)},
 		}},
 	})
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	e.t.Cleanup(ten.provider.Close)
+	e.t.Cleanup(tn.provider.Close)
 }
 
-func (ten *tenant) propose(p command.Payload) {
-	ten.env.t.Helper()
-	ten.env.ledger.MustApply(ten.id, p)
+func (tn *tenant) propose(p command.Payload) {
+	tn.env.t.Helper()
+	tn.env.ledger.MustApply(tn.id, p)
 }
 
-func (ten *tenant) record() *directory.Organization {
-	o, _ := ten.env.ledger.FSM.View().Organization(ten.id)
+func (tn *tenant) record() *directory.Organization {
+	o, _ := tn.env.ledger.FSM.View().Organization(tn.id)
 	return o.Record()
 }
 
 // createOrg creates the organization. The root user's email address is in the first domain.
-func (ten *tenant) createOrg(name string, domains ...string) {
-	ten.env.t.Helper()
-	ten.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
-		Slug: ten.slug, Name: name, Domains: domains, RootEmail: "root@" + domains[0], Profile: directory.ProfileInterop,
+func (tn *tenant) createOrg(name string, domains ...string) {
+	tn.env.t.Helper()
+	tn.propose(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
+		Slug: tn.slug, Name: name, Domains: domains, RootEmail: "root@" + domains[0], Profile: directory.ProfileInterop,
 	}})
 }
 
 // updateOrg applies edit to the organization's current fields and stores the result.
-func (ten *tenant) updateOrg(edit func(*command.OrganizationFields)) {
-	ten.env.t.Helper()
-	o := ten.record()
+func (tn *tenant) updateOrg(edit func(*command.OrganizationFields)) {
+	tn.env.t.Helper()
+	o := tn.record()
 	fields := command.OrganizationFields{
 		Slug: o.Slug, Name: o.Name, Domains: o.Domains, RootEmail: o.RootEmail, Profile: o.Profile, SCIM: o.SCIM,
 		BreakGlass: o.BreakGlass,
 		Phone:      o.Phone, Suspended: o.Suspended,
 	}
 	edit(&fields)
-	ten.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
+	tn.propose(&command.UpdateOrganization{ExpectVersion: o.Version, OrganizationFields: fields})
 }
 
 // setBreakGlass sets the break-glass addresses, which can sign in when the identity provider fails.
-func (ten *tenant) setBreakGlass(addresses ...string) {
-	ten.env.t.Helper()
-	ten.updateOrg(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
+func (tn *tenant) setBreakGlass(addresses ...string) {
+	tn.env.t.Helper()
+	tn.updateOrg(func(f *command.OrganizationFields) { f.BreakGlass = addresses })
 }
 
 // putConnection creates or replaces the connection, which gives it a new version.
-func (ten *tenant) putConnection(enabled bool) {
-	ten.env.t.Helper()
-	secret, err := ten.env.parts.Keyring.Seal(oidc.ClientSecretScope(testIdentity, ten.id, ten.connection),
-		seal.NewSecret("client secret of "+ten.slug))
+func (tn *tenant) putConnection(enabled bool) {
+	tn.env.t.Helper()
+	secret, err := tn.env.parts.Keyring.Seal(oidc.ClientSecretScope(testIdentity, tn.id, tn.connection),
+		seal.NewSecret("client secret of "+tn.slug))
 	if err != nil {
-		ten.env.t.Fatal(err)
+		tn.env.t.Fatal(err)
 	}
-	ten.propose(&command.PutConnection{
-		ID: ten.connection, Issuer: ten.provider.Issuer(), ClientID: "client-" + ten.slug, ClientSecret: secret,
+	tn.propose(&command.PutConnection{
+		ID: tn.connection, Issuer: tn.provider.Issuer(), ClientID: "client-" + tn.slug, ClientSecret: secret,
 		Enabled: enabled,
-		Domains: ten.domains, ConnectionSettings: ten.settings,
+		Domains: tn.domains, ConnectionSettings: tn.settings,
 	})
 }
 
 // addUser creates an active user in the ledger and returns the user's ID.
-func (ten *tenant) addUser(source directory.Source, name string, emails ...string) directory.ResourceID {
-	ten.env.t.Helper()
+func (tn *tenant) addUser(source directory.Source, name string, emails ...string) directory.ResourceID {
+	tn.env.t.Helper()
 	id := directory.ResourceID(seal.NewID())
-	ten.propose(&command.CreateUser{ID: id, Source: source, UserFields: newUserFields(name, true, emails...)})
+	tn.propose(&command.CreateUser{ID: id, Source: source, UserFields: newUserFields(name, true, emails...)})
 	return id
 }
 
@@ -132,18 +132,18 @@ func newUserFields(name string, active bool, emails ...string) command.UserField
 }
 
 // addIdPUser creates an account at the identity provider.
-func (ten *tenant) addIdPUser(subject, email string, claims map[string]any) {
-	ten.provider.AddUser(oidctest.User{
+func (tn *tenant) addIdPUser(subject, email string, claims map[string]any) {
+	tn.provider.AddUser(oidctest.User{
 		Subject: subject, Email: email, EmailVerified: true, Name: "Name of " + subject, Password: password, Claims: claims,
 	})
 }
 
 // addProvisionedUser creates an account at the identity provider and a SCIM user with the same email address. It
 // returns the user's ID.
-func (ten *tenant) addProvisionedUser(subject, email string) directory.ResourceID {
-	ten.env.t.Helper()
-	ten.addIdPUser(subject, email, nil)
-	return ten.addUser(directory.SourceSCIM, email, email)
+func (tn *tenant) addProvisionedUser(subject, email string) directory.ResourceID {
+	tn.env.t.Helper()
+	tn.addIdPUser(subject, email, nil)
+	return tn.addUser(directory.SourceSCIM, email, email)
 }
 
 func (e *testEnv) browser() *oidctest.Browser {
@@ -271,13 +271,13 @@ func (e *testEnv) cookies(b *oidctest.Browser, part string) []*http.Cookie {
 	return slices.DeleteFunc(b.Cookies(e.serverURL()), func(c *http.Cookie) bool { return !strings.Contains(c.Name, part) })
 }
 
-func (ten *tenant) configureIdP(algorithm jose.SignatureAlgorithm, faults ...oidctest.Fault) {
-	ten.env.t.Helper()
+func (tn *tenant) configureIdP(algorithm jose.SignatureAlgorithm, faults ...oidctest.Fault) {
+	tn.env.t.Helper()
 	if algorithm == "" {
 		algorithm = jose.ES256
 	}
-	if err := ten.provider.SetAlgorithm(algorithm); err != nil {
-		ten.env.t.Fatal(err)
+	if err := tn.provider.SetAlgorithm(algorithm); err != nil {
+		tn.env.t.Fatal(err)
 	}
-	ten.provider.Script(oidctest.Faults{Lasting: faults})
+	tn.provider.Script(oidctest.Faults{Lasting: faults})
 }

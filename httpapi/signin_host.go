@@ -23,26 +23,26 @@ const (
 //
 // A proxy that rewrites the Host header would cause a redirect loop. To prevent this, a browser that was just
 // redirected is not redirected again.
-func (ser *server) requireLoginHost(next handler) handler {
+func (srv *server) requireLoginHost(next handler) handler {
 	return func(c *gin.Context) error {
-		if !ser.isOtherHost(c.Request) || hasCookie(c.Request, ser.cookieName(hostRedirectCookie)) {
+		if !srv.isOtherHost(c.Request) || hasCookie(c.Request, srv.cookieName(hostRedirectCookie)) {
 			return next(c)
 		}
-		ser.setCookie(c, ser.cookieName(hostRedirectCookie), "yes", hostRedirectMaxAge)
-		return redirectExternal(c, ser.loginOrigin()+c.Request.URL.EscapedPath()+safeQuery(c.Request.URL.Query()))
+		srv.setCookie(c, srv.cookieName(hostRedirectCookie), "yes", hostRedirectMaxAge)
+		return redirectExternal(c, srv.loginOrigin()+c.Request.URL.EscapedPath()+safeQuery(c.Request.URL.Query()))
 	}
 }
 
 // isOtherHost reports whether the host of r differs from the sign-in host. It ignores the port, as cookies do.
-func (ser *server) isOtherHost(r *http.Request) bool {
-	page, err := url.Parse(ser.Region.LoginURL)
+func (srv *server) isOtherHost(r *http.Request) bool {
+	page, err := url.Parse(srv.Region.LoginURL)
 	host := (&url.URL{Host: r.Host}).Hostname()
 	return err == nil && host != "" && !strings.EqualFold(host, page.Hostname())
 }
 
 // redirectToParent handles a GET request for a URL that accepts only form submissions. Such requests occur when a user
 // opens the URL from the address bar. It redirects to the parent path, which shows the form.
-func (ser *server) redirectToParent(c *gin.Context) error {
+func (srv *server) redirectToParent(c *gin.Context) error {
 	path := c.Request.URL.EscapedPath()
 	return redirect(c, path[:strings.LastIndexByte(path, '/')]+safeQuery(c.Request.URL.Query()))
 }

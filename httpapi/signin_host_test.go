@@ -43,7 +43,7 @@ func TestSignIn_redirectsToCanonicalHost(t *testing.T) {
 }
 
 // A GET request for a form's action URL redirects to the page that contains the form.
-func TestSignIn_redirectsGETOfFormTarget(t *testing.T) {
+func TestSignIn_redirectsGetOnActionURLToForm(t *testing.T) {
 	env := newLocalEnv(t)
 	for path, want := range map[string]string{
 		"/login/start?return_to=%2Fx":                       "/login?return_to=%2Fx",
@@ -84,7 +84,7 @@ func TestApps_keepsRequestIfUserIsNotProvisioned(t *testing.T) {
 }
 
 // After a local sign-in, the signed-out page does not mention an identity provider.
-func TestLogout_omitsIdPAfterLocalSignIn(t *testing.T) {
+func TestLogout_doesNotMentionProviderAfterLocalSignIn(t *testing.T) {
 	env := newLocalEnv(t)
 	b := env.browser()
 	key := env.newAuthenticator()

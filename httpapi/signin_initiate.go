@@ -21,40 +21,40 @@ const (
 // initiateSignIn handles an IdP-initiated sign-in, which is a GET or POST to /login/initiate/:connection or /login. For
 // example, the user may have clicked a tile on the identity provider's dashboard. The request is cross-site by design.
 // It only starts a normal sign-in in this browser, so unsolicited authorization responses are never accepted.
-func (ser *server) initiateSignIn(c *gin.Context) error {
+func (srv *server) initiateSignIn(c *gin.Context) error {
 	if err := c.Request.ParseForm(); err != nil {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.Form
-	target, err := ser.targetLinkPath(c, form.Get(fieldTarget))
+	target, err := srv.targetLinkPath(c, form.Get(fieldTarget))
 	if err != nil {
-		return ser.renderUnavailable(c, c.Request.Method == http.MethodGet)
+		return srv.renderUnavailable(c, c.Request.Method == http.MethodGet)
 	}
 	request := oidc.StartRequest{
 		Connection: directory.ConnectionID(c.Param("connection")), Issuer: form.Get(fieldIssuer),
 		LoginHint: form.Get(fieldHint), ReturnTo: target, Cookies: c.Request.Cookies(),
 	}
 	if request.Connection == "" && request.Issuer == "" {
-		return ser.render(c, http.StatusOK, ser.newLoginPage(c, ""))
+		return srv.render(c, http.StatusOK, srv.newLoginPage(c, ""))
 	}
-	return ser.beginSignIn(c, request)
+	return srv.beginSignIn(c, request)
 }
 
 // targetLinkPath returns the local path that leads to a target_link_uri. It returns "/" unless the URI belongs to this
 // service or to a registered application.
-func (ser *server) targetLinkPath(c *gin.Context, target string) (string, error) {
+func (srv *server) targetLinkPath(c *gin.Context, target string) (string, error) {
 	u, err := url.Parse(target)
-	if err != nil || ser.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, ser.loginOrigin()) {
-		return oidc.SanitizeReturnTo(strings.TrimPrefix(target, ser.loginOrigin())), nil
+	if err != nil || srv.Apps == nil || strings.EqualFold(u.Scheme+"://"+u.Host, srv.loginOrigin()) {
+		return oidc.SanitizeReturnTo(strings.TrimPrefix(target, srv.loginOrigin())), nil
 	}
-	target, err = ser.safeReturnURL(c, target)
+	target, err = srv.safeReturnURL(c, target)
 	return toReturnPath(target), err
 }
 
 // getClientKeys handles GET /.well-known/client-keys.json. Identity providers use these keys to verify our client
 // assertions.
-func (ser *server) getClientKeys(c *gin.Context) error {
-	keys, err := ser.SignIn.ClientKeys(c.Request.Context())
+func (srv *server) getClientKeys(c *gin.Context) error {
+	keys, err := srv.SignIn.ClientKeys(c.Request.Context())
 	if err != nil {
 		return err
 	}
@@ -63,12 +63,12 @@ func (ser *server) getClientKeys(c *gin.Context) error {
 
 // getClientCertificate handles GET /.well-known/client-certificate.pem. Owners upload this certificate to identity
 // providers that do not support key sets.
-func (ser *server) getClientCertificate(c *gin.Context) error {
-	certificate, err := ser.SignIn.ClientCertificate(c.Request.Context())
+func (srv *server) getClientCertificate(c *gin.Context) error {
+	certificate, err := srv.SignIn.ClientCertificate(c.Request.Context())
 	if err != nil {
 		return err
 	}
-	c.Writer.Header()["Content-Disposition"] = []string{`attachment; filename="domicile-` + ser.Region.ID + `.pem"`}
+	c.Writer.Header()["Content-Disposition"] = []string{`attachment; filename="domicile-` + srv.Region.ID + `.pem"`}
 	return writeCacheable(c, "application/pem-certificate-chain", certificate) // RFC 8555 §9.1
 }
 

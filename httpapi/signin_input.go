@@ -21,12 +21,12 @@ func normalizeEmail(input string) string {
 // resolveSlug returns the slug of the organization that matches the user's input. The input may be a name, a slug or a
 // sign-in link. If no organization matches, the result is derived from the input alone. If invited is true,
 // organizations without single sign-on also match.
-func (ser *server) resolveSlug(c *gin.Context, text string, invited bool) string {
+func (srv *server) resolveSlug(c *gin.Context, text string, invited bool) string {
 	name := trimInput(text)
 	if name == "" {
 		return ""
 	}
-	return cmp.Or(ser.SignIn.ResolveSlug(c.Request.Context(), extractSlug(text), name, invited), name)
+	return cmp.Or(srv.SignIn.ResolveSlug(c.Request.Context(), extractSlug(text), name, invited), name)
 }
 
 // extractSlug returns the lowercase slug in text, which is either a slug or a complete sign-in link.

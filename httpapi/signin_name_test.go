@@ -10,10 +10,10 @@ import (
 )
 
 // withName sets the organization's name and returns x.
-func (ten *tenant) withName(name string) *tenant {
-	ten.env.t.Helper()
-	ten.updateOrg(func(f *command.OrganizationFields) { f.Name = name })
-	return ten
+func (tn *tenant) withName(name string) *tenant {
+	tn.env.t.Helper()
+	tn.updateOrg(func(f *command.OrganizationFields) { f.Name = name })
+	return tn
 }
 
 // Users can enter the organization's display name. An ambiguous name selects no organization and gets the same response

@@ -10,7 +10,7 @@ import (
 )
 
 // A malicious or broken discovery document prevents the sign-in from starting, and the document is not cached.
-func TestAttacks_discovery(t *testing.T) {
+func TestAttacks_invalidDiscoveryDocumentIsRejected(t *testing.T) {
 	e := newTestEnv(t, false)
 	for i, test := range []struct {
 		name  string
@@ -26,11 +26,11 @@ func TestAttacks_discovery(t *testing.T) {
 	} {
 		slug := "tenant" + string(rune('a'+i))
 		e.t = t // keep each provider running until the whole test ends, so that no other provider reuses its port and issuer
-		ten := e.addTenant(slug, slug+".example")
+		tn := e.addTenant(slug, slug+".example")
 		t.Run(test.name, func(t *testing.T) {
 			e.t = t
-			ten.addProvisionedUser("sub-alice", "alice@"+slug+".example")
-			ten.configureIdP("", test.fault)
+			tn.addProvisionedUser("sub-alice", "alice@"+slug+".example")
+			tn.configureIdP("", test.fault)
 			authURL, page := e.startSignIn(e.browser(), url.Values{"email": {"alice@" + slug + ".example"}})
 			want := http.StatusForbidden // the provider responds, but the document is invalid
 			if test.fault == oidctest.DiscoveryFails {
@@ -39,7 +39,7 @@ func TestAttacks_discovery(t *testing.T) {
 			if authURL != "" || page.status != want {
 				t.Errorf("want an error page, got %d %q", page.status, authURL)
 			}
-			ten.configureIdP("")
+			tn.configureIdP("")
 			e.ledger.Advance(5 * time.Second) // wait until the cached failure expires
 			if done := e.signIn(e.browser(), "alice@"+slug+".example"); done.status != http.StatusSeeOther {
 				t.Errorf("after the document was fixed: %d", done.status)
@@ -49,7 +49,7 @@ func TestAttacks_discovery(t *testing.T) {
 }
 
 // The key set must not be fetched again for every token that has an unknown key ID.
-func TestAttack42_unknownKeys(t *testing.T) {
+func TestAttack42_unknownKeyIDsDoNotTriggerRepeatedFetches(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")
@@ -67,7 +67,7 @@ func TestAttack42_unknownKeys(t *testing.T) {
 }
 
 // Sign-in keeps working after a key rotation. If the keys cannot be fetched, it keeps working for a limited time.
-func TestAttack43_keysChangeOrFail(t *testing.T) {
+func TestAttack43_signInSurvivesKeyRotationAndOutage(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")

@@ -38,13 +38,13 @@ type returnURL struct {
 }
 
 // shortenReturnURL converts returnTo to a form that is short enough to pass through the identity provider.
-func (ser *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
+func (srv *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
 	returnTo = oidc.SanitizeReturnTo(returnTo)
-	if len(returnTo) <= maxShortReturnURL || ser.Apps == nil || ser.Apps.IsUpgrading(c.Request.Context()) {
+	if len(returnTo) <= maxShortReturnURL || srv.Apps == nil || srv.Apps.IsUpgrading(c.Request.Context()) {
 		return returnURL{short: returnTo}
 	}
 	query := url.Values{}
-	id, demand := ser.pendingApplication(c, returnTo)
+	id, demand := srv.pendingApplication(c, returnTo)
 	for name, value := range map[string]string{
 		fieldApp: string(id), "prompt": promptParam(demand), "max_age": maxAgeParam(demand),
 	} {
@@ -75,12 +75,12 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 // pendingApplication returns the application whose authorization request is pending at returnTo, and the request's
 // sign-in requirements. It returns zero values if no request is pending. A short return URL is not authenticated. This
 // is safe because the sign-in is later checked against the sealed request.
-func (ser *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
-	if ser.Apps == nil {
+func (srv *server) pendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
+	if srv.Apps == nil {
 		return "", oidc.AuthRequirements{}
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		id, demand := ser.Apps.InspectRequest(ser.pendingRequest(c, pending))
+		id, demand := srv.Apps.InspectRequest(srv.pendingRequest(c, pending))
 		return id, oidc.AuthRequirements(demand)
 	}
 	return parseShortReturnURL(returnTo)
@@ -105,11 +105,11 @@ var cookieEscaper = strings.NewReplacer(`"`, "%22", ";", "%3B", ",", "%2C")
 
 // setReturnCookie stores the long return URL in a cookie that is scoped to the path of the short URL. If the long URL
 // is empty, it deletes the cookie.
-func (ser *server) setReturnCookie(c *gin.Context, short, long string) {
+func (srv *server) setReturnCookie(c *gin.Context, short, long string) {
 	path, _, _ := strings.Cut(short, "?")
 	cookie := &http.Cookie{
-		Name: ser.returnCookieName(), Value: cookieEscaper.Replace(long), Path: path, MaxAge: int(returnCookieMaxAge.Seconds()),
-		Secure: !ser.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Name: srv.returnCookieName(), Value: cookieEscaper.Replace(long), Path: path, MaxAge: int(returnCookieMaxAge.Seconds()),
+		Secure: !srv.Dev, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	}
 	if long == "" {
 		cookie.MaxAge = -1
@@ -120,8 +120,8 @@ func (ser *server) setReturnCookie(c *gin.Context, short, long string) {
 // returnCookieName returns the name of the return URL cookie. The name cannot use the __Host- prefix, which requires
 // the path "/". Another host in the same domain could therefore set the cookie. This is harmless, because that host
 // could achieve the same with an ordinary link to us.
-func (ser *server) returnCookieName() string {
-	if ser.Dev {
+func (srv *server) returnCookieName() string {
+	if srv.Dev {
 		return returnCookie
 	}
 	return "__Secure-" + returnCookie
@@ -129,13 +129,13 @@ func (ser *server) returnCookieName() string {
 
 // followReturnURL handles GET /login/back/:id. It redirects to the long return URL in the cookie, or to the application
 // if the cookie is missing.
-func (ser *server) followReturnURL(c *gin.Context) error {
-	long := oidc.SanitizeReturnTo(cookieValue(c.Request, ser.returnCookieName()))
+func (srv *server) followReturnURL(c *gin.Context) error {
+	long := oidc.SanitizeReturnTo(cookieValue(c.Request, srv.returnCookieName()))
 	if long == "/" {
-		id, _ := ser.pendingApplication(c, c.Request.URL.RequestURI())
-		return ser.restartApplication(c, id)
+		id, _ := srv.pendingApplication(c, c.Request.URL.RequestURI())
+		return srv.restartInApplication(c, id)
 	}
-	ser.setReturnCookie(c, c.Request.URL.Path, "")
+	srv.setReturnCookie(c, c.Request.URL.Path, "")
 	if c.Request.URL.Query().Has(fieldAbandon) {
 		if back := abandonURL(long); back != "" {
 			long = back
@@ -157,19 +157,19 @@ func abandonURL(returnTo string) string {
 	return returnTo + separator + fieldAbandon + "=yes"
 }
 
-// restartApplication sends the user to the start page of an application after the original request was lost.
-func (ser *server) restartApplication(c *gin.Context, id directory.ApplicationID) error {
-	app, err := ser.findApplication(c, func(place *apps.Link) bool { return place.Application == id })
+// restartInApplication sends the user to the start page of an application after the original request was lost.
+func (srv *server) restartInApplication(c *gin.Context, id directory.ApplicationID) error {
+	app, err := srv.findApplication(c, func(place *apps.Link) bool { return place.Application == id })
 	switch {
 	case err != nil:
-		return ser.renderUnavailable(c, true)
+		return srv.renderUnavailable(c, true)
 	case app.URL == "":
 		return redirect(c, "/")
 	case app.Registered:
 		return redirectExternal(c, app.URL)
 	}
-	return ser.render(c, http.StatusOK, ui.Message{
-		Frame:   ser.frame("Continue"),
+	return srv.render(c, http.StatusOK, ui.Message{
+		Frame:   srv.frame("Continue"),
 		Tone:    ui.ToneCalm,
 		Heading: "Continue in the application",
 		Text:    "This sign-in was already completed, or took too long. Start again in the application.",
@@ -179,11 +179,11 @@ func (ser *server) restartApplication(c *gin.Context, id directory.ApplicationID
 }
 
 // findApplication returns the first application for which match returns true, or the zero value if there is none.
-func (ser *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (apps.Link, error) {
-	if ser.Apps == nil {
+func (srv *server) findApplication(c *gin.Context, match func(*apps.Link) bool) (apps.Link, error) {
+	if srv.Apps == nil {
 		return apps.Link{}, nil
 	}
-	applications, err := ser.Apps.Links(c.Request.Context())
+	applications, err := srv.Apps.Links(c.Request.Context())
 	for i := range applications {
 		if match(&applications[i]) {
 			return applications[i], nil
@@ -194,10 +194,10 @@ func (ser *server) findApplication(c *gin.Context, match func(*apps.Link) bool) 
 
 // redirectAfterSignIn redirects to returnTo. If there is no destination, it redirects to the default application. This
 // happens, for example, when the user came from the identity provider's dashboard.
-func (ser *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
+func (srv *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 	if returnTo = oidc.SanitizeReturnTo(returnTo); returnTo == "/" {
 		// If the lookup fails, fall back to our home page, which also lists the applications.
-		if app, err := ser.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil &&
+		if app, err := srv.findApplication(c, func(place *apps.Link) bool { return place.Default }); err == nil &&
 			app.URL != "" {
 			return redirectExternal(c, app.URL)
 		}
@@ -207,15 +207,15 @@ func (ser *server) redirectAfterSignIn(c *gin.Context, returnTo string) error {
 
 // resumeIfSignedIn skips the sign-in if the browser's session already satisfies the request that is pending at
 // returnTo. For example, the user may have signed in from another tab. It reports whether it redirected the browser.
-func (ser *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
-	session := ser.sessionToken(c.Request)
-	if session == "" || ser.Apps == nil {
+func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected bool) {
+	session := srv.sessionToken(c.Request)
+	if session == "" || srv.Apps == nil {
 		return false
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		next, err := ser.Apps.Resume(c.Request.Context(), session, ser.pendingRequest(c, pending))
+		next, err := srv.Apps.Resume(c.Request.Context(), session, srv.pendingRequest(c, pending))
 		return err == nil && next.Location != "" && redirectExternal(c, next.Location) == nil
 	}
-	return strings.HasPrefix(returnTo, apps.PathStart+"?") && ser.isSignedIn(c) &&
+	return strings.HasPrefix(returnTo, apps.PathStart+"?") && srv.isSignedIn(c) &&
 		redirect(c, oidc.SanitizeReturnTo(returnTo)) == nil
 }

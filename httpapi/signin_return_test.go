@@ -31,7 +31,7 @@ func (env *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 		case strings.HasPrefix(location, env.provider.Issuer()):
 			location = env.authenticateAtIdP(b, location, appUserEmail)
 		case !strings.HasPrefix(location, "/") && !strings.HasPrefix(location, env.server.URL):
-			return mustURL(env.testEnv.t, location)
+			return mustParseURL(env.testEnv.t, location)
 		}
 		env.checkCookieSize(b, location)
 		a = env.get(b, location)
@@ -43,7 +43,7 @@ func (env *appEnv) followToExternalURL(b *oidctest.Browser, a reply) *url.URL {
 // checkCookieSize checks that the browser's Cookie header for the target URL is smaller than 8 KiB.
 func (env *appEnv) checkCookieSize(b *oidctest.Browser, target string) {
 	env.testEnv.t.Helper()
-	to := env.serverURL().ResolveReference(mustURL(env.testEnv.t, target))
+	to := env.serverURL().ResolveReference(mustParseURL(env.testEnv.t, target))
 	size := len("Cookie: ")
 	for _, cookie := range b.Cookies(to) {
 		size += len(cookie.Name) + len(cookie.Value) + len("=; ")
@@ -118,7 +118,7 @@ func (env *appEnv) setInitiateURI(uri string, isDefault bool) {
 
 // A user who starts from a tile on the identity provider's dashboard ends up in the default application. If there is no
 // default, the user sees a list of all applications.
-func TestReturnToApp_usesDefaultApplicationForIdPTile(t *testing.T) {
+func TestReturnToApp_usesDefaultApplicationForDashboardTile(t *testing.T) {
 	env := newAppEnv(t, false)
 	tile := "/login/initiate/" + string(env.connection)
 	b := env.browser()
@@ -220,15 +220,15 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	env.ledger.Advance(11 * time.Minute)
 	retry := env.get(b, callback)
 	// The existing session does not satisfy the request, so the browser must be sent to sign in again.
-	location := mustURL(t, retry.header.Get("Location"))
+	location := mustParseURL(t, retry.header.Get("Location"))
 	for range 3 {
 		if strings.HasPrefix(location.String(), env.provider.Issuer()) || location.Path == "/login" {
 			break
 		}
-		location = mustURL(t, env.get(b, location.String()).header.Get("Location"))
+		location = mustParseURL(t, env.get(b, location.String()).header.Get("Location"))
 	}
 	if location.Path == "/login" {
-		location = mustURL(t, env.submitSignInForm(b, location.Query().Get("return_to")).header.Get("Location"))
+		location = mustParseURL(t, env.submitSignInForm(b, location.Query().Get("return_to")).header.Get("Location"))
 	}
 	if location.Query().Get("prompt") != "login" {
 		t.Fatalf("the next attempt lacks prompt=login: %s", location)
@@ -263,7 +263,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 	t.Run("Keycloak's authentication_expired", func(t *testing.T) {
 		env := newAppEnv(t, false)
 		b := env.browser()
-		callback := mustURL(t, env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b)))
+		callback := mustParseURL(t, env.signInUntilCallback(b, appUserEmail, env.startPendingRequest(b)))
 		callback.RawQuery = withOverrides(callback.Query(), "code", "", "error", "temporarily_unavailable",
 			"error_description", "authentication_expired").Encode()
 		env.wantAppCallback(env.followToExternalURL(b, env.get(b, callback.String())), "the state")
@@ -298,7 +298,7 @@ func TestSignIn_retriesSilently(t *testing.T) {
 		env := newAppEnv(t, false)
 		b := env.browser()
 		expired := func(callback string) reply {
-			u := mustURL(t, callback)
+			u := mustParseURL(t, callback)
 			u.RawQuery = withOverrides(u.Query(), "code", "", "error", "temporarily_unavailable", "error_description",
 				"authentication_expired").Encode()
 			return env.get(b, u.String())
@@ -347,7 +347,7 @@ func TestRefusalPage_offersAnotherAccount(t *testing.T) {
 	for _, prompt := range []string{"select_account", "login"} {
 		form := hiddenFieldsOfForm(t, a.body, "another")
 		a = env.do(b, http.MethodPost, "/login/start", form)
-		if to := mustURL(t, a.header.Get("Location")); to.Query().Get("prompt") != prompt ||
+		if to := mustParseURL(t, a.header.Get("Location")); to.Query().Get("prompt") != prompt ||
 			to.Query().Get("login_hint") != "" {
 			t.Fatalf("want prompt=%s: %d to %s", prompt, a.status, to)
 		}
@@ -420,7 +420,7 @@ func TestReturnToApp_everySignInPageKeepsReturnURL(t *testing.T) {
 		}
 		env.checkCookieSize(b, path)
 	}
-	if a := env.get(b, returnTo+"&abandon=yes"); mustURL(t, a.header.Get("Location")).Query().Get("error") != "access_denied" {
+	if a := env.get(b, returnTo+"&abandon=yes"); mustParseURL(t, a.header.Get("Location")).Query().Get("error") != "access_denied" {
 		t.Errorf("returning without signing in: %d to %s", a.status, a.header.Get("Location"))
 	}
 }
@@ -464,7 +464,7 @@ func TestSignIn_acceptsPastedAddresses(t *testing.T) {
 		"alice＠acme.example", " alice@acme.example ",
 	} {
 		authURL, page := e.startSignIn(e.browser(), url.Values{"email": {input}})
-		if hint := mustURL(t, authURL).Query().Get("login_hint"); directory.EmailDomain(hint) == "" ||
+		if hint := mustParseURL(t, authURL).Query().Get("login_hint"); directory.EmailDomain(hint) == "" ||
 			!strings.HasPrefix(hint, "alice@") {
 			t.Errorf("%q: %d to %q", input, page.status, authURL)
 		}

@@ -49,7 +49,7 @@ func TestSignIn_opensSession(t *testing.T) {
 	}
 }
 
-func TestSignIn_startAndFinishOnDifferentNodes(t *testing.T) {
+func TestSignIn_canStartAndFinishOnDifferentNodes(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.browser()
@@ -152,7 +152,7 @@ func TestSignIn_handlesRepeatedCallback(t *testing.T) {
 	}
 }
 
-func TestSignIn_parallelTabs(t *testing.T) {
+func TestSignIn_worksInParallelTabs(t *testing.T) {
 	e := newTestEnv(t, false)
 	e.addTenant("acme", "acme.example").addProvisionedUser("sub-alice", "alice@acme.example")
 	b := e.browser()
@@ -172,7 +172,7 @@ func TestSignIn_parallelTabs(t *testing.T) {
 	}
 }
 
-func TestSignIn_organizationLink(t *testing.T) {
+func TestSignIn_worksThroughOrganizationLink(t *testing.T) {
 	e := newTestEnv(t, false)
 	acme := e.addTenant("acme", "acme.example")
 	acme.addProvisionedUser("sub-alice", "alice@acme.example")

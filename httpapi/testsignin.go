@@ -15,38 +15,38 @@ import (
 
 // startTestSignIn starts a test sign-in for a connection or a connection request, and redirects the browser to the
 // identity provider. The test runs on a temporary ledger in which the connection is active.
-func (ser *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
+func (srv *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
 	req.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: req.URL("/sign-in")}
-	redirect, err := ser.SignIn.ForTestSignIn(test.Ledger, req.Organization.Slug+"."+req.ID).Start(c.Request.Context(), request)
+	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger, req.Organization.Slug+"."+req.ID).Start(c.Request.Context(), request)
 	if err != nil {
-		return ser.renderTestSignInResult(c, req, pages.TestSignInResult{}, err)
+		return srv.renderTestSignInResult(c, req, pages.TestSignInResult{}, err)
 	}
-	ser.setTransactionCookie(c, redirect)
+	srv.setTransactionCookie(c, redirect)
 	c.Redirect(http.StatusSeeOther, redirect.URL)
 	return nil
 }
 
 // finishTestSignIn handles the callback of a test sign-in and shows the result. The user who started the test must
 // still be signed in and have permission to run it.
-func (ser *server) finishTestSignIn(c *gin.Context, name string, callback oidc.Callback) error {
-	if _, _, err := ser.callerOrganization(c); err != nil {
+func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.Callback) error {
+	if _, _, err := srv.callerOrganization(c); err != nil {
 		return redirect(c, pathLogin)
 	}
 	slug, request, _ := strings.Cut(name, ".")
 	c.AddParam("organization", slug)
 	c.AddParam("id", request)
-	req, handled, err := ser.authorizePage(c, &pages.TestSignInPage)
+	req, handled, err := srv.authorizePage(c, &pages.TestSignInPage)
 	if handled || err != nil {
 		return err
 	}
-	ledger, err := ser.Console.TryConnectionRequest(c, req.NewCall(request))
+	ledger, err := srv.Console.TryConnectionRequest(c, req.NewCall(request))
 	if err != nil {
 		return err
 	}
 	before := *ledger
-	service := ser.SignIn.ForTestSignIn(ledger, name)
-	ser.deleteCookie(c, service.TransactionCookie(callback.Values))
+	service := srv.SignIn.ForTestSignIn(ledger, name)
+	srv.deleteCookie(c, service.TransactionCookie(callback.Values))
 	done, err := service.Finish(c.Request.Context(), callback)
 	result := pages.TestSignInResult{}
 	for _, claim := range service.Claims() {
@@ -55,18 +55,18 @@ func (ser *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	if err == nil {
 		result.Person, result.New = done.User.UserName, !before.HasUser(done.Organization, done.User.ID)
 	}
-	return ser.renderTestSignInResult(c, req, result, err)
+	return srv.renderTestSignInResult(c, req, result, err)
 }
 
-func (ser *server) renderTestSignInResult(c *gin.Context, req *pages.Request, result pages.TestSignInResult, err error) error {
+func (srv *server) renderTestSignInResult(c *gin.Context, req *pages.Request, result pages.TestSignInResult, err error) error {
 	if refusal, ok := errors.AsType[*oidc.Refusal](err); ok {
 		result.Reason = string(refusal.Reason)
 	} else if err != nil {
 		return err
 	}
 	result.Of, result.Request = req.ID, pages.TestSignInOrigin(req)
-	page := ser.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, req,
+	page := srv.withLayout(c, pages.OrganizationPages, &pages.TestSignInPage, req,
 		ui.Console{File: pages.TestSignInPage.File, Data: result})
 	page.Call = "" // a test sign-in has no equivalent API call
-	return ser.render(c, http.StatusOK, page)
+	return srv.render(c, http.StatusOK, page)
 }

@@ -25,9 +25,9 @@ type serverSpan struct {
 
 // newServerSpan returns the span name and attributes for a route. For requests that match no route, r has an empty
 // method.
-func (ser *server) newServerSpan(r route) serverSpan {
+func (srv *server) newServerSpan(r route) serverSpan {
 	scheme := "http"
-	if ser.secure {
+	if srv.secure {
 		scheme = "https"
 	}
 	if r.method == "" {

@@ -30,7 +30,7 @@ func TestServerSpans_followHTTPConventions(t *testing.T) {
 		t.Fatal(err)
 	}
 	logger := slog.New(slog.DiscardHandler)
-	ser := &server{
+	srv := &server{
 		Deps: Deps{
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now,
 			Region: directory.Region{ID: "us"}, Brand: func() *ui.Brand { return ui.Domicile },
@@ -41,11 +41,11 @@ func TestServerSpans_followHTTPConventions(t *testing.T) {
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
 	for path, err := range map[string]error{"/scim/v2/:organization/Users/*id": nil, "/broken": errors.New("no")} {
-		engine.GET(path, ser.newRouteHandler(route{
+		engine.GET(path, srv.newRouteHandler(route{
 			method: http.MethodGet, path: path, class: classAPI, handler: func(*gin.Context) error { return err },
 		}))
 	}
-	ser.handleUnmatched(engine)
+	srv.registerUnmatchedHandlers(engine)
 	for _, request := range []*http.Request{
 		httptest.NewRequest(http.MethodGet, "/scim/v2/acme/Users/rosa@acme.example?filter=rosa", nil),
 		httptest.NewRequest(http.MethodGet, "/broken", nil),

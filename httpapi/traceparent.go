@@ -13,18 +13,18 @@ import (
 
 // startSpan starts the span of a request. If the caller is trusted, the span continues the caller's trace. Otherwise
 // the span only links to that trace, so that untrusted callers cannot choose trace IDs or force sampling.
-func (ser *server) startSpan(
+func (srv *server) startSpan(
 	ctx context.Context, name string, r *http.Request, event *telemetry.Event,
 ) (context.Context, trace.Span) {
-	parent := ser.Tracing.Parent(r.Header)
+	parent := srv.Tracing.Parent(r.Header)
 	switch {
 	case !parent.IsValid():
-		return ser.tracer.Start(ctx, name, serverSpanOptions...)
-	case ser.trustsTrace(r):
+		return srv.tracer.Start(ctx, name, serverSpanOptions...)
+	case srv.trustsTrace(r):
 		event.SetRequestID(telemetry.NewRequestID())
-		return ser.tracer.Start(ser.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
+		return srv.tracer.Start(srv.Tracing.Continue(ctx, parent), name, serverSpanOptions...)
 	default:
-		return ser.tracer.Start(ctx, name,
+		return srv.tracer.Start(ctx, name,
 			append(slices.Clip(serverSpanOptions), trace.WithLinks(trace.Link{SpanContext: parent}))...)
 	}
 }
@@ -32,8 +32,8 @@ func (ser *server) startSpan(
 // trustsTrace reports whether a trusted proxy generated the traceparent header. The operator must enable this
 // explicitly, because most proxies just forward the client's header. The decision does not use the client address that
 // a proxy reports, because that address may be missing or forged.
-func (ser *server) trustsTrace(r *http.Request) bool {
+func (srv *server) trustsTrace(r *http.Request) bool {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
-	return err == nil && ser.TrustForwardedTraces &&
-		slices.ContainsFunc(ser.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) })
+	return err == nil && srv.TrustForwardedTraces &&
+		slices.ContainsFunc(srv.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(peer.Addr().Unmap()) })
 }

@@ -45,7 +45,7 @@ func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) 
 	}
 	var lines bytes.Buffer
 	logger := telemetry.NewLogger(&lines, new(slog.LevelVar), telemetry.FormatJSON)
-	ser := &server{
+	srv := &server{
 		Deps: Deps{
 			Logger: logger, Metrics: telemetry.NewHTTPMetrics(prometheus.NewRegistry()), Now: time.Now, Tracing: tracing,
 			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, ClientHeader: defaultClientHeader,
@@ -55,7 +55,7 @@ func (r tracedRequest) send(t *testing.T) (spans []byte, log, requestID string) 
 	}
 	gin.SetMode(gin.ReleaseMode)
 	engine := gin.New()
-	engine.GET("/x", ser.newRouteHandler(route{
+	engine.GET("/x", srv.newRouteHandler(route{
 		method: http.MethodGet, path: "/x", class: classAPI, handler: func(*gin.Context) error { return nil },
 	}))
 
@@ -142,7 +142,7 @@ func TestTraceparent_untrustedCallerCannotForceSampling(t *testing.T) {
 	}
 }
 
-func TestTraceparent_decidesSamplingOnlyForAParentBasedSampler(t *testing.T) {
+func TestTraceparent_affectsSamplingOnlyWithParentBasedSampler(t *testing.T) {
 	for request, want := range map[tracedRequest]bool{
 		{config: telemetry.TraceConfig{Sample: 0}}:                                     false,
 		{config: telemetry.TraceConfig{Sample: 1}, unsampled: true}:                    true,

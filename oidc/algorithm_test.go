@@ -84,8 +84,8 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 	f.setAlgorithms(jose.PS256, jose.PS256, jose.RS256) // the IdP stops advertising the pinned algorithm
 	f.mustSignIn("alice@acme.example")
 	f.wantPinned("PS256", "")
-	if f.countNotifications(directory.DetailAlgorithmMoved) != 1 {
-		t.Errorf("got %d emails, want 1", f.countNotifications(directory.DetailAlgorithmMoved))
+	if f.countNotifications(directory.DetailAlgorithmChanged) != 1 {
+		t.Errorf("got %d emails, want 1", f.countNotifications(directory.DetailAlgorithmChanged))
 	}
 	f.putConnection(flowSecret, "")
 	f.wantPinned("PS256", "")

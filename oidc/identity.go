@@ -20,7 +20,7 @@ type identity struct {
 	name            string // display name, if any
 	email           string
 	emailVerified   bool   // the IdP reports the address as verified, or is trusted for all addresses it sends
-	emailDenied     bool   // the IdP explicitly reports the address as unverified
+	emailUnverified bool   // the IdP explicitly reports the address as unverified
 	domain          string // domain of the organization that owns the account; set only if shared is true
 	shared          bool   // the issuer is shared by all customers of the IdP
 	token           string // raw ID token for id_token_hint; empty if the IdP has no logout endpoint
@@ -104,7 +104,7 @@ func (id *identity) readEmail(claims claimSet, p *idp.Provider) {
 	}
 	id.email = address
 	id.emailVerified = verified || (!present && p.Authoritative)
-	id.emailDenied = present && !verified
+	id.emailUnverified = present && !verified
 }
 
 // isComplete reports whether the identity has both an email address and a username, so that no UserInfo request is

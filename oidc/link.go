@@ -116,7 +116,7 @@ func findByExternalID(o *state.Organization, external string) (*directory.User, 
 func findByUserName(o *state.Organization, connection *directory.Connection, id *identity) (*directory.User, bool) {
 	for _, name := range id.usernames {
 		key := directory.Fold(name)
-		if key == "" || key == o.Record().RootEmail || (key == directory.Fold(id.email) && id.emailDenied) ||
+		if key == "" || key == o.Record().RootEmail || (key == directory.Fold(id.email) && id.emailUnverified) ||
 			belongsToOtherConnection(o, connection, name) {
 			continue
 		}

@@ -69,7 +69,7 @@ func TestMatchUser(t *testing.T) {
 		{"fullwidth", named("ｍail"), "", ReasonNotProvisioned},
 		{
 			"name is an address that the provider denies",
-			identity{usernames: []string{"name@acme.example"}, email: "name@acme.example", emailDenied: true}, "",
+			identity{usernames: []string{"name@acme.example"}, email: "name@acme.example", emailUnverified: true}, "",
 			ReasonNotProvisioned,
 		},
 		{"address", verified("Mail@Acme.example"), "mail", ""},

@@ -172,7 +172,7 @@ func findConnection(view *state.View, req StartRequest) (*directory.Connection, 
 // findConnectionByIssuer returns the only enabled connection with the given issuer. It returns false if there are
 // several, since the issuer alone does not identify the user's organization.
 func findConnectionByIssuer(view *state.View, issuer string) (*directory.Connection, bool) {
-	if !view.ProviderUsed(issuer) {
+	if !view.IsProviderInUse(issuer) {
 		return nil, false
 	}
 	var found *directory.Connection

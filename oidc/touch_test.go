@@ -92,7 +92,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 }
 
 // A partitioned node keeps session activity buffered and writes it after reconnecting.
-func TestTouches_survivePartition(t *testing.T) {
+func TestSessionActivity_survivesPartition(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	result, err := f.signIn("alice@acme.example")
@@ -116,7 +116,7 @@ func TestTouches_survivePartition(t *testing.T) {
 }
 
 // Activity that could not be written during a leader election is written by the next flush.
-func TestTouches_areRetriedAfterElection(t *testing.T) {
+func TestSessionActivity_isWrittenAfterElection(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	result, err := f.signIn("alice@acme.example")
@@ -136,7 +136,7 @@ func TestTouches_areRetriedAfterElection(t *testing.T) {
 	}
 }
 
-func TestTouchBuffer_limitsSizeAndBatches(t *testing.T) {
+func TestTouchBuffer_limitsBufferAndBatchSize(t *testing.T) {
 	touches := newTouchBuffer()
 	for i := range uint32(2 * maxTouches) {
 		var hash directory.Hash
@@ -157,7 +157,7 @@ func TestTouchBuffer_limitsSizeAndBatches(t *testing.T) {
 	}
 }
 
-func TestSessions_usersManageOnlyTheirOwn(t *testing.T) {
+func TestSessions_userCannotManageOtherUsersSessions(t *testing.T) {
 	f := newFlow(t, command.SecondLevel)
 	f.addAlice(nil)
 	f.addAccount("sub-bob", "bob@acme.example", nil)

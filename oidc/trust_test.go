@@ -12,7 +12,7 @@ import (
 )
 
 // If a connection is updated while the user is at the IdP, the sign-in fails only if a relevant setting changed.
-func TestFlow_connectionUpdatedBeforeCallback(t *testing.T) {
+func TestFlow_failsOnlyIfRelevantSettingChangesBeforeCallback(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(put *command.PutConnection)
 		want   Reason
@@ -64,7 +64,7 @@ func (f *flow) currentConnectionCommand() *command.PutConnection {
 }
 
 // If a connection is updated while the session is being opened, the sign-in fails only if a relevant setting changed.
-func TestFlow_connectionUpdatedWhileOpeningSession(t *testing.T) {
+func TestFlow_failsOnlyIfRelevantSettingChangesWhileOpeningSession(t *testing.T) {
 	for name, test := range map[string]struct {
 		times  int
 		change func(put *command.PutConnection)

@@ -8,9 +8,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// userLeftActive returns the user who is still active because a request to deactivate or delete that user failed. A
+// findStillActiveUser returns the user who is still active because a request to deactivate or delete that user failed. A
 // request is rejected as a whole (RFC 7644 §3.5.2), so even an unrelated error leaves the user with access.
-func (r *request) userLeftActive() (*directory.User, bool) {
+func (r *request) findStillActiveUser() (*directory.User, bool) {
 	if r.kind != Users || r.lastOrganization == nil {
 		return nil, false
 	}

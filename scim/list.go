@@ -137,7 +137,7 @@ func (r *request) compileFilter(t *resourceTypes, params *Query, q *compiledQuer
 		return nil
 	}
 	if len(queried) == 1 {
-		if p, ok := quickPlan(queried[0], params.Filter); ok {
+		if p, ok := tryFastPlan(queried[0], params.Filter); ok {
 			q.plans = []plan{p}
 			return nil
 		}

@@ -99,7 +99,7 @@ func (m *matcher) evaluate(p *plan, s filter.Sort, attrs *neededAttributes, r *r
 		return filter.Key{}, true, nil
 	}
 	if r.kind == Groups && slices.Contains(attrs.separate, "members") {
-		m.budget -= m.v.MembersUpTo(r.number, maxScan)
+		m.budget -= m.v.CountMembersUpTo(r.number, maxScan)
 	}
 	o, err := m.loadAttributes(attrs, r)
 	if err != nil {

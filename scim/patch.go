@@ -174,7 +174,7 @@ func (v *view) matchingMembers(current record, n filter.Node, add []record) []re
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {
-	large := v.MembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
+	large := v.CountMembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
 	switch {
 	case opts.minimal || large && !opts.full:
 		return noContentResponse(v, &group), nil
@@ -186,7 +186,7 @@ func (r *request) groupPatchResponse(
 		return Response{}, err
 	}
 	updated, ok := findRecord(after.Organization, Groups, string(group.id))
-	if !ok || !opts.full && after.MembersUpTo(updated.number, maxMembersInResponse+1) > maxMembersInResponse {
+	if !ok || !opts.full && after.CountMembersUpTo(updated.number, maxMembersInResponse+1) > maxMembersInResponse {
 		return noContentResponse(v, &group), nil
 	}
 	return r.resourceResponse(&after, &updated, opts.selection, statusOK)

@@ -37,10 +37,10 @@ func (p *plan) hasFilter() bool {
 	return p.index != nil || len(p.members) > 0 || len(p.stringFilters) > 0 || p.rest != nil
 }
 
-// quickPlan is a fast path for filters of the form `attribute eq "text"`, which identity providers send most often. It
+// tryFastPlan is a fast path for filters of the form `attribute eq "text"`, which identity providers send most often. It
 // bypasses the parser. The attribute must be indexed, and the value must not contain escapes. For any other filter,
-// valid or not, quickPlan returns false.
-func quickPlan(kind Kind, text string) (p plan, ok bool) {
+// valid or not, tryFastPlan returns false.
+func tryFastPlan(kind Kind, text string) (p plan, ok bool) {
 	name, rest, ok := strings.Cut(text, " ")
 	if !ok || len(text) > filter.MaxLength || !utf8.ValidString(text) || len(rest) < len(`eq "x"`) ||
 		!strings.EqualFold(rest[:4], `eq "`) || rest[len(rest)-1] != '"' {

@@ -83,12 +83,12 @@ func (c Conditions) checkIfMatch(version uint64) error {
 	}
 	return &Error{Status: statusPreconditionFailed,
 		Detail: "the resource has changed: it is at version " + etag(version) + ", but If-Match specifies " +
-			describeTags(c.IfMatch)}
+			truncateETags(c.IfMatch)}
 }
 
-// describeTags shortens a list of entity tags for an error message. It adds no quotes, because the tags are already
+// truncateETags shortens a list of entity tags for an error message. It adds no quotes, because the tags are already
 // quoted.
-func describeTags(header string) string {
+func truncateETags(header string) string {
 	const maxLength = 64
 	if strings.ContainsFunc(header, isUnprintable) {
 		return "another"

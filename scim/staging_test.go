@@ -47,12 +47,12 @@ func memberValuesJSON(ids []string) string {
 // largeChange is a member count that is too large for one command.
 const largeChange = 2*directory.MaxStagedIDs + 1
 
-// allowGroupSizes checks the size of every group before each command. It fails the test if a size is not in the allowed
+// enforceGroupSizes checks the size of every group before each command. It fails the test if a size is not in the allowed
 // list, which would mean that a change was partially applied.
-func (env *testEnv) allowGroupSizes(t testing.TB, allowed ...int) {
+func (env *testEnv) enforceGroupSizes(t testing.TB, allowed ...int) {
 	env.ledger.BeforeApply(func(command.Command) error {
 		for g := range env.currentOrganization().AllGroups() {
-			if n := env.currentOrganization().MembersUpTo(g.Number, 1<<30); !slices.Contains(allowed, n) {
+			if n := env.currentOrganization().CountMembersUpTo(g.Number, 1<<30); !slices.Contains(allowed, n) {
 				t.Errorf("a partially applied change is visible: the group has %d members", n)
 			}
 		}
@@ -65,7 +65,7 @@ func (env *testEnv) allowGroupSizes(t testing.TB, allowed ...int) {
 func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	env := newTestEnvWithRecorder(t)
 	users := env.populate(t, 2*largeChange)
-	env.allowGroupSizes(t)
+	env.enforceGroupSizes(t)
 	q := scim.Query{Excluded: []string{"members"}}
 	r, err := env.Create(t.Context(), env.actor, scim.Groups, []byte(groupJSON("g", users[:largeChange]...)), q)
 	if err != nil {
@@ -75,7 +75,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[:largeChange]) {
 		t.Fatalf("%d members", len(got))
 	}
-	env.allowGroupSizes(t, largeChange)
+	env.enforceGroupSizes(t, largeChange)
 	if _, err := env.Replace(t.Context(), env.actor, scim.Groups, g, []byte(groupJSON("h", users[largeChange:]...)), q,
 		scim.Conditions{}); err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestStaging_appliesLargeChangeAtomically(t *testing.T) {
 	if got := env.memberIDs(t, g); !slices.Equal(got, users[largeChange:]) {
 		t.Fatalf("%d members", len(got))
 	}
-	env.allowGroupSizes(t, largeChange, 2*largeChange)
+	env.enforceGroupSizes(t, largeChange, 2*largeChange)
 	env.patch(t, scim.Groups, g,
 		`{"op":"add","path":"members","value":`+memberValuesJSON(users)+`},{"op":"replace","path":"displayName","value":"i"}`)
 	env.patch(t, scim.Groups, g, `{"op":"Remove","path":"members","value":`+memberValuesJSON(users[:largeChange])+`}`)

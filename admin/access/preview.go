@@ -157,7 +157,7 @@ func previewWarnings(o *state.Organization, next *directory.Rules, d *Difference
 			recreated = append(recreated, info.name)
 		case info.Gone:
 			deleted = append(deleted, cmp.Or(info.name, string(origin)))
-		case o.MembersUpTo(group.Number, 1) == 0:
+		case o.CountMembersUpTo(group.Number, 1) == 0:
 			empty = append(empty, group.DisplayName)
 		case hasNestedGroups(o, group):
 			nested = append(nested, group.DisplayName)

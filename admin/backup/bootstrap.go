@@ -24,11 +24,11 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 	// bootstrapping if reading the header hangs.
 	var candidate atomic.Pointer[EarlierRegionError]
 	err := g.Store.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
-		lis, err := g.Store.listFiles(ctx)
+		list, err := g.Store.listFiles(ctx)
 		if err != nil {
 			return err
 		}
-		if backups := lis.withoutKeepFile(); len(backups) > 0 {
+		if backups := list.withoutKeepFile(); len(backups) > 0 {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), backups[0]})
 		}
 		// Check the owner file first, because reading all headers in another cluster's location could exceed the
@@ -38,7 +38,7 @@ func (g *BootstrapGuard) Check(ctx context.Context) error {
 			candidate.Store(nil)
 			return nil
 		}
-		for _, b := range lis.withoutKeepFile() {
+		for _, b := range list.withoutKeepFile() {
 			candidate.Store(&EarlierRegionError{g.Store.Location.String(), b})
 			if header, err := g.Store.readHeader(ctx, b.Name); err != nil || g.Store.belongsToCluster(header) {
 				return nil

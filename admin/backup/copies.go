@@ -31,12 +31,12 @@ func (s *Store) ParseCopyName(name string) (Backup, bool) {
 
 // Copies returns the copies of deleted organizations, newest first. It returns within QuickTimeout.
 func (s *Store) Copies(ctx context.Context) ([]Backup, error) {
-	lis, err := s.listFilesWithTimeout(ctx)
-	return s.filterCopies(lis), err
+	list, err := s.listFilesWithTimeout(ctx)
+	return s.filterCopies(list), err
 }
 
-func (s *Store) filterCopies(lis listing) (copies []Backup) {
-	for _, name := range slices.Backward(lis.names) {
+func (s *Store) filterCopies(list listing) (copies []Backup) {
+	for _, name := range slices.Backward(list.names) {
 		if b, ok := s.ParseCopyName(name); ok {
 			copies = append(copies, b)
 		}
@@ -68,15 +68,15 @@ func (s *Store) AddCopy(ctx context.Context, now time.Time, seq uint64, write fu
 
 // expiredCopies returns the names of the copies to delete. These are abandoned partial copies, and this ledger's copies
 // that are older than the longest retention period.
-func (s *Scheduler) expiredCopies(ctx context.Context, lis listing, lineage Lineage) (names []string, errs []error) {
-	for _, name := range lis.names {
+func (s *Scheduler) expiredCopies(ctx context.Context, list listing, lineage Lineage) (names []string, errs []error) {
+	for _, name := range list.names {
 		base, _, _ := strings.Cut(name, copyExtension+".")
 		b, ok := s.ParseCopyName(base + copyExtension)
 		if ok && strings.HasSuffix(name, ".partial") && s.Now().Sub(b.At) > 2*runTimeout {
 			names = append(names, name)
 		}
 	}
-	for _, b := range s.filterCopies(lis) {
+	for _, b := range s.filterCopies(list) {
 		if s.Now().Sub(b.At) <= s.Retention.maxAge() || b.At.Before(lineage.Since.Truncate(time.Second)) {
 			continue
 		}

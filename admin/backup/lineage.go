@@ -44,8 +44,8 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	for node := range view.KnownNodes() {
 		since = min(since, node.Joined)
 	}
-	if view.Founded() != 0 {
-		l.Founded, since = view.Founded().UTC(), view.Founded()
+	if view.BootstrappedAt() != 0 {
+		l.Founded, since = view.BootstrappedAt().UTC(), view.BootstrappedAt()
 	}
 	l.Since = since.UTC()
 	// The audit row for the restore eventually expires. By then, the restored ledger has its own backups, so the row is
@@ -106,28 +106,28 @@ func (s *Store) checkMayWrite(ctx context.Context) (listing, Lineage, error) {
 	if err := claimLocation(ctx, s.Location, s.Identity); err != nil {
 		return listing{}, Lineage{}, err
 	}
-	lis, err := s.listFiles(ctx)
+	list, err := s.listFiles(ctx)
 	if err != nil || s.Lineage == nil {
-		return lis, Lineage{}, err
+		return list, Lineage{}, err
 	}
 	lineage, err := s.Lineage(ctx)
-	if err != nil || lineage.Restored || len(lis.withoutKeepFile()) == 0 {
-		return lis, lineage, err
+	if err != nil || lineage.Restored || len(list.withoutKeepFile()) == 0 {
+		return list, lineage, err
 	}
 	// An upgraded ledger is blocked only if it is known to have replaced an earlier ledger.
 	upgraded := lineage.Founded.IsZero()
 	var earlierErr, readErr error
-	for _, b := range lis.backups {
+	for _, b := range list.backups {
 		header, err := s.readHeader(ctx, b.Name)
 		switch {
-		case isDamaged(err), err != nil && (upgraded || lis.hasKeepFile(b)):
+		case isDamaged(err), err != nil && (upgraded || list.hasKeepFile(b)):
 		case err != nil:
 			readErr = err // The backup could belong to this ledger or to an earlier one.
 		case s.belongsToLedger(header, lineage):
-			return lis, lineage, nil
-		case earlierErr == nil && s.belongsToCluster(header) && !lis.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):
+			return list, lineage, nil
+		case earlierErr == nil && s.belongsToCluster(header) && !list.hasKeepFile(b) && (!upgraded || lineage.isBehind(header)):
 			earlierErr = &EarlierRegionError{s.Location.String(), b}
 		}
 	}
-	return lis, lineage, cmp.Or(earlierErr, readErr)
+	return list, lineage, cmp.Or(earlierErr, readErr)
 }

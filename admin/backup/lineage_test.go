@@ -417,7 +417,7 @@ func TestReadLineage(t *testing.T) {
 		t.Fatal(err)
 	}
 	ledger.MustApply("", &command.EndQuiet{})
-	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Founded.Equal(view.Founded().UTC()) || !l.Restored {
+	if l, err := ReadLineage(t.Context(), ledger); err != nil || !l.Founded.Equal(view.BootstrappedAt().UTC()) || !l.Restored {
 		t.Errorf("a restored ledger: %+v, %v", l, err)
 	}
 }

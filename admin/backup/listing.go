@@ -27,12 +27,12 @@ func (s *Store) listFiles(ctx context.Context) (listing, error) {
 func keepFileName(b Backup) string { return strings.TrimSuffix(b.Name, extension) + ".keep" }
 
 // hasKeepFile reports whether b has a keep file.
-func (lis listing) hasKeepFile(b Backup) bool {
-	_, ok := slices.BinarySearch(lis.names, keepFileName(b))
+func (list listing) hasKeepFile(b Backup) bool {
+	_, ok := slices.BinarySearch(list.names, keepFileName(b))
 	return ok
 }
 
 // withoutKeepFile returns the backups that have no keep file, newest first.
-func (lis listing) withoutKeepFile() []Backup {
-	return slices.DeleteFunc(slices.Clone(lis.backups), lis.hasKeepFile)
+func (list listing) withoutKeepFile() []Backup {
+	return slices.DeleteFunc(slices.Clone(list.backups), list.hasKeepFile)
 }

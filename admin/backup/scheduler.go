@@ -74,11 +74,11 @@ func (s *Scheduler) hasRecentBackup() bool {
 }
 
 func (s *Scheduler) run(ctx context.Context) error {
-	lis, lineage, err := s.checkLocation(ctx)
+	list, lineage, err := s.checkLocation(ctx)
 	if err != nil {
 		return err
 	}
-	files := lis.withoutKeepFile()
+	files := list.withoutKeepFile()
 	if !hasBackupAt(files, time.Unix(s.lastVerified.Load(), 0)) {
 		s.lastVerified.Store(0)
 	}
@@ -109,7 +109,7 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 		}
 		close(marked)
 	})
-	lis, lineage, err := s.checkMayWrite(ctx)
+	list, lineage, err := s.checkMayWrite(ctx)
 	if !slow.Stop() {
 		<-marked
 	}
@@ -120,7 +120,7 @@ func (s *Scheduler) checkLocation(ctx context.Context) (listing, Lineage, error)
 		reason = ReasonUnchecked
 	}
 	s.blocked.Store(reason)
-	return lis, lineage, err
+	return list, lineage, err
 }
 
 // adopt checks that an existing backup is complete and belongs to this ledger. If so, it records the backup as the
@@ -143,14 +143,14 @@ func (s *Scheduler) adopt(ctx context.Context, b Backup, lineage Lineage) {
 // prune deletes expired and unfinished backups. It runs only after a recent backup has been verified, and continues
 // after errors.
 func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
-	lis, err := s.listFiles(ctx)
+	list, err := s.listFiles(ctx)
 	if err != nil {
 		return err
 	}
 	// Backups of other ledgers must not fill this ledger's daily and weekly retention slots.
 	var own []Backup
 	readErrs := make(map[Backup]error)
-	for _, b := range lis.withoutKeepFile() {
+	for _, b := range list.withoutKeepFile() {
 		if b.At.Before(lineage.Since.Truncate(time.Second)) {
 			continue // The backup predates this ledger.
 		}
@@ -164,8 +164,8 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 			own, readErrs[b] = append(own, b), err
 		}
 	}
-	names, errs := s.expiredCopies(ctx, lis, lineage)
-	names = append(names, findAbandoned(lis.names, s.Identity.Region, s.Now())...)
+	names, errs := s.expiredCopies(ctx, list, lineage)
+	names = append(names, findAbandoned(list.names, s.Identity.Region, s.Now())...)
 	for _, b := range s.Retention.selectExpired(own, s.Now()) {
 		if err := readErrs[b]; err != nil {
 			errs = append(errs, err)

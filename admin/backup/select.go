@@ -37,17 +37,17 @@ type Entry struct {
 
 // Inventory returns the region's backups with their headers, newest first.
 func (s *Store) Inventory(ctx context.Context) ([]Entry, error) {
-	lis, err := s.listFilesWithTimeout(ctx)
+	list, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.readEntries(ctx, lis, lis.backups)
+	return s.readEntries(ctx, list, list.backups)
 }
 
 // parallelReads is the number of headers that are read concurrently.
 const parallelReads = 8
 
-func (s *Store) readEntries(ctx context.Context, lis listing, backups []Backup) ([]Entry, error) {
+func (s *Store) readEntries(ctx context.Context, list listing, backups []Backup) ([]Entry, error) {
 	entries := make([]Entry, len(backups))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReads)
@@ -55,7 +55,7 @@ func (s *Store) readEntries(ctx context.Context, lis listing, backups []Backup) 
 		group.Go(func() error {
 			return s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error {
 				header, err := s.readHeader(ctx, b.Name)
-				entries[i] = Entry{Backup: b, Header: header, HasKeepFile: lis.hasKeepFile(b), Err: err}
+				entries[i] = Entry{Backup: b, Header: header, HasKeepFile: list.hasKeepFile(b), Err: err}
 				return ctx.Err()
 			})
 		})
@@ -83,30 +83,30 @@ func (d *Discontinuity) String() string {
 // Select finds a backup. The wanted argument is a file name, a time, or Latest. A time selects the last backup taken at
 // or before that time. The Discontinuity is non-nil if an older backup belongs to a different ledger.
 func (s *Store) Select(ctx context.Context, wanted string) (Backup, *Discontinuity, error) {
-	lis, err := s.listFilesWithTimeout(ctx)
+	list, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
 		return Backup{}, nil, err
 	}
-	if len(lis.backups) == 0 {
+	if len(list.backups) == 0 {
 		return Backup{}, nil, fmt.Errorf("%s has no backups of region %s", s.Location, s.Identity.Region)
 	}
 	i := 0
 	if wanted != Latest {
-		if i = Index(lis.backups, wanted); i < 0 {
+		if i = Index(list.backups, wanted); i < 0 {
 			return Backup{}, nil, fmt.Errorf("%s has no backup that matches %q; specify a file name, a time such as 2030-01-31T12:00:00Z, or %s",
 				s.Location, wanted, Latest)
 		}
 	}
-	entries, err := s.readEntries(ctx, lis, lis.backups[i:])
-	if lis.backups[i].Name == wanted { // The operator chose this backup by name, so a discontinuity is only a warning.
+	entries, err := s.readEntries(ctx, list, list.backups[i:])
+	if list.backups[i].Name == wanted { // The operator chose this backup by name, so a discontinuity is only a warning.
 		if err != nil || entries[0].Err != nil {
-			return lis.backups[i], nil, nil
+			return list.backups[i], nil, nil
 		}
 		gap := s.findDiscontinuity(entries[0], entries[1:])
 		if gap != nil {
 			gap.Serious = false
 		}
-		return lis.backups[i], gap, nil
+		return list.backups[i], gap, nil
 	}
 	if err != nil {
 		return Backup{}, nil, err

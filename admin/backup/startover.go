@@ -12,9 +12,9 @@ const keepFileContent = "Domicile never deletes the backup with this name. That 
 // the confirm callback, and changes nothing if the callback returns an error. The progress callback receives the number
 // of files written so far.
 func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, progress func(done int)) ([]Backup, error) {
-	var lis listing
+	var list listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {
-		if lis, err = s.listFiles(ctx); err != nil {
+		if list, err = s.listFiles(ctx); err != nil {
 			return err
 		}
 		return checkOwner(ctx, s.Location, s.Identity)
@@ -22,7 +22,7 @@ func (s *Store) StartOver(ctx context.Context, confirm func([]Backup) error, pro
 	if err != nil {
 		return nil, err
 	}
-	backups := lis.withoutKeepFile()
+	backups := list.withoutKeepFile()
 	if len(backups) == 0 {
 		return nil, nil
 	}

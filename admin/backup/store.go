@@ -34,20 +34,20 @@ type Store struct {
 
 // List returns the region's backups, newest first. It returns within QuickTimeout.
 func (s *Store) List(ctx context.Context) ([]Backup, error) {
-	lis, err := s.listFilesWithTimeout(ctx)
-	return lis.backups, err
+	list, err := s.listFilesWithTimeout(ctx)
+	return list.backups, err
 }
 
 func (s *Store) listFilesWithTimeout(ctx context.Context) (listing, error) {
-	var lis listing
+	var list listing
 	err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) (err error) {
-		lis, err = s.listFiles(ctx)
+		list, err = s.listFiles(ctx)
 		return err
 	})
 	if err != nil {
 		return listing{}, err
 	}
-	return lis, nil
+	return list, nil
 }
 
 // Read opens the named backup and passes its ledger data to the callback. If Read returns an error, the caller must
@@ -117,12 +117,12 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 		return Backup{}, ErrBusy
 	}
 	defer s.adding.Unlock()
-	lis, _, err := s.checkMayWrite(ctx)
+	list, _, err := s.checkMayWrite(ctx)
 	if err != nil {
 		return Backup{}, err
 	}
 	now = now.UTC().Truncate(time.Second)
-	for hasBackupAt(lis.backups, now) || lis.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
+	for hasBackupAt(list.backups, now) || list.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
 		// The name is already in use. Wait, so that repeated requests do not create backups with future timestamps.
 		if ahead -= time.Second; ahead < 0 {
 			if err := pause.For(ctx, time.Second); err != nil {

@@ -94,7 +94,7 @@ func TestAttack44_connectionDoesNotReuseSecretForAnotherClient(t *testing.T) {
 }
 
 // Two enabled connections cannot share a domain, and a connection keeps its domains when its secret is rotated.
-func TestPutConnection_keepsDomainsExclusive(t *testing.T) {
+func TestPutConnection_connectionsCannotShareDomain(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	org := h.CreateOrganization(t, "acme")
 	in := apitest.NewConnection(issuer)
@@ -233,7 +233,7 @@ func TestPutConnection_parsesDiscoveryLists(t *testing.T) {
 	}
 }
 
-func TestAttack39_discoveryRedirects(t *testing.T) {
+func TestAttack39_discoveryDoesNotFollowRedirects(t *testing.T) {
 	h, issuer := newHarness(t), admintest.NewIssuer(t)
 	server := httptest.NewServer(http.RedirectHandler(issuer.URL+"/.well-known/openid-configuration", http.StatusFound))
 	t.Cleanup(server.Close)

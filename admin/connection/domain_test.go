@@ -171,7 +171,7 @@ func TestVerifyDomain_requiresResolversToAgree(t *testing.T) {
 	}
 }
 
-func TestRecheckDomains_losesDomainAfterRepeatedMisses(t *testing.T) {
+func TestRecheckDomains_domainIsLostIfRecordStaysMissing(t *testing.T) {
 	h := newHarness(t)
 	org := h.CreateOrganization(t, "acme")
 	for _, name := range []string{"a.example", "b.example", "c.example"} {

@@ -157,8 +157,8 @@ func TestEditConnectionRequest_resetsApproval(t *testing.T) {
 		"state", apitest.FullPatch(in))
 }
 
-// editAndWantSecret edits a request and checks the state of its client secret afterward.
-func (h *harness) editAndWantSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
+// editAndCheckSecret edits a request and checks the state of its client secret afterward.
+func (h *harness) editAndCheckSecret(t *testing.T, org, id string, in api.NewConnectionRequest, secret string) {
 	t.Helper()
 	if r := apitest.Run(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, id),
 		apitest.FullPatch(toEdit(in))); r.ClientSecret != secret {
@@ -175,7 +175,7 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 	r := h.CreateRequest(t, org, apitest.NewConnectionRequest(issuer))
 	keep := apitest.NewConnectionRequest(issuer)
 	keep.ClientSecret, keep.Issuer = "", issuer.URL+"/"
-	h.editAndWantSecret(t, org, r.ID, keep, "given")
+	h.editAndCheckSecret(t, org, r.ID, keep, "given")
 	for name, change := range map[string]func(*api.NewConnectionRequest){
 		"another issuer":    func(f *api.NewConnectionRequest) { f.Issuer = other.URL },
 		"another client id": func(f *api.NewConnectionRequest) { f.ClientID = "other" },
@@ -191,15 +191,15 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 				t.Fatalf("a rejected edit changed the request to %+v", got)
 			}
 			moved.AuthMethod = "private_key_jwt"
-			h.editAndWantSecret(t, org, r.ID, moved, "not_needed")
+			h.editAndCheckSecret(t, org, r.ID, moved, "not_needed")
 			if stored, _ := h.StoredOrganization(org).ConnectionRequest(directory.ConnectionRequestID(r.ID)); len(
 				stored.ClientSecret) != 0 {
 				t.Fatal("the ledger still has the secret")
 			}
-			h.editAndWantSecret(t, org, r.ID, keep, "missing") // switching back does not restore the secret
+			h.editAndCheckSecret(t, org, r.ID, keep, "missing") // switching back does not restore the secret
 			apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, r.ID),
 				directory.KindInvalid, "client_secret")
-			h.editAndWantSecret(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
+			h.editAndCheckSecret(t, org, r.ID, apitest.NewConnectionRequest(issuer), "given")
 		})
 	}
 	t.Run("secret of the active connection", func(t *testing.T) {
@@ -212,14 +212,14 @@ func TestAttack44_requestDoesNotReuseSecretForAnotherClient(t *testing.T) {
 		}
 		same := apitest.NewConnectionRequest(issuer)
 		same.ClientSecret = ""
-		h.editAndWantSecret(t, org, next.ID, same, "kept") // same client as the active connection
+		h.editAndCheckSecret(t, org, next.ID, same, "kept") // same client as the active connection
 		apitest.WantRejected(t, h, api.Do.EditConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid,
 			"client_secret", apitest.FullPatch(toEdit(change)))
-		h.editAndWantSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
+		h.editAndCheckSecret(t, org, next.ID, apitest.NewConnectionRequest(other), "given")
 		change.AuthMethod = "private_key_jwt"
-		h.editAndWantSecret(t, org, next.ID, change, "not_needed")
+		h.editAndCheckSecret(t, org, next.ID, change, "not_needed")
 		change.AuthMethod = ""
-		h.editAndWantSecret(t, org, next.ID, change, "missing")
+		h.editAndCheckSecret(t, org, next.ID, change, "missing")
 		apitest.WantRejected(t, h, api.Do.SubmitConnectionRequest, apitest.AsOwner(org, next.ID), directory.KindInvalid,
 			"client_secret")
 	})

@@ -11,7 +11,7 @@ import (
 
 // If renaming a group removes many users from their team, the email names the rename as the cause, just as it names
 // removals by an identity provider.
-func TestEmails_lossNamesRenamedGroupAsCause(t *testing.T) {
+func TestEmails_reportGroupRenameAsCauseOfLoss(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
 	group := &command.CreateGroup{

@@ -186,7 +186,7 @@ func isCausedBy(o *state.Organization, m *directory.Message, address string) boo
 	switch {
 	case m.Kind == directory.MessageBreakGlass:
 		return address == m.Subject
-	case m.Detail == directory.DetailAlgorithmMoved, m.Detail == directory.DetailAlgorithmOffered:
+	case m.Detail == directory.DetailAlgorithmChanged, m.Detail == directory.DetailAlgorithmOffered:
 		// A sign-in triggered this message, but the user did not change anything.
 		return false
 	}

@@ -100,7 +100,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 			"and https://idp.example was changed", "Changed: Client secret, Disabled\n"}},
 		{directory.MessageConnection, "idp", directory.DetailAlgorithmOffered, owner, []string{
 			"A sign-in to The acme was refused", "accept the new algorithm"}},
-		{directory.MessageConnection, "idp", directory.DetailAlgorithmMoved, owner, []string{
+		{directory.MessageConnection, "idp", directory.DetailAlgorithmChanged, owner, []string{
 			"https://idp.example now signs sign-ins to The acme", "no longer announces the previous one"}},
 		{
 			directory.MessageRootEmailReverted, "rosa@acme.example", "eve@evil.example",
@@ -137,7 +137,7 @@ func TestEmails_haveExpectedRecipientsAndContent(t *testing.T) {
 }
 
 // The operator's note on a directory sync request appears only in the email about that review step.
-func TestEmails_includeDirectorySyncNoteOnlyForItsStep(t *testing.T) {
+func TestEmails_includeReviewNoteOnlyForMatchingStep(t *testing.T) {
 	env := newTestEnv(t)
 	env.createOrganization("acme", "rosa@acme.example")
 	env.MustApply("acme", &command.StepProvisioning{To: directory.SCIMRequested})

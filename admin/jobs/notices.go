@@ -151,7 +151,7 @@ var notices = [...]notice{
 		summary: "A sign-in to {organization} was refused because {issuer} used a new signing algorithm while still advertising the previous one.",
 		advice:  "Ask the administrator of the identity provider whether this change is intended. If it is, accept the new algorithm in the connection settings.",
 	}, {
-		kind: directory.MessageConnection, detail: directory.DetailAlgorithmMoved, to: toOwner, page: signInPage,
+		kind: directory.MessageConnection, detail: directory.DetailAlgorithmChanged, to: toOwner, page: signInPage,
 		subject: "{issuer} uses a new signing algorithm",
 		summary: "{issuer} now signs sign-ins to {organization} with a new algorithm, and no longer announces the previous one. People can still sign in.",
 		advice:  "If you did not expect this, contact the administrator of the identity provider.",

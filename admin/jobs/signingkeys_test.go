@@ -54,7 +54,7 @@ func TestSigningKeys_areCreatedAndRotated(t *testing.T) {
 }
 
 // If another leader creates a key first, that key is kept and the job succeeds.
-func TestSigningKeys_keepsKeyOfOtherLeader(t *testing.T) {
+func TestSigningKeys_keepsKeyCreatedByAnotherLeader(t *testing.T) {
 	env := newTestEnv(t)
 	created := 0
 	k := env.newSigningKeysJob(&created)

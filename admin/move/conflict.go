@@ -17,12 +17,12 @@ const maxListedConflicts = 20
 // the same ID. The ledger reports this case as a conflict between clients or credentials, and its error messages cannot
 // be changed. Other errors are returned unchanged.
 func explainIDConflict(view *state.View, c command.Command, refusal error) error {
-	arr, ok := c.Payload.(*command.Arrive)
+	cmd, ok := c.Payload.(*command.Arrive)
 	if !ok || directory.KindOf(refusal) != directory.KindConflict {
 		return refusal
 	}
 	var parts []io.Reader
-	for _, id := range arr.Parts {
+	for _, id := range cmd.Parts {
 		if part, ok := view.Part(c.Organization, id); ok {
 			parts = append(parts, strings.NewReader(part.Content))
 		}

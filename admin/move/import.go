@@ -44,7 +44,7 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 		return api.Arrival{}, err
 	}
 	id := directory.OrganizationID(in.Index.Organization)
-	arr, err := s.newArriveCommand(id, &x, in.Slug)
+	cmd, err := s.newArriveCommand(id, &x, in.Slug)
 	if err != nil {
 		return api.Arrival{}, err
 	}
@@ -53,11 +53,11 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 		return api.Arrival{}, err
 	}
 	o, _ := view.Organization(id)
-	if move := view.Move(id); move.State != directory.MoveArrived || move.Other.ID != arr.From.ID || move.Frozen != x.Frozen {
+	if move := view.Move(id); move.State != directory.MoveArrived || move.Other.ID != cmd.From.ID || move.Frozen != x.Frozen {
 		if err := s.checkImportable(view, id, &x); err != nil {
 			return api.Arrival{}, err
 		}
-		c := command.Command{Organization: id, Actor: call.Actor, Payload: arr}
+		c := command.Command{Organization: id, Actor: call.Actor, Payload: cmd}
 		if o, err = s.previewImport(view, c); err == nil && (x.Copy || x.Frozen != 0) {
 			_, err = s.ProposeCommand(ctx, c)
 		}
@@ -73,7 +73,7 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 		result.Outcome = "copied"
 	case x.Frozen != 0:
 		result.Outcome = "moved"
-		result.Receipt, err = s.newReceipt(&in.Index, arr, result.Slug)
+		result.Receipt, err = s.newReceipt(&in.Index, cmd, result.Slug)
 	}
 	return result, err
 }
@@ -84,12 +84,12 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug s
 	if err != nil || len(x.Parts)%len(directory.PartID{}) != 0 {
 		return nil, damagedFileError()
 	}
-	arr := &command.Arrive{Reason: directory.ArrivalMoved, From: from, Frozen: x.Frozen, Slug: slug}
+	cmd := &command.Arrive{Reason: directory.ArrivalMoved, From: from, Frozen: x.Frozen, Slug: slug}
 	if x.Copy {
-		arr.Reason = directory.ArrivalCopied
+		cmd.Reason = directory.ArrivalCopied
 	}
 	for part := range slices.Chunk(x.Parts, len(directory.PartID{})) {
-		arr.Parts = append(arr.Parts, directory.PartID(part))
+		cmd.Parts = append(cmd.Parts, directory.PartID(part))
 	}
 	for _, old := range x.Secrets {
 		location := directory.SecretRow{ID: old.Row, Field: old.Field}.SealContext(s.Identity.Region, s.Identity.Cluster, id)
@@ -97,9 +97,9 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *index, slug s
 		if err != nil {
 			return nil, damagedFileError()
 		}
-		arr.Secrets = append(arr.Secrets, directory.Resealed{Old: old.Sealed, New: sealed})
+		cmd.Secrets = append(cmd.Secrets, directory.Resealed{Old: old.Sealed, New: sealed})
 	}
-	return arr, nil
+	return cmd, nil
 }
 
 const startOverHint = "to start over, unfreeze the organization in the source cluster and move it again"
@@ -146,10 +146,10 @@ func (s *Service) previewImport(view *state.View, c command.Command) (*state.Org
 	return o, directory.ValidateSlug(o.Record().Slug)
 }
 
-func (s *Service) newReceipt(index *api.Envelope, arr *command.Arrive, slug string) (*api.Envelope, error) {
-	send, err := s.newSender(index.Organization, index.ToKey, &arr.From)
+func (s *Service) newReceipt(index *api.Envelope, cmd *command.Arrive, slug string) (*api.Envelope, error) {
+	send, err := s.newSender(index.Organization, index.ToKey, &cmd.From)
 	if err != nil {
 		return nil, err
 	}
-	return send.sealJSON(api.EnvelopeReceipt, receipt{Frozen: arr.Frozen, Slug: slug})
+	return send.sealJSON(api.EnvelopeReceipt, receipt{Frozen: cmd.Frozen, Slug: slug})
 }

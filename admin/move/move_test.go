@@ -200,7 +200,7 @@ func (c *cluster) describe() string {
 
 const fullDescription = "real-ann@acme.example in devs@acme.example; credentials true true true true; secret of hook; secret of entra"
 
-func TestMove_withinARegionAndBack(t *testing.T) {
+func TestMove_canMoveWithinRegionAndBack(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	one.moveTo(two)
 	if one.describe() != "nothing" || two.describe() != fullDescription {
@@ -298,7 +298,7 @@ func TestMove_isReportedInBothEventFeeds(t *testing.T) {
 	}
 }
 
-func TestMove_needsConsent(t *testing.T) {
+func TestMove_requiresOwnerConsent(t *testing.T) {
 	ctx := t.Context()
 	us := newSourceCluster(t, 0)
 	eu := newCluster(t, "eu", "two")

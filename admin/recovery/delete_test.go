@@ -26,7 +26,7 @@ func (w *world) copyFiles() []string {
 	return files
 }
 
-func TestDelete_isUndoneWithoutLoss(t *testing.T) {
+func TestDelete_canBeUndoneWithoutDataLoss(t *testing.T) {
 	for _, older := range []bool{false, true} {
 		w := newWorld(t)
 		in := api.Recovery{Backup: w.backup()}
@@ -57,7 +57,7 @@ func TestDelete_isUndoneWithoutLoss(t *testing.T) {
 	}
 }
 
-func TestRecover_canUndoRestoringDeletedOrganizationFromOlderBackup(t *testing.T) {
+func TestRecover_restoreOfDeletedOrganizationFromOlderBackupCanBeUndone(t *testing.T) {
 	w := newWorld(t)
 	before, name := w.describe(), w.backup()
 	w.damage()
@@ -100,7 +100,7 @@ func TestRecover_expiresFeedCursorAtLogEntry(t *testing.T) {
 	}
 }
 
-func TestDelete_copyHasNoOtherOrganization(t *testing.T) {
+func TestDelete_copyContainsOnlyTheDeletedOrganization(t *testing.T) {
 	w := newWorld(t)
 	w.MustApply("other", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "marker", Name: "marker"},
@@ -284,7 +284,7 @@ func TestRecover_rejectsTheBackupOfATestCopy(t *testing.T) {
 	wantConflict("deleted without a copy")
 }
 
-func TestDelete_warnsWhyThereIsNoCopy(t *testing.T) {
+func TestDelete_warningExplainsWhyNoCopyWasSaved(t *testing.T) {
 	w := newWorld(t)
 	var log strings.Builder
 	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))

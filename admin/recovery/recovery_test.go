@@ -341,7 +341,7 @@ func TestRecover_largeDeletedOrganizationTakesSeveralRequests(t *testing.T) {
 
 // A recovery keeps the changes made by the identity provider. It also does not reclaim a client ID that another
 // organization now uses.
-func TestRecover_keepsChangesByIdPAndOtherOrganizations(t *testing.T) {
+func TestRecover_preservesProvisionedChangesAndOtherOrganizations(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.MustApply(acme, &command.DeleteUser{ID: "bob"})

@@ -12,7 +12,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestRecover_userAdoptedAndDeletedByIdPStaysDeleted(t *testing.T) {
+func TestRecover_adoptedUserStaysDeletedAfterDeprovisioning(t *testing.T) {
 	for _, deletion := range []string{"none", "with a copy", "without a copy"} {
 		t.Run(deletion, func(t *testing.T) {
 			w := newWorld(t)
@@ -70,7 +70,7 @@ func TestRecover_reactivationKeepsAttributesAndCanBeUndone(t *testing.T) {
 	w.wantState(before)
 }
 
-func TestRecover_exactModeKeepsActivationByIdP(t *testing.T) {
+func TestRecover_exactModeKeepsIdentityProviderActivation(t *testing.T) {
 	w := newWorld(t)
 	w.applyAsIdP(&command.ReplaceUser{ID: "bob", UserFields: fieldsWithTitle("bob", "Chef", false)})
 	name := w.backup()
@@ -82,7 +82,7 @@ func TestRecover_exactModeKeepsActivationByIdP(t *testing.T) {
 	}
 }
 
-func TestRecover_keepsAConcurrentWriteByIdP(t *testing.T) {
+func TestRecover_keepsConcurrentIdentityProviderWrite(t *testing.T) {
 	w := newWorld(t)
 	name := w.backup()
 	w.MustApply(acme, &command.ReplaceUser{ID: "ann", UserFields: fieldsWithTitle("ann", "Intern", true)})

@@ -30,7 +30,7 @@ func TestPoll_needsAMajorityOfAllVoters(t *testing.T) {
 }
 
 // The test covers every combination of votes for up to seven voters.
-func TestPoll_demotionsNeverOutvoteOwnNodeOrLoseQuorum(t *testing.T) {
+func TestPoll_demotionsKeepQuorumAndNeverLeaveNodeOutvoted(t *testing.T) {
 	hasQuorum := func(p Poll) bool {
 		return len(slices.DeleteFunc(slices.Clone(p.Votes), func(v Vote) bool { return !v.Known })) >= majority(len(p.Votes))
 	}

@@ -85,13 +85,13 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 	}
 	older := slices.DeleteFunc(slices.Compact(view.SecretKeyIDs()), func(id string) bool { return id == keyring.ActiveID() })
 	line := backupLabel{label: label{
-		Region:  id.Region,
-		Cluster: id.Cluster,
-		Seq:     view.Seq(),
-		Time:    time.UnixMicro(int64(view.At())).UTC().Format(time.RFC3339Nano),
-		Key:     keyring.ActiveID(),
-		Also:    strings.Join(older[:min(len(older), maxLabelKeys)], " "),
-	}, Founded: view.Founded().UTCOrNil()}.encode()
+		Region:    id.Region,
+		Cluster:   id.Cluster,
+		Seq:       view.Seq(),
+		Time:      time.UnixMicro(int64(view.At())).UTC().Format(time.RFC3339Nano),
+		Key:       keyring.ActiveID(),
+		OtherKeys: strings.Join(older[:min(len(older), maxLabelKeys)], " "),
+	}, Founded: view.BootstrappedAt().UTCOrNil()}.encode()
 	if _, err := w.Write(line); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
@@ -130,7 +130,7 @@ func ReadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity) (io.Reader
 // BackupKeys returns the IDs of the keys that are needed to restore a backup, according to its label.
 func BackupKeys(r io.Reader) ([]string, error) {
 	found, _, err := readLabel(r, labelBackup)
-	return append(strings.Fields(found.Also), found.Key), err
+	return append(strings.Fields(found.OtherKeys), found.Key), err
 }
 
 // VerifyBackup checks that a backup can be restored with the given key ring. It takes the region and cluster from the

@@ -11,10 +11,10 @@ import (
 	"domicile/internal/seal"
 )
 
-func TestReadBackupLabel(t *testing.T) {
+func TestReadBackupLabel_parsesFirstLine(t *testing.T) {
 	id, founded := seal.Identity{Region: "us", Cluster: "one"}, time.UnixMicro(1_800_000_000_000_001).UTC()
 	ledger := state.New(state.Identity{Region: id.Region, Cluster: id.Cluster})
-	ledger.SetFounded(1_800_000_000_000_001)
+	ledger.SetBootstrappedAt(1_800_000_000_000_001)
 	var backup bytes.Buffer
 	if err := WriteBackup(&backup, ledger.Publish(), seal.GenerateKeyring(), id); err != nil {
 		t.Fatal(err)

@@ -288,7 +288,7 @@ func TestBackup_supportsSingleOrganization(t *testing.T) {
 		t.Fatal(err)
 	}
 	state.Webhooks.Put(s, &directory.Webhook{ID: "hook", Organization: id, Secret: secret})
-	s.SetFounded(s.At())
+	s.SetBootstrappedAt(s.At())
 	view, ring := s.Publish(), old.Rotate()
 	o, _ := view.Organization(id)
 	file := mustWriteBackup(t, view.Extract(o), ring)
@@ -296,7 +296,7 @@ func TestBackup_supportsSingleOrganization(t *testing.T) {
 		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("keys %q, %v", keys, err)
 	}
-	if label, err := ReadBackupLabel(bytes.NewReader(file)); err != nil || !label.Founded.Equal(view.Founded().UTC()) {
+	if label, err := ReadBackupLabel(bytes.NewReader(file)); err != nil || !label.Founded.Equal(view.BootstrappedAt().UTC()) {
 		t.Errorf("label %+v, %v", label, err)
 	}
 	if summary, err := VerifyBackup(bytes.NewReader(file), ring); err != nil || summary.Organizations != 1 ||

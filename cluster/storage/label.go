@@ -32,14 +32,14 @@ var errForeignFile = errors.New("file belongs to another region or cluster")
 //
 //	domicile backup 1 {"region":"eu","cluster":"…","seq":4711,"time":"2026-03-01T09:30:00Z","key":"1f3c5a77"}
 type label struct {
-	Region  string `json:"region"`
-	Cluster string `json:"cluster"`
-	Index   uint64 `json:"index,omitempty"` // raft index; snapshots only
-	Term    uint64 `json:"term,omitempty"`
-	Seq     uint64 `json:"seq,omitempty"` // ledger seq; this and the following fields are for backups only
-	Time    string `json:"time,omitempty"`
-	Key     string `json:"key,omitempty"`  // ID of the key that the file is sealed with
-	Also    string `json:"also,omitempty"` // IDs of other keys needed for secrets in the backup
+	Region    string `json:"region"`
+	Cluster   string `json:"cluster"`
+	Index     uint64 `json:"index,omitempty"` // raft index; snapshots only
+	Term      uint64 `json:"term,omitempty"`
+	Seq       uint64 `json:"seq,omitempty"` // ledger seq; this and the following fields are for backups only
+	Time      string `json:"time,omitempty"`
+	Key       string `json:"key,omitempty"`  // ID of the key that the file is sealed with
+	OtherKeys string `json:"also,omitempty"` // IDs of other keys needed for secrets in the backup
 }
 
 // encode returns the label formatted as the first line of a file.

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestReseal_removesAllUsesOfOldKey(t *testing.T) {
+func TestReseal_leavesNoDataSealedWithOldKey(t *testing.T) {
 	bench := newFixture(t)
 	s := bench.open(t)
 	old := bench.ring.ActiveID()

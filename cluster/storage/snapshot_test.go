@@ -53,7 +53,7 @@ func TestSnapshot_roundTrip(t *testing.T) {
 }
 
 // plainSize must match the streams that package seal writes, and must reject all lengths that no stream can have.
-func TestPlainSize(t *testing.T) {
+func TestPlainSize_matchesSealedStreams(t *testing.T) {
 	box := seal.GenerateKeyring().Box("test")
 	known := map[int64]int64{}
 	for _, size := range []int64{

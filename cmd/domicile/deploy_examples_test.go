@@ -22,7 +22,7 @@ func lowercaseHeaders() []string {
 
 // The example must replace every client-supplied identity header with the value from Domicile's response. It must not
 // forward headers whose names contain underscores.
-func TestDeployExamples_nginx(t *testing.T) {
+func TestDeployExamples_nginxReplacesIdentityHeaders(t *testing.T) {
 	text := regexp.MustCompile(`(?m)#.*$`).ReplaceAllString(readDeployFile(t, "examples/nginx.conf"), "")
 	if strings.Count(text, "{") != strings.Count(text, "}") {
 		t.Error("the braces do not match")
@@ -55,7 +55,7 @@ func TestDeployExamples_nginx(t *testing.T) {
 
 // Before the auth check, the example must remove client-supplied identity headers, whether they are spelled with
 // hyphens or underscores. It must then copy all identity headers from the response.
-func TestDeployExamples_traefik(t *testing.T) {
+func TestDeployExamples_traefikReplacesIdentityHeaders(t *testing.T) {
 	type server struct {
 		URL string `yaml:"url"`
 	}
@@ -116,7 +116,7 @@ func TestDeployExamples_traefik(t *testing.T) {
 
 // The example must remove client-supplied identity headers before the auth check, and then copy all identity headers
 // from the response. If a node is unavailable, it must return 503 rather than deny access.
-func TestDeployExamples_envoy(t *testing.T) {
+func TestDeployExamples_envoyReplacesIdentityHeaders(t *testing.T) {
 	type patterns struct {
 		Patterns []struct {
 			Exact string `yaml:"exact"`

@@ -39,7 +39,7 @@ func checkCommandLine(t *testing.T, line string) {
 
 // The systemd unit must run valid commands as an unprivileged user, and its stop timeout must leave enough time to
 // drain requests.
-func TestDeploy_systemdUnit(t *testing.T) {
+func TestDeploy_systemdUnitIsValid(t *testing.T) {
 	settings := map[string]string{}
 	section := ""
 	for _, line := range strings.Split(readDeployFile(t, "domicile.service"), "\n") {
@@ -70,7 +70,7 @@ func TestDeploy_systemdUnit(t *testing.T) {
 
 // The compose file must run three nodes per region, each with its own volume, and keep the regions on separate
 // networks.
-func TestDeploy_compose(t *testing.T) {
+func TestDeploy_composeFileIsolatesNodesAndRegions(t *testing.T) {
 	var compose struct {
 		Services map[string]struct {
 			Networks []string `yaml:"networks"`
@@ -110,7 +110,7 @@ func TestDeploy_compose(t *testing.T) {
 }
 
 // The Containerfile must run a valid command.
-func TestDeploy_containerfile(t *testing.T) {
+func TestDeploy_containerfileRunsValidCommand(t *testing.T) {
 	var command []string
 	for _, line := range strings.Split(readDeployFile(t, "Containerfile"), "\n") {
 		keyword, rest, _ := strings.Cut(line, " ")
@@ -127,7 +127,7 @@ func TestDeploy_containerfile(t *testing.T) {
 }
 
 // The manual suggests directories for storing keys. Their contents must not end up in a commit or a container image.
-func TestDeploy_keysAreIgnored(t *testing.T) {
+func TestDeploy_keysAreExcludedFromCommitsAndImages(t *testing.T) {
 	for file, wanted := range map[string][]string{
 		"../.gitignore": {"/deploy/etc/", "/pki/"}, "../.dockerignore": {"deploy/etc", "pki", ".git"},
 	} {

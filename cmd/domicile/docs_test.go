@@ -37,7 +37,7 @@ func readManual(t *testing.T) map[string]string {
 
 // Every link in the manual must point to an existing page and heading, and the index must list every identity provider
 // page.
-func TestDocs_links(t *testing.T) {
+func TestDocs_linksAreValid(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#\s]*)(?:#([^)]*))?\)`)
 	pages := readManual(t)
 	var listed []string
@@ -79,7 +79,7 @@ func headingAnchors(page string) []string {
 }
 
 // Every command line in the manual must use an existing command and valid flags.
-func TestDocs_commands(t *testing.T) {
+func TestDocs_commandsAreValid(t *testing.T) {
 	for path, text := range readManual(t) {
 		text = strings.ReplaceAll(text, "\\\n", "")
 		for line := range strings.Lines(text) {
@@ -100,7 +100,7 @@ func TestDocs_commands(t *testing.T) {
 
 // The simulator must support every dialect that the manual mentions, and the index must list at least one dialect for
 // each identity provider.
-func TestDocs_dialects(t *testing.T) {
+func TestDocs_dialectsAreSupported(t *testing.T) {
 	inText := regexp.MustCompile("domicile simulate ([a-z0-9][a-z0-9-]*)")
 	inIndex := regexp.MustCompile("`([a-z0-9-]+)`")
 	for path, text := range readManual(t) {
@@ -125,7 +125,7 @@ func TestDocs_dialects(t *testing.T) {
 }
 
 // Some tables in the manual have a last column named "quirk". Every name in that column must be a known quirk.
-func TestDocs_quirks(t *testing.T) {
+func TestDocs_quirksAreKnown(t *testing.T) {
 	name := regexp.MustCompile("`([A-Za-z]+)`")
 	for path, text := range readManual(t) {
 		inTable := false

@@ -38,7 +38,7 @@ func newPKIAuthorityCommand() *cobra.Command {
 		}
 		var result string
 		if *finish {
-			result, err = dropAuthorities(cmd, *dir, authorities, nodes)
+			result, err = removeOldCAs(cmd, *dir, authorities, nodes)
 		} else {
 			result, err = addAuthority(cmd.Context(), *dir, authorities.Encode())
 		}
@@ -50,9 +50,9 @@ func newPKIAuthorityCommand() *cobra.Command {
 	return cmd
 }
 
-// dropAuthorities removes all CAs except the newest. It fails if an older CA is still needed by a certificate in dir or
+// removeOldCAs removes all CAs except the newest. It fails if an older CA is still needed by a certificate in dir or
 // on a running node.
-func dropAuthorities(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
+func removeOldCAs(cmd *cobra.Command, dir string, authorities *seal.Authorities, nodes *cli.IssuerCheck) (string, error) {
 	before := listValidCertificates(dir, authorities)
 	dropped := authorities.DropOlder()
 	after := listValidCertificates(dir, authorities)

@@ -81,7 +81,7 @@ func TestCommand_golden(t *testing.T) {
 const skippedKind = 69
 
 func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
-	constants := kindConstants(t)
+	constants := listKindConstants(t)
 	rows := command.Kinds()
 	if len(rows) != len(constants) {
 		t.Errorf("%d kinds have a row, %d constants are declared: %v", len(rows), len(constants), constants)
@@ -102,7 +102,7 @@ func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 	}
 }
 
-func kindConstants(t *testing.T) []string {
+func listKindConstants(t *testing.T) []string {
 	file, err := parser.ParseFile(token.NewFileSet(), "command.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)

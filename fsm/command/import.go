@@ -16,8 +16,8 @@ type Import struct{ Steps []Payload }
 const MaxImportSteps = 1000
 
 func (*Import) Kind() Kind { return KindImport }
-func (imp *Import) fields(f wire.Fields) {
-	wire.List(f, &imp.Steps, func(f wire.Fields, step *Payload) {
+func (cmd *Import) fields(f wire.Fields) {
+	wire.List(f, &cmd.Steps, func(f wire.Fields, step *Payload) {
 		var kind Kind
 		if *step != nil {
 			kind = (*step).Kind()

@@ -66,11 +66,11 @@ type Arrive struct {
 }
 
 func (*Arrive) Kind() Kind { return KindArrive }
-func (arr *Arrive) fields(f wire.Fields) {
-	wire.Uint(f, &arr.Reason)
-	record.Cluster(f, &arr.From)
-	wire.Uint(f, &arr.Frozen)
-	wire.Text(f, &arr.Slug)
-	wire.List(f, &arr.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
-	wire.List(f, &arr.Secrets, resealedFields)
+func (cmd *Arrive) fields(f wire.Fields) {
+	wire.Uint(f, &cmd.Reason)
+	record.Cluster(f, &cmd.From)
+	wire.Uint(f, &cmd.Frozen)
+	wire.Text(f, &cmd.Slug)
+	wire.List(f, &cmd.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
+	wire.List(f, &cmd.Secrets, resealedFields)
 }

@@ -14,11 +14,11 @@ var sixthLevelConnections = []command.Payload{
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Headquarters"},
 	},
 	&command.PutConnectionRequest{
-		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: sixthConnectionRequest(),
+		ID: "request-1", Connection: "connection-6", ConnectionRequestChoices: sixthLevelConnectionRequest(),
 	},
 }
 
-func sixthConnectionRequest() directory.ConnectionRequestChoices {
+func sixthLevelConnectionRequest() directory.ConnectionRequestChoices {
 	wanted := directory.ConnectionRequestChoices{
 		Issuer: "https://six.example", ClientID: "client",
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic, Name: "Head office"},

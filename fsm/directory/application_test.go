@@ -63,7 +63,7 @@ func TestApplication_Validate(t *testing.T) {
 	} {
 		a := good
 		c.change(&a)
-		wantError(t, name, a.Validate(), c.kind, c.field)
+		assertErrorKind(t, name, a.Validate(), c.kind, c.field)
 		if err := a.ValidateForLedger(); (err != nil) != c.ledger {
 			t.Errorf("%s: ValidateForLedger = %v", name, err)
 		}

@@ -55,7 +55,7 @@ func TestConnectionSettings_Validate(t *testing.T) {
 	} {
 		s := good
 		c.change(&s)
-		wantError(t, name, s.Validate(), c.kind, c.field)
+		assertErrorKind(t, name, s.Validate(), c.kind, c.field)
 	}
 	for method, needs := range map[directory.AuthMethod]bool{
 		directory.AuthBasic: true, directory.AuthPost: true, directory.AuthPrivateKey: false,
@@ -163,7 +163,7 @@ func TestConnection_RemindersDue(t *testing.T) {
 	}
 }
 
-func wantError(t *testing.T, name string, err error, kind directory.Kind, field string) {
+func assertErrorKind(t *testing.T, name string, err error, kind directory.Kind, field string) {
 	t.Helper()
 	got, ok := errors.AsType[*directory.Error](err)
 	if !ok || got.Kind != kind || got.Field != field {

@@ -67,7 +67,7 @@ func changeField(t *testing.T, c *directory.ConnectionRequestChoices, index []in
 
 // A request from release 0.5 could not omit settings, so all of its values apply. Empty organization settings are the
 // exception, because they may have been unintended.
-func TestConnectionRequestChoices_mergeLegacyRequest(t *testing.T) {
+func TestConnectionRequestChoices_mergesLegacyRequest(t *testing.T) {
 	current := directory.ConnectionRequestChoices{
 		ConnectionSettings: directory.ConnectionSettings{Prompt: "login", JustInTime: true},
 		BreakGlass:         []string{"it@acme.example"},

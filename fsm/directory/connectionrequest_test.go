@@ -70,12 +70,12 @@ func TestConnectionRequestChoices_Validate(t *testing.T) {
 	} {
 		q := good
 		c.change(&q)
-		wantError(t, name, q.Validate(), c.kind, c.field)
-		wantError(t, name+", in the ledger", q.ValidateForLedger(), c.kind, c.field)
+		assertErrorKind(t, name, q.Validate(), c.kind, c.field)
+		assertErrorKind(t, name+", in the ledger", q.ValidateForLedger(), c.kind, c.field)
 	}
 	relative := good
 	relative.Issuer = "/issuer"
-	wantError(t, "relative issuer", relative.Validate(), directory.KindInvalid, "issuer")
+	assertErrorKind(t, "relative issuer", relative.Validate(), directory.KindInvalid, "issuer")
 	if err := relative.ValidateForLedger(); err != nil {
 		t.Errorf("ValidateForLedger parsed the issuer URL: %v", err)
 	}
@@ -132,7 +132,7 @@ func TestOrganization_signInPolicyAndAccountKinds(t *testing.T) {
 		if err := o.Validate(); c.field == "" && err != nil {
 			t.Errorf("%+v: %v", c.policy, err)
 		} else if c.field != "" {
-			wantError(t, fmt.Sprint(c.policy), err, directory.KindInvalid, c.field)
+			assertErrorKind(t, fmt.Sprint(c.policy), err, directory.KindInvalid, c.field)
 		}
 	}
 	if got := (directory.SignInPolicy{}).Lifetime(); got != directory.DefaultSessionLifetime {

@@ -147,7 +147,7 @@ func TestOrganization_Validate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := good
 			c.change(&o)
-			wantInvalid(t, o.Validate(), c.field)
+			assertInvalidField(t, o.Validate(), c.field)
 		})
 	}
 }
@@ -180,12 +180,12 @@ func TestConnection_Validate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			connection := good
 			c.change(&connection)
-			wantInvalid(t, connection.Validate(), c.field)
+			assertInvalidField(t, connection.Validate(), c.field)
 		})
 	}
 }
 
-func wantInvalid(t *testing.T, err error, field string) {
+func assertInvalidField(t *testing.T, err error, field string) {
 	t.Helper()
 	got, ok := errors.AsType[*directory.Error](err)
 	if !ok || got.Kind != directory.KindInvalid || got.Field != field {
@@ -205,7 +205,7 @@ func TestExpired_sessionsAndTokens(t *testing.T) {
 	if err := directory.ValidateTokenName("Entra"); err != nil {
 		t.Error(err)
 	}
-	wantInvalid(t, directory.ValidateTokenName(""), "name")
+	assertInvalidField(t, directory.ValidateTokenName(""), "name")
 }
 
 func TestUser_Email(t *testing.T) {

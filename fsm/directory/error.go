@@ -64,7 +64,7 @@ type Error struct {
 	Args       []any         // arguments for Format
 	RetryAfter time.Duration // for KindUnavailable, how long to wait before retrying
 	Err        error         // underlying cause; never shown to the caller or replicated
-	Also       []*Error      // errors in other fields of the same request; never replicated
+	Others     []*Error      // errors in other fields of the same request; never replicated
 }
 
 // Errorf returns an *Error with the given kind and field, and a formatted Detail.
@@ -111,13 +111,13 @@ func JoinErrors(errs ...error) error {
 			return err
 		}
 		single := *e
-		single.Also = nil
-		all = append(append(all, &single), e.Also...)
+		single.Others = nil
+		all = append(append(all, &single), e.Others...)
 	}
 	if len(all) == 0 {
 		return nil
 	}
-	all[0].Also = all[1:]
+	all[0].Others = all[1:]
 	return all[0]
 }
 

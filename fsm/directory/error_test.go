@@ -17,8 +17,8 @@ func TestJoinErrors(t *testing.T) {
 	}
 	err := JoinErrors(JoinErrors(name, slug), Errorf(KindInvalid, "root", "root is no address"))
 	e, ok := errors.AsType[*Error](err)
-	if !ok || e.Field != "name" || len(e.Also) != 2 || e.Also[0].Field != "slug" || e.Also[1].Field != "root" ||
-		len(name.Also) != 0 {
+	if !ok || e.Field != "name" || len(e.Others) != 2 || e.Others[0].Field != "slug" || e.Others[1].Field != "root" ||
+		len(name.Others) != 0 {
 		t.Errorf("three joined errors = %+v", e)
 	}
 }

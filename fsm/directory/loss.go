@@ -103,32 +103,32 @@ type LossCause uint8
 
 // The causes of losses.
 const (
-	LossOther        LossCause = 0
-	LossLeft         LossCause = 1 // the identity provider removed users from a group
-	LossGroupDeleted LossCause = 2
-	LossDeactivated  LossCause = 3
-	LossDeleted      LossCause = 4
-	LossRenamed      LossCause = 5
-	LossFilter       LossCause = 6
-	LossRules        LossCause = 7
-	LossMapping      LossCause = 8 // a group is no longer mapped to the team or role
-	LossManual       LossCause = 9
-	LossTeamDeleted  LossCause = 10
+	LossOther            LossCause = 0
+	LossRemovedFromGroup LossCause = 1 // the identity provider removed users from a group
+	LossGroupDeleted     LossCause = 2
+	LossDeactivated      LossCause = 3
+	LossDeleted          LossCause = 4
+	LossRenamed          LossCause = 5
+	LossFilter           LossCause = 6
+	LossRules            LossCause = 7
+	LossMapping          LossCause = 8 // a group is no longer mapped to the team or role
+	LossManual           LossCause = 9
+	LossTeamDeleted      LossCause = 10
 )
 
 // LossFormats holds the format string that describes each cause. LossStep.Describe provides the arguments.
 var LossFormats = [...]string{
-	LossOther:        "the account changed",
-	LossLeft:         "removed from the group %s",
-	LossGroupDeleted: "the group %s was deleted",
-	LossDeactivated:  "the account was deactivated",
-	LossDeleted:      "the account was deleted",
-	LossRenamed:      "the group %s was renamed to %s, which the filter %s excludes",
-	LossFilter:       "the filter was changed to %s, which excludes the group %s",
-	LossRules:        "the group mappings were changed",
-	LossMapping:      "the mapping of the group %s was changed",
-	LossManual:       "removed manually",
-	LossTeamDeleted:  "the team was deleted",
+	LossOther:            "the account changed",
+	LossRemovedFromGroup: "removed from the group %s",
+	LossGroupDeleted:     "the group %s was deleted",
+	LossDeactivated:      "the account was deactivated",
+	LossDeleted:          "the account was deleted",
+	LossRenamed:          "the group %s was renamed to %s, which the filter %s excludes",
+	LossFilter:           "the filter was changed to %s, which excludes the group %s",
+	LossRules:            "the group mappings were changed",
+	LossMapping:          "the mapping of the group %s was changed",
+	LossManual:           "removed manually",
+	LossTeamDeleted:      "the team was deleted",
 }
 
 // Describe returns the entry of LossFormats for the step's cause, and its arguments.
@@ -138,7 +138,7 @@ func (s *LossStep) Describe() (format string, args []any) {
 		cause = LossOther
 	}
 	switch cause {
-	case LossLeft, LossGroupDeleted, LossMapping:
+	case LossRemovedFromGroup, LossGroupDeleted, LossMapping:
 		args = []any{s.GroupName}
 	case LossRenamed:
 		args = []any{s.GroupName, s.NewGroupName, s.Filter}

@@ -27,7 +27,7 @@ const (
 	MessageSetup MessageKind = 8
 	// MessageConnection reports a change to a connection. Either the operator created, changed or deleted the
 	// connection without a request, or the identity provider changed its signing algorithm. Subject is the connection
-	// ID. Detail is "deleted", DetailAlgorithmMoved, DetailAlgorithmOffered or a description of the change.
+	// ID. Detail is "deleted", DetailAlgorithmChanged, DetailAlgorithmOffered or a description of the change.
 	MessageConnection MessageKind = 9
 	// MessageRootEmailChanged reports that the root user's email address changed, and explains how to revert the
 	// change. It is sent to the previous address. Subject is the previous address, and Detail is the new one. The
@@ -57,7 +57,7 @@ const (
 
 // Values of Detail for a MessageConnection about the identity provider's signing algorithm.
 const (
-	DetailAlgorithmMoved = "algorithm_moved" // the IdP no longer advertises the previous algorithm; sign-ins continue
+	DetailAlgorithmChanged = "algorithm_moved" // the IdP no longer advertises the previous algorithm; sign-ins continue
 	// the IdP advertises both algorithms; tokens signed with the new one are rejected
 	DetailAlgorithmOffered = "algorithm_offered"
 )

@@ -25,7 +25,7 @@ func TestApplication_validatesPrivateUseSchemes(t *testing.T) {
 			t.Errorf("%s: %v", uri, err)
 		}
 		a.SecretHash = directory.Hash{1}
-		wantError(t, uri+" with a secret", a.Validate(), directory.KindInvalid, "redirect_uris")
+		assertErrorKind(t, uri+" with a secret", a.Validate(), directory.KindInvalid, "redirect_uris")
 	}
 }
 

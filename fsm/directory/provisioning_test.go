@@ -46,13 +46,13 @@ func TestProvisioning_namesAndNumbersAreStable(t *testing.T) {
 	}
 	for _, name := range []string{"", "Active", "on"} {
 		_, err := directory.ParseProvisioningState(name)
-		wantInvalid(t, err, "scim")
+		assertInvalidField(t, err, "scim")
 		_, err = directory.ParseDeletePolicy(name)
-		wantInvalid(t, err, "delete_policy")
+		assertInvalidField(t, err, "delete_policy")
 	}
 }
 
-func TestOrganization_Validate_provisioning(t *testing.T) {
+func TestOrganization_validatesProvisioningSettings(t *testing.T) {
 	good := directory.Organization{
 		OrganizationFields: directory.OrganizationFields{
 			Slug: "acme", Name: "Acme", Profile: directory.ProfileInterop, SCIM: directory.SCIMActive,
@@ -70,6 +70,6 @@ func TestOrganization_Validate_provisioning(t *testing.T) {
 	} {
 		o := good
 		change(&o)
-		wantInvalid(t, o.Validate(), field)
+		assertInvalidField(t, o.Validate(), field)
 	}
 }

@@ -38,7 +38,7 @@ func TestSchema_Validate(t *testing.T) {
 			t.Errorf("%.70q: %v", urn, err)
 		}
 		if err != nil {
-			wantInvalid(t, err, "id")
+			assertInvalidField(t, err, "id")
 		}
 	}
 	schema := directory.Schema{URN: "urn:acme:x", Resource: "Group", Document: strings.Repeat("x", directory.MaxSchemaDocument)}
@@ -49,5 +49,5 @@ func TestSchema_Validate(t *testing.T) {
 	if err := schema.Validate(); directory.KindOf(err) != directory.KindTooLarge {
 		t.Errorf("a large document: %v", err)
 	}
-	wantInvalid(t, (&directory.Schema{URN: "urn:acme:x", Resource: "user"}).Validate(), "resource")
+	assertInvalidField(t, (&directory.Schema{URN: "urn:acme:x", Resource: "user"}).Validate(), "resource")
 }

@@ -42,10 +42,10 @@ func TestSCIMClient_Validate(t *testing.T) {
 			t.Errorf("redirect URI %.60q is not compared exactly", uri)
 		}
 	}
-	wantInvalid(t, (&directory.SCIMClient{}).Validate(), "name")
-	wantInvalid(t, (&directory.SCIMClient{Name: strings.Repeat("n", 201)}).Validate(), "name")
+	assertInvalidField(t, (&directory.SCIMClient{}).Validate(), "name")
+	assertInvalidField(t, (&directory.SCIMClient{Name: strings.Repeat("n", 201)}).Validate(), "name")
 	twice := directory.SCIMClient{Name: "IdP", RedirectURIs: []string{"https://a.example/", "https://a.example/"}}
-	wantInvalid(t, twice.Validate(), "redirect_uris")
+	assertInvalidField(t, twice.Validate(), "redirect_uris")
 	full := directory.SCIMClient{Name: "IdP"}
 	for i := range directory.MaxRedirectURIs {
 		full.RedirectURIs = append(full.RedirectURIs, fmt.Sprint("https://idp.example/", i))

@@ -89,7 +89,7 @@ func TestSettings_Validate(t *testing.T) {
 			directory.Settings{SettingsFields: directory.SettingsFields{RequestRate: 1_000_001}}, "request_rate",
 		},
 	} {
-		t.Run(name, func(t *testing.T) { wantInvalid(t, c.settings.Validate(), c.field) })
+		t.Run(name, func(t *testing.T) { assertInvalidField(t, c.settings.Validate(), c.field) })
 	}
 	full.Plans = append(full.Plans, directory.Plan{Name: "one more"})
 	if err := full.Validate(); directory.KindOf(err) != directory.KindTooLarge {

@@ -157,8 +157,8 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 	}
 	isForeign := func(found P, ok bool) bool { return ok && t.organization(found) != id }
 	for record := range t.ofOrganization(st, id) {
-		if slices.ContainsFunc(t.indexes, func(ind *index[P]) bool {
-			return ind.regionWide && isForeign(t.byIndex(s, ind).Get(record))
+		if slices.ContainsFunc(t.indexes, func(idx *index[P]) bool {
+			return idx.regionWide && isForeign(t.byIndex(s, idx).Get(record))
 		}) ||
 			t.hashes != nil &&
 				slices.ContainsFunc(t.hashes(record), func(hash directory.Hash) bool {

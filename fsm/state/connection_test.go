@@ -113,8 +113,8 @@ func TestConnection_queries(t *testing.T) {
 				func(p *directory.Provider) string { return p.Issuer })), "[https://idp https://unused]",
 		},
 		"provider": {
-			fmt.Sprint(provider.Keys.Text, Providers.Count(s), s.ProviderUsed("https://idp"),
-				s.ProviderUsed("https://id")), "[]2 true false",
+			fmt.Sprint(provider.Keys.Text, Providers.Count(s), s.IsProviderInUse("https://idp"),
+				s.IsProviderInUse("https://id")), "[]2 true false",
 		},
 		"providers after": {
 			fmt.Sprint(mapToStrings(slices.Collect(s.ProvidersAfter("https://idp")),

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-func TestRegionEvents_bounded(t *testing.T) {
+func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	s := New(testIdentity)
 	s.level = wire.SixthLevel
 	_, maxSize := s.settings.EventLimits()

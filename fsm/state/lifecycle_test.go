@@ -142,7 +142,7 @@ func TestBegin_sweepsStagedChangesAndDeletedUsers(t *testing.T) {
 
 // The sync log stays within its limits, regardless of the size of its rows, and drops the oldest data first. Taking and
 // restoring a snapshot does not change the log.
-func TestSyncLog_bounded(t *testing.T) {
+func TestSyncLog_staysWithinLimits(t *testing.T) {
 	s := New(testIdentity)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for i := range 3 * directory.MaxSyncRows {
@@ -202,7 +202,7 @@ func TestSyncLog_bounded(t *testing.T) {
 	}
 }
 
-func TestPutDeleted_bounded(t *testing.T) {
+func TestPutDeleted_erasesOldestUsersAtLimit(t *testing.T) {
 	s, o := newSampleState(t)
 	for i := range directory.MaxDeletedUsers {
 		id := directory.ResourceID(fmt.Sprint(i))

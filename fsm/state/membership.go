@@ -87,8 +87,8 @@ func (o *Organization) IsMember(group, member directory.Number) bool {
 	return ok
 }
 
-// MembersUpTo counts a group's direct members, but stops counting at limit.
-func (o *Organization) MembersUpTo(group directory.Number, limit int) int {
+// CountMembersUpTo counts a group's direct members, but stops counting at limit.
+func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 	n := 0
 	for range o.MembersOf(group) {
 		if n >= limit {

@@ -19,13 +19,13 @@ func (t *tables) Backup() *directory.Backup { return t.backup }
 // PutBackup replaces the record of the region's latest backup.
 func (s *State) PutBackup(backup *directory.Backup) { s.backup = backup }
 
-// Founded returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never changes,
+// BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never changes,
 // even across a restore. It therefore distinguishes two ledgers with the same cluster ID. For example, nodes that have
 // lost their data may bootstrap a new, empty ledger with the old ID.
-func (t *tables) Founded() directory.Time { return t.founded }
+func (t *tables) BootstrappedAt() directory.Time { return t.founded }
 
-// SetFounded records when the ledger was bootstrapped.
-func (s *State) SetFounded(at directory.Time) { s.founded = at }
+// SetBootstrappedAt records when the ledger was bootstrapped.
+func (s *State) SetBootstrappedAt(at directory.Time) { s.founded = at }
 
 // QuietSince returns the time when the region entered quiet mode, or 0 if it is not in quiet mode. A restored region
 // stays in quiet mode and sends nothing until an operator confirms that it is the live region.

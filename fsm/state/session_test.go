@@ -196,7 +196,7 @@ func TestBegin_sweepsSessionsAttemptsAndMessages(t *testing.T) {
 	}
 }
 
-func TestMessages_bounded(t *testing.T) {
+func TestAddMessage_dropsOldestAtLimit(t *testing.T) {
 	s := New(testIdentity)
 	for range directory.MaxMessages/2 + 5 {
 		s.NextSeq()

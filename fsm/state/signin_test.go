@@ -73,7 +73,7 @@ func TestSignIns_queries(t *testing.T) {
 }
 
 // Refusals never evict successful sign-ins, and vice versa. Expired rows are dropped from both logs.
-func TestSignIns_bounded(t *testing.T) {
+func TestSignIns_stayWithinSeparateLimits(t *testing.T) {
 	s, o := newStateWithoutSignIns(t)
 	s.at, s.seq = 1000, 100_000
 	const total = directory.BaseSignInLimit + 7

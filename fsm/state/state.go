@@ -112,7 +112,7 @@ func (s *State) PutOrganization(org *directory.Organization) {
 		o.touchRecord(nil)
 		s.touched[org.ID] = o
 	} else {
-		s.dropNames(o.record)
+		s.unindexNames(o.record)
 		o.touchRecord(o.record)
 		o.record = org
 	}
@@ -126,7 +126,7 @@ func (s *State) PutOrganization(org *directory.Organization) {
 	}
 }
 
-func (s *State) dropNames(org *directory.Organization) {
+func (s *State) unindexNames(org *directory.Organization) {
 	tree.Delete(&s.slugs, nameRow{name: org.Slug})
 	tree.Delete(&s.referenceIDs, nameRow{name: org.ReferenceID})
 	for _, domain := range org.Domains {
@@ -136,7 +136,7 @@ func (s *State) dropNames(org *directory.Organization) {
 
 // DeleteOrganization removes an organization and all of its data.
 func (s *State) DeleteOrganization(o *Organization) {
-	s.dropNames(o.record)
+	s.unindexNames(o.record)
 	for session := range o.Sessions() {
 		s.queueLogoutMessages(session)
 	}
@@ -165,7 +165,7 @@ func (o *Organization) NextNumber() directory.Number {
 // PutUser adds or replaces a user. The old argument is the record to replace, or nil for a new user.
 func (o *Organization) PutUser(old, user *directory.User) {
 	if old != nil {
-		o.dropUserKeys(old, user)
+		o.unindexUser(old, user)
 	}
 	o.addUser(old, user)
 }
@@ -225,9 +225,9 @@ func (o *Organization) loadUsers(users []*directory.User) {
 	indexes.Wait()
 }
 
-// dropUserKeys removes the index entries of the old record, except those that the new record will overwrite. If the new
+// unindexUser removes the index entries of the old record, except those that the new record will overwrite. If the new
 // record is nil, it removes all entries.
-func (o *Organization) dropUserKeys(old, user *directory.User) {
+func (o *Organization) unindexUser(old, user *directory.User) {
 	if user == nil || old.UserNameKey != user.UserNameKey {
 		tree.Delete(&o.usersByName, old)
 	}
@@ -248,7 +248,7 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	s.DeleteSessionsOf(o, user.Number, nil)
 	Links.deleteAll(o, o.LinksOf(user.ID))
 	o.removeFromAllGroups(user.Number)
-	o.dropUserKeys(user, nil)
+	o.unindexUser(user, nil)
 	o.names.Put(user.Number, "")
 	tree.Delete(&o.sorted, sortedNameOf(user))
 	o.users.Delete(user)

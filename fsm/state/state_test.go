@@ -123,8 +123,8 @@ func TestOrganization_queries(t *testing.T) {
 		"members of a missing group": {fmt.Sprint(slices.Collect(o.MembersOf(math.MaxUint32))), "[]"},
 		"member":                     {fmt.Sprint(o.IsMember(6, 1), o.IsMember(6, 2)), "true false"},
 		"counts": {
-			fmt.Sprint(o.UserCount(directory.SourceSCIM), o.GroupCount(directory.SourceSCIM), o.MembersUpTo(6, 1),
-				o.MembersUpTo(6, 9)), "5 3 1 2",
+			fmt.Sprint(o.UserCount(directory.SourceSCIM), o.GroupCount(directory.SourceSCIM), o.CountMembersUpTo(6, 1),
+				o.CountMembersUpTo(6, 9)), "5 3 1 2",
 		},
 	} {
 		if c.got != c.want {

@@ -62,8 +62,8 @@ func declareTable[T any](t table[*T]) *table[*T] {
 		t.byExpiry = t.newExpiryIndex()
 		t.indexes = append(t.indexes, t.byExpiry)
 	}
-	for i, ind := range t.indexes {
-		ind.position = i
+	for i, idx := range t.indexes {
+		idx.position = i
 	}
 	t.newSet = func() *recordSet[*T] { return newRecordSet(&t) }
 	t.emptySet = t.newSet()
@@ -125,8 +125,8 @@ func (o *Organization) regionSets() *recordSets { return o.parentSets }
 
 func newRecordSet[P any](t *table[P]) *recordSet[P] {
 	s := &recordSet[P]{rows: tree.New(t.order), indexes: make([]tree.Of[P], len(t.indexes))}
-	for i, ind := range t.indexes {
-		s.indexes[i] = tree.New(ind.less)
+	for i, idx := range t.indexes {
+		s.indexes[i] = tree.New(idx.less)
 	}
 	if t.hashes != nil {
 		s.hashes = tree.New(func(a, b hashRow) bool { return lessHash(a.hash, b.hash) })
@@ -165,13 +165,13 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 func (t *table[P]) Put(st writableStore, record P) {
 	old, had := tree.Set(&t.writableSet(st.ownSets()).rows, record)
 	if had {
-		t.removeFromIndexes(st, old, func(ind *index[P]) bool {
-			return ind.includes(record) && !ind.less(old, record) && !ind.less(record, old)
+		t.removeFromIndexes(st, old, func(idx *index[P]) bool {
+			return idx.includes(record) && !idx.less(old, record) && !idx.less(record, old)
 		})
 	}
-	for i, ind := range t.indexes {
-		if ind.includes(record) {
-			tree.Set(&t.setForIndex(st, ind).indexes[i], record)
+	for i, idx := range t.indexes {
+		if idx.includes(record) {
+			tree.Set(&t.setForIndex(st, idx).indexes[i], record)
 		}
 	}
 	if t.hashes != nil {
@@ -195,9 +195,9 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 // removeFromIndexes removes the old record from the table's indexes. The optional willOverwrite function reports
 // whether a new record will replace the entry in an index. Such indexes are skipped.
 func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func(*index[P]) bool) {
-	for i, ind := range t.indexes {
-		if ind.includes(old) && (willOverwrite == nil || !willOverwrite(ind)) {
-			tree.Delete(&t.setForIndex(st, ind).indexes[i], old)
+	for i, idx := range t.indexes {
+		if idx.includes(old) && (willOverwrite == nil || !willOverwrite(idx)) {
+			tree.Delete(&t.setForIndex(st, idx).indexes[i], old)
 		}
 	}
 	if t.hashes != nil {
@@ -208,12 +208,12 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, willOverwrite func
 	}
 }
 
-func (ind *index[P]) includes(record P) bool { return ind.filter == nil || ind.filter(record) }
+func (idx *index[P]) includes(record P) bool { return idx.filter == nil || idx.filter(record) }
 
 // setForIndex returns the writable set that holds index x for the records in st. For a region-wide index, that is the
 // region's set.
-func (t *table[P]) setForIndex(st writableStore, ind *index[P]) *recordSet[P] {
-	if ind.regionWide {
+func (t *table[P]) setForIndex(st writableStore, idx *index[P]) *recordSet[P] {
+	if idx.regionWide {
 		return t.writableSet(st.regionSets())
 	}
 	return t.writableSet(st.ownSets())
@@ -221,7 +221,7 @@ func (t *table[P]) setForIndex(st writableStore, ind *index[P]) *recordSet[P] {
 
 // hasRegionWideIndex reports whether the table has a hash index or another index that covers all organizations.
 func (t *table[P]) hasRegionWideIndex() bool {
-	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(ind *index[P]) bool { return ind.regionWide })
+	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(idx *index[P]) bool { return idx.regionWide })
 }
 
 // clear removes all records of an organization. It discards the organization's trees, which is much cheaper than
@@ -284,8 +284,8 @@ func (t *table[P]) from(st store, key P) iter.Seq[P] {
 }
 
 // byIndex returns the tree of index x. For a region-wide index, st must be the region.
-func (t *table[P]) byIndex(st store, ind *index[P]) tree.Of[P] {
-	return t.readSet(st.ownSets()).indexes[ind.position]
+func (t *table[P]) byIndex(st store, idx *index[P]) tree.Of[P] {
+	return t.readSet(st.ownSets()).indexes[idx.position]
 }
 
 // firstExpired returns the record that expires first, and reports whether it has expired by now.
@@ -365,12 +365,12 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 	own, region := t.readSet(st.ownSets()), t.readSet(&v.sets)
 	counts := make([]int, len(t.indexes))
 	for row := range own.rows.All() {
-		for i, ind := range t.indexes {
-			if !ind.includes(row) {
+		for i, idx := range t.indexes {
+			if !idx.includes(row) {
 				continue
 			}
 			counts[i]++
-			if ind.regionWide {
+			if idx.regionWide {
 				assertIndexed(c, t.frame, region.indexes[i], row)
 			} else {
 				assertIndexed(c, t.frame, own.indexes[i], row)
@@ -388,9 +388,9 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 		}
 		c.assert(t.version == nil || t.version(row) <= v.seq, "a record of frame %d has a future version", t.frame)
 	}
-	for i, ind := range t.indexes {
-		if ind.regionWide {
-			c.regionWideCounts[ind] += counts[i]
+	for i, idx := range t.indexes {
+		if idx.regionWide {
+			c.regionWideCounts[idx] += counts[i]
 		} else {
 			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), own.indexes[i].Len(), counts[i])
 		}
@@ -402,9 +402,9 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 // checkRegionWide compares the size of each region-wide index with the total that the check method counted.
 func (t *table[P]) checkRegionWide(c *checker, v *View) {
 	region := t.readSet(&v.sets)
-	for i, ind := range t.indexes {
-		if ind.regionWide {
-			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), region.indexes[i].Len(), c.regionWideCounts[ind])
+	for i, idx := range t.indexes {
+		if idx.regionWide {
+			c.assertCount(fmt.Sprintf("index %d of frame %d", i, t.frame), region.indexes[i].Len(), c.regionWideCounts[idx])
 		}
 	}
 	if t.hashes != nil {

@@ -31,10 +31,10 @@ func (t *table[P]) corruptions(local bool) (all []corruption) {
 		return s
 	}
 	trees := map[string]func(*State, *Organization) *tree.Of[P]{}
-	for i, ind := range t.indexes {
+	for i, idx := range t.indexes {
 		trees[fmt.Sprintf("index %d", i)] = func(s *State, o *Organization) *tree.Of[P] {
 			st := storeOf(s, o)
-			return &t.setForIndex(st, ind).indexes[i]
+			return &t.setForIndex(st, idx).indexes[i]
 		}
 	}
 	for name, treeOf := range trees {

@@ -75,7 +75,7 @@ func hashOf(id directory.ResourceID) uint64 {
 func (r *Records[T]) Set(record, old *T) {
 	h := r.keysOf(record)
 	if old != nil && r.keysOf(old).Source != h.Source {
-		r.removeOrder(r.keysOf(old))
+		r.removeFromOrderIndex(r.keysOf(old))
 	}
 	Set(&r.ids, idRow[T]{hashOf(h.ID), record})
 	if _, had := Set(&r.order, orderRow[T]{h.Source, h.Active, h.Number, record}); !had {
@@ -100,10 +100,10 @@ func FillRecords[T any](r *Records[T], records []*T) {
 func (r *Records[T]) Delete(record *T) {
 	h := r.keysOf(record)
 	Delete(&r.ids, idRow[T]{hashOf(h.ID), record})
-	r.removeOrder(h)
+	r.removeFromOrderIndex(h)
 }
 
-func (r *Records[T]) removeOrder(h RecordKeys) {
+func (r *Records[T]) removeFromOrderIndex(h RecordKeys) {
 	if _, ok := Delete(&r.order, orderRow[T]{source: h.Source, number: h.Number}); ok {
 		r.counts[h.Source]--
 	}

@@ -76,7 +76,7 @@ func TestRecords_ByID_handlesHashCollisions(t *testing.T) {
 	}
 }
 
-func TestRecords_resolvesRunOfNearbyIDs(t *testing.T) {
+func TestLookupRun_resolvesNearbyIDs(t *testing.T) {
 	users := NewRecords(func(u *directory.User) RecordKeys { return RecordKeys{u.ID, u.Number, u.Source, u.Active} })
 	for i, id := range "abcdefghij" {
 		users.Set(&directory.User{

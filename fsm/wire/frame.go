@@ -64,11 +64,11 @@ func (f *FrameWriter) Flush() error {
 // ReadFrame reads one frame. The returned body is valid only until buf is reused.
 func ReadFrame(r *bufio.Reader, buf *[]byte) (tag byte, body []byte, err error) {
 	if tag, err = r.ReadByte(); err != nil {
-		return 0, nil, noEOF(err)
+		return 0, nil, toUnexpectedEOF(err)
 	}
 	size, err := binary.ReadUvarint(r)
 	if err != nil {
-		return 0, nil, noEOF(err)
+		return 0, nil, toUnexpectedEOF(err)
 	}
 	if size > maxFrame {
 		return 0, nil, fmt.Errorf("%w: frame of %d bytes", ErrMalformed, size)
@@ -78,12 +78,12 @@ func ReadFrame(r *bufio.Reader, buf *[]byte) (tag byte, body []byte, err error) 
 	}
 	body = (*buf)[:size]
 	if _, err = io.ReadFull(r, body); err != nil {
-		return 0, nil, noEOF(err)
+		return 0, nil, toUnexpectedEOF(err)
 	}
 	return tag, body, nil
 }
 
-func noEOF(err error) error {
+func toUnexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

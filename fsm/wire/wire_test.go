@@ -161,20 +161,20 @@ func FuzzWire(f *testing.F) {
 	f.Add([]byte{6, 0}, []byte("\x02\x02\x01\x02\x01\x03\x09"))
 	f.Add([]byte{5, 5, 5}, bytes.Repeat([]byte{0xff}, 40))
 	f.Fuzz(func(t *testing.T, plan, input []byte) {
-		first, w := replay(plan, wire.NewReader(string(input)))
+		first, w := reencodeFields(plan, wire.NewReader(string(input)))
 		if first == nil {
 			return
 		}
-		second, _ := replay(plan, wire.NewReader(string(w.Bytes())))
+		second, _ := reencodeFields(plan, wire.NewReader(string(w.Bytes())))
 		if !slices.Equal(first, second) {
 			t.Errorf("read %q, but got %q after a round trip", first, second)
 		}
 	})
 }
 
-// replay reads fields from r and writes them to a new Writer. plan lists the types of the fields. It returns the
+// reencodeFields reads fields from r and writes them to a new Writer. plan lists the types of the fields. It returns the
 // encoding of each field, and the Writer. Both are nil if the input is malformed.
-func replay(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
+func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 	w := wire.NewWriter(nil)
 	fields := []string{}
 	for _, step := range plan {

@@ -35,7 +35,7 @@ func countAdmitted(l *Limiter, org string, rate, n int) int {
 	return allowed
 }
 
-func TestLimiter_rateAndBurst(t *testing.T) {
+func TestLimiter_enforcesRateAndBurst(t *testing.T) {
 	l, clock := newTestLimiter()
 	steps := []struct {
 		elapsed time.Duration
@@ -90,7 +90,7 @@ func TestLimiter_returnsSufficientWaitTime(t *testing.T) {
 	}
 }
 
-func TestLimiter_tableIsBounded(t *testing.T) {
+func TestLimiter_limitsNumberOfBuckets(t *testing.T) {
 	l, clock := newTestLimiter()
 	for i := range 200_000 {
 		if i%1000 == 0 {
@@ -180,7 +180,7 @@ func TestLimiter_throttlesByNetwork(t *testing.T) {
 	if l.Charge("2001:db8::2", Start) == 0 {
 		t.Error("two addresses in the same /64 have separate limits")
 	}
-	for network := range siteShare {
+	for network := range siteLimitFactor {
 		flood(fmt.Sprintf("2001:db8:0:%x::1", network+1))
 	}
 	if l.Charge("2001:db8:0:ffff::1", Start) == 0 {

@@ -57,8 +57,8 @@ func Networks(ip string) (network, site string) {
 	return prefix(64), prefix(48)
 }
 
-// siteShare is the rate limit of an IPv6 site, as a multiple of the limit for one network.
-const siteShare = 16
+// siteLimitFactor is the rate limit of an IPv6 site, as a multiple of the limit for one network.
+const siteLimitFactor = 16
 
 // applyThrottle calls the check function (take or peek) for the client's network and then for its site. It returns how
 // long to wait.
@@ -72,7 +72,7 @@ func (l *Limiter) applyThrottle(
 	burst := t.interval * time.Duration(t.burst)
 	wait := check(t.name+" "+network, t.interval, burst)
 	if site != "" && wait <= 0 {
-		wait = check(t.name+" "+site, t.interval/siteShare, burst)
+		wait = check(t.name+" "+site, t.interval/siteLimitFactor, burst)
 	}
 	return wait
 }

@@ -87,18 +87,18 @@ func (s *Schema) Decode(body []byte, v any) error {
 	if !utf8.Valid(body) { // encoding/json would silently replace the invalid bytes
 		return directory.Errorf(directory.KindInvalid, "", "the request body must be valid UTF-8")
 	}
-	val := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
-	val.dec.UseNumber()
-	if err := val.validateValue(s, ""); err != nil {
+	checker := validator{dec: json.NewDecoder(bytes.NewReader(body)), body: body}
+	checker.dec.UseNumber()
+	if err := checker.validateValue(s, ""); err != nil {
 		return err
 	}
-	if _, err := val.dec.Token(); !errors.Is(err, io.EOF) {
+	if _, err := checker.dec.Token(); !errors.Is(err, io.EOF) {
 		return directory.Errorf(directory.KindInvalid, "", "unexpected data after the JSON value")
 	}
-	if len(val.errs) > 0 {
-		return directory.JoinErrors(val.errs...)
+	if len(checker.errs) > 0 {
+		return directory.JoinErrors(checker.errs...)
 	}
-	if err := json.Unmarshal(append(val.normalized, body[val.copied:]...), v); err != nil {
+	if err := json.Unmarshal(append(checker.normalized, body[checker.copied:]...), v); err != nil {
 		// The schema allows a value that the Go type cannot hold, such as a number that is out of range.
 		return &directory.Error{Kind: directory.KindInvalid, Detail: "the request body contains an invalid value", Err: err}
 	}
@@ -123,82 +123,82 @@ type validator struct {
 }
 
 // addError records a validation error for a field.
-func (val *validator) addError(field, format string, args ...any) {
-	if len(val.errs) < maxErrors {
-		val.errs = append(val.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
+func (checker *validator) addError(field, format string, args ...any) {
+	if len(checker.errs) < maxErrors {
+		checker.errs = append(checker.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
 	}
 }
 
-func (val *validator) nextToken() (json.Token, error) {
-	token, err := val.dec.Token()
+func (checker *validator) nextToken() (json.Token, error) {
+	token, err := checker.dec.Token()
 	if err != nil {
-		return nil, val.syntaxError()
+		return nil, checker.syntaxError()
 	}
 	return token, nil
 }
 
-func (val *validator) syntaxError() error {
-	return directory.Errorf(directory.KindInvalid, "", "the request body is not valid JSON at byte %d", val.dec.InputOffset())
+func (checker *validator) syntaxError() error {
+	return directory.Errorf(directory.KindInvalid, "", "the request body is not valid JSON at byte %d", checker.dec.InputOffset())
 }
 
 // validateValue reads the next value and validates it against s. If s has no type, any value is accepted.
-func (val *validator) validateValue(s *Schema, field string) error {
+func (checker *validator) validateValue(s *Schema, field string) error {
 	if len(s.Type) == 0 {
 		var value json.RawMessage
-		if err := val.dec.Decode(&value); err != nil {
-			return val.syntaxError()
+		if err := checker.dec.Decode(&value); err != nil {
+			return checker.syntaxError()
 		}
 		return nil
 	}
-	before := val.dec.InputOffset()
-	token, err := val.nextToken()
+	before := checker.dec.InputOffset()
+	token, err := checker.nextToken()
 	if err != nil {
 		return err
 	}
 	if input, isString := token.(string); isString && s.seconds {
 		duration, err := text.ParseDuration(input)
 		if err != nil {
-			val.addError(field, "%v", err)
+			checker.addError(field, "%v", err)
 			return nil
 		}
 		token = json.Number(strconv.FormatInt(int64(duration/time.Second), 10))
-		val.replaceValue(before, token)
+		checker.replaceValue(before, token)
 	}
 	if kind := jsonType(token); !slices.Contains(s.Type, kind) && !(kind == "integer" && slices.Contains(s.Type, "number")) {
-		val.addError(field, "%s must be %s, not %s", fieldOrBody(field), strings.Join(s.Type, " or "), kind)
-		return val.skipValue(token)
+		checker.addError(field, "%s must be %s, not %s", fieldLabel(field), strings.Join(s.Type, " or "), kind)
+		return checker.skipValue(token)
 	}
 	switch token := token.(type) {
 	case json.Delim:
 		if token == '{' {
-			return val.validateObject(s, field)
+			return checker.validateObject(s, field)
 		}
 		if s.Items.allowsMultiple() {
-			return val.validateStringList(s, field)
+			return checker.validateStringList(s, field)
 		}
-		return val.validateArray(s, field)
+		return checker.validateArray(s, field)
 	case string:
-		if normalized := val.validateString(s, token, field, false); len(normalized) == 1 && normalized[0] != token {
-			val.replaceValue(before, normalized[0])
+		if normalized := checker.validateString(s, token, field, false); len(normalized) == 1 && normalized[0] != token {
+			checker.replaceValue(before, normalized[0])
 		}
 	case json.Number:
 		number, err := token.Float64()
 		if s.Maximum > s.Minimum && (err != nil || number < float64(s.Minimum) || number > float64(s.Maximum)) {
-			val.addError(field, "%s must be between %d and %d", fieldOrBody(field), s.Minimum, s.Maximum)
+			checker.addError(field, "%s must be between %d and %d", fieldLabel(field), s.Minimum, s.Maximum)
 		}
 	}
 	return nil
 }
 
 // replaceValue replaces the value that was just read. The offset must lie between the previous token and that value.
-func (val *validator) replaceValue(after int64, value any) {
-	start := after + int64(bytes.IndexAny(val.body[after:], `"[`)) // skip the comma or colon, and white space
-	val.normalized = append(append(val.normalized, val.body[val.copied:start]...), mustMarshal(value)...)
-	val.copied = val.dec.InputOffset()
+func (checker *validator) replaceValue(after int64, value any) {
+	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip the comma or colon, and white space
+	checker.normalized = append(append(checker.normalized, checker.body[checker.copied:start]...), mustMarshal(value)...)
+	checker.copied = checker.dec.InputOffset()
 }
 
 // skipValue skips the rest of the value that starts with token.
-func (val *validator) skipValue(token json.Token) (err error) {
+func (checker *validator) skipValue(token json.Token) (err error) {
 	for depth := 0; ; {
 		switch token {
 		case json.Delim('{'), json.Delim('['):
@@ -209,16 +209,16 @@ func (val *validator) skipValue(token json.Token) (err error) {
 		if depth == 0 {
 			return nil
 		}
-		if token, err = val.nextToken(); err != nil {
+		if token, err = checker.nextToken(); err != nil {
 			return err
 		}
 	}
 }
 
-func (val *validator) validateObject(s *Schema, field string) error {
+func (checker *validator) validateObject(s *Schema, field string) error {
 	seen := make(map[string]bool)
-	for val.dec.More() {
-		token, err := val.nextToken()
+	for checker.dec.More() {
+		token, err := checker.nextToken()
 		if err != nil {
 			return err
 		}
@@ -227,60 +227,60 @@ func (val *validator) validateObject(s *Schema, field string) error {
 		property, known := s.Properties[key]
 		switch {
 		case !known && !s.Open:
-			val.addError(truncateInput(name), "unknown field %q", truncateInput(name))
+			checker.addError(truncateInput(name), "unknown field %q", truncateInput(name))
 		case seen[key]:
-			val.addError(truncateInput(name), "%s is specified more than once", truncateInput(name))
+			checker.addError(truncateInput(name), "%s is specified more than once", truncateInput(name))
 		}
 		if !known || seen[key] {
 			property = schemaAny
 		}
 		seen[key] = true
-		if err := val.validateValue(property, name); err != nil {
+		if err := checker.validateValue(property, name); err != nil {
 			return err
 		}
 	}
 	for _, key := range s.Required {
 		if !seen[key] {
-			val.addError(joinFieldPath(field, key), "%s is required", joinFieldPath(field, key))
+			checker.addError(joinFieldPath(field, key), "%s is required", joinFieldPath(field, key))
 		}
 	}
-	_, err := val.nextToken()
+	_, err := checker.nextToken()
 	return err
 }
 
-func (val *validator) validateArray(s *Schema, field string) error {
-	for i := 0; val.dec.More(); i++ {
+func (checker *validator) validateArray(s *Schema, field string) error {
+	for i := 0; checker.dec.More(); i++ {
 		item := s.Items
 		if s.MaxItems > 0 && i >= s.MaxItems {
 			item = schemaAny
 		}
 		if s.MaxItems > 0 && i == s.MaxItems {
-			val.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
+			checker.addError(field, "%s must have at most %d items", fieldLabel(field), s.MaxItems)
 		}
-		if err := val.validateValue(item, fmt.Sprintf("%s[%d]", field, i)); err != nil {
+		if err := checker.validateValue(item, fmt.Sprintf("%s[%d]", field, i)); err != nil {
 			return err
 		}
 	}
-	_, err := val.nextToken()
+	_, err := checker.nextToken()
 	return err
 }
 
 // validateStringList is like validateArray for arrays in which each string may contain several values. It removes
 // duplicates after normalizing the values.
-func (val *validator) validateStringList(s *Schema, field string) error {
-	before := val.dec.InputOffset() - 1
+func (checker *validator) validateStringList(s *Schema, field string) error {
+	before := checker.dec.InputOffset() - 1
 	var given, normalized []string
 	seen := make(map[string]bool)
-	for i := 0; val.dec.More(); i++ {
-		token, err := val.nextToken()
+	for i := 0; checker.dec.More(); i++ {
+		token, err := checker.nextToken()
 		if err != nil {
 			return err
 		}
 		str, isString := token.(string)
 		if !isString {
 			item := fmt.Sprintf("%s[%d]", field, i)
-			val.addError(item, "%s must be %s, not %s", item, "string", jsonType(token))
-			if err := val.skipValue(token); err != nil {
+			checker.addError(item, "%s must be %s, not %s", item, "string", jsonType(token))
+			if err := checker.skipValue(token); err != nil {
 				return err
 			}
 			continue
@@ -288,7 +288,7 @@ func (val *validator) validateStringList(s *Schema, field string) error {
 		if given = append(given, str); s.MaxItems > 0 && len(normalized) > s.MaxItems {
 			continue
 		}
-		for _, text := range val.validateString(s.Items, str, fmt.Sprintf("%s[%d]", field, i), true) {
+		for _, text := range checker.validateString(s.Items, str, fmt.Sprintf("%s[%d]", field, i), true) {
 			if !seen[text] {
 				normalized = append(normalized, text)
 			}
@@ -296,24 +296,24 @@ func (val *validator) validateStringList(s *Schema, field string) error {
 		}
 	}
 	if s.MaxItems > 0 && len(normalized) > s.MaxItems {
-		val.addError(field, "%s must have at most %d items", fieldOrBody(field), s.MaxItems)
+		checker.addError(field, "%s must have at most %d items", fieldLabel(field), s.MaxItems)
 	}
-	if _, err := val.nextToken(); err != nil {
+	if _, err := checker.nextToken(); err != nil {
 		return err
 	}
 	if !slices.Equal(given, normalized) {
-		val.replaceValue(before, normalized)
+		checker.replaceValue(before, normalized)
 	}
 	return nil
 }
 
 // validateString splits a string into its values and returns them in normalized form. If the string is invalid, it
 // records an error and returns nil.
-func (val *validator) validateString(s *Schema, input, field string, multiple bool) []string {
+func (checker *validator) validateString(s *Schema, input, field string, multiple bool) []string {
 	if s.WriteOnly && new(api.Secret).UnmarshalText([]byte(input)) != nil {
-		val.addError(field,
+		checker.addError(field,
 			"%s contains a redacted value; send the actual secret, or omit the field to keep the current one",
-			fieldOrBody(field))
+			fieldLabel(field))
 		return nil
 	}
 	values, err := s.parseString(input, multiple)
@@ -322,11 +322,11 @@ func (val *validator) validateString(s *Schema, input, field string, multiple bo
 	case err == nil && !slices.ContainsFunc(values, tooLong):
 		return values
 	case err == nil || !multiple && tooLong(input):
-		val.addError(field, "%s must be at most %d bytes", fieldOrBody(field), s.MaxLength)
+		checker.addError(field, "%s must be at most %d bytes", fieldLabel(field), s.MaxLength)
 	case len(s.Enum) > 0:
-		val.addError(field, "%s must be one of %s", fieldOrBody(field), strings.Join(s.Enum, ", "))
+		checker.addError(field, "%s must be one of %s", fieldLabel(field), strings.Join(s.Enum, ", "))
 	default:
-		val.addError(field, "%v", err)
+		checker.addError(field, "%v", err)
 	}
 	return nil
 }
@@ -389,7 +389,7 @@ func joinFieldPath(field, key string) string {
 	return field + "." + key
 }
 
-func fieldOrBody(field string) string {
+func fieldLabel(field string) string {
 	if field == "" {
 		return "the body"
 	}

@@ -57,7 +57,7 @@ func TestDecode_reportsAllErrors(t *testing.T) {
 			continue
 		}
 		reported := []string{dirErr.Field}
-		for _, other := range dirErr.Also {
+		for _, other := range dirErr.Others {
 			reported = append(reported, other.Field)
 		}
 		if got := strings.Join(reported, " "); got != fields {
@@ -65,12 +65,12 @@ func TestDecode_reportsAllErrors(t *testing.T) {
 		}
 	}
 	err := schema.Decode([]byte(`{"domains":[`+strings.Repeat(`1,`, 90)+`1]}`), new(api.NewConnection))
-	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || len(dirErr.Also) != 19 {
+	if dirErr, ok := errors.AsType[*directory.Error](err); !ok || len(dirErr.Others) != 19 {
 		t.Errorf("91 invalid items: %v", err)
 	}
 	for _, text := range []string{`{"client_id":7,"max_age":`, `{"client_id":7,}`, `{"issuer":{"a":[}}`} {
 		err := schema.Decode([]byte(text), new(api.NewConnection))
-		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Also) != 0 ||
+		if dirErr, ok := errors.AsType[*directory.Error](err); !ok || dirErr.Field != "" || len(dirErr.Others) != 0 ||
 			!strings.Contains(dirErr.Detail, "not valid JSON") {
 			t.Errorf("%s: %v", text, err)
 		}

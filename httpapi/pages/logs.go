@@ -28,7 +28,7 @@ var logPages = []Page{
 	{
 		Path: "/sync-log/:id", Title: "SCIM request", File: "sync-row", Group: noMenu, Requires: api.Do.GetSyncRow,
 		Show: showSyncRow, Actions: map[string]Action{
-			"replay": replayRow,
+			"replay": replaySyncRow,
 		},
 	},
 	{
@@ -168,7 +168,7 @@ func (req *Request) syncResourceURL(row *api.SyncRow) string {
 	return req.URL("/groups?prefix=" + url.QueryEscape(row.Name))
 }
 
-func replayRow(req *Request) (Result, error) {
+func replaySyncRow(req *Request) (Result, error) {
 	dryRun, err := runOp(req, api.Do.ReplaySyncRow, api.None{}, req.ID)
 	if err != nil {
 		return Result{}, err

@@ -165,7 +165,7 @@ func showMappings(req *Request) (any, error) {
 		form.recordNames(&form.AccessFields, func(string) string { return "" })
 	}
 	form.buildTables(roles)
-	form.testFilter()
+	form.applyFilter()
 	form.Groups.truncate()
 	form.Teams.truncate()
 	versions, err := runOp(req, api.Do.ListAccessVersions, api.None{})
@@ -299,8 +299,8 @@ func (f *mappingForm) buildTables(roles []string) {
 	}
 }
 
-// testFilter splits the loaded groups into those that match the filter and those that do not.
-func (f *mappingForm) testFilter() {
+// applyFilter splits the loaded groups into those that match the filter and those that do not.
+func (f *mappingForm) applyFilter() {
 	settings := new(directory.AccessSettings)
 	for _, name := range f.Auto.Filter {
 		settings.Auto.Filter = append(settings.Auto.Filter, directory.Fold(strings.TrimSpace(name)))

@@ -109,7 +109,7 @@ func (o *overviewData) checkSignIn(req *Request) error {
 	if err := o.checkConnectionRequests(req); err != nil {
 		return err
 	}
-	needProvider, err := ownersNeedProvider(req, organization)
+	needProvider, err := wouldOutageLockOutOwners(req, organization)
 	switch {
 	case err != nil:
 		return err
@@ -187,8 +187,8 @@ func (o *overviewData) warn(text, url string) {
 	o.Warnings = append(o.Warnings, Warning{Text: text, URL: url})
 }
 
-// ownersNeedProvider reports whether an identity provider outage would lock out everyone who can repair single sign-on.
-func ownersNeedProvider(req *Request, organization api.Organization) (bool, error) {
+// wouldOutageLockOutOwners reports whether an identity provider outage would lock out everyone who can repair single sign-on.
+func wouldOutageLockOutOwners(req *Request, organization api.Organization) (bool, error) {
 	addresses := organization.BreakGlass
 	if organization.Root != nil {
 		addresses = append(addresses, organization.Root.Email)

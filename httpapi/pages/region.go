@@ -7,8 +7,8 @@ import (
 	"domicile/internal/api"
 )
 
-// OfRegion lists the operator's pages for the whole region, in menu order.
-var OfRegion = slices.Concat(
+// RegionPages lists the operator's pages for the whole region, in menu order.
+var RegionPages = slices.Concat(
 	regionPages,
 	organizationListPages,
 	applicationPages,

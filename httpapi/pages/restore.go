@@ -10,7 +10,7 @@ import (
 var restorePages = []Page{
 	{
 		Path: "/restore", Title: "Restore", File: "restore", Group: "Access", Requires: api.Do.ListDeletedUsers,
-		Show: showRestorable, Actions: map[string]Action{
+		Show: showRestorePage, Actions: map[string]Action{
 			"restore": restoreUser,
 			"erase":   buttonAction(api.Do.EraseUser, Result{Text: "The person was erased permanently."}, "user"),
 		},
@@ -19,7 +19,7 @@ var restorePages = []Page{
 		Path: "/restore/:id", Title: "Lost access", File: "loss", Group: noMenu, Requires: api.Do.GetLoss, Show: showLoss,
 		Actions: map[string]Action{
 			"restore": requireSelection("users", restoreLoss), "restore-step": restoreStep,
-			"restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": endRestoration,
+			"restore-all": withConfirmation(confirmRestoreAll, restoreAllUsers), "end": removeRestoredAccess,
 		},
 	},
 }
@@ -39,9 +39,9 @@ type deletedUserRow struct {
 	By actorView
 }
 
-// showRestorable lists deleted users and losses. The two lists are paginated separately. The page token for the second
+// showRestorePage lists deleted users and losses. The two lists are paginated separately. The page token for the second
 // list is in the query parameter "losses".
-func showRestorable(req *Request) (any, error) {
+func showRestorePage(req *Request) (any, error) {
 	deleted, err := runForm(req, api.Do.ListDeletedUsers, req.Query)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func lossRestoredResult(restored *api.LossRestored) Result {
 	return Result{Text: "Access was restored."}
 }
 
-func endRestoration(req *Request) (Result, error) {
+func removeRestoredAccess(req *Request) (Result, error) {
 	_, err := runOp(req, api.Do.EndLossRestoration, api.RestorationEnd{}, req.ID)
 	return Result{Text: "The restored access was removed."}, err
 }

@@ -127,7 +127,7 @@ func TestAttack38_rejectsUnsafeURLsAndResponses(t *testing.T) {
 	}
 }
 
-func TestAttack41_perRequestSizeLimit(t *testing.T) {
+func TestAttack41_enforcesPerRequestSizeLimit(t *testing.T) {
 	url := startServer(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `"0123456789"`) })
 	c := newTestClient(t, loopbackConfig())
 	var s string
@@ -161,7 +161,7 @@ func TestAttack39_redirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestAttack41_timeouts(t *testing.T) {
+func TestAttack41_slowResponsesTimeOut(t *testing.T) {
 	release := make(chan struct{})
 	silent := startServer(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {
@@ -222,7 +222,7 @@ func TestGetJSON_returnsContextCanceled(t *testing.T) {
 	}
 }
 
-func TestAttack58_certificates(t *testing.T) {
+func TestAttack58_rejectsUntrustedCertificates(t *testing.T) {
 	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) }))
 	s.Config.ErrorLog = nil
 	t.Cleanup(s.Close)
@@ -355,7 +355,7 @@ func TestNew_defaultTimeoutsAllowForRetries(t *testing.T) {
 
 // The name first resolves to a public address, so a check before dialing would pass. The second lookup returns a
 // loopback address, and that is the address that the client dials.
-func TestAttack40_rebinding(t *testing.T) {
+func TestAttack40_blocksDNSRebinding(t *testing.T) {
 	var lookups atomic.Int32
 	resolver := newFakeResolver(t, func() net.IP {
 		if lookups.Add(1) == 1 {
@@ -422,7 +422,7 @@ func buildDNSResponse(query []byte, next func() net.IP) []byte {
 	return resp
 }
 
-func TestAttack38_dial(t *testing.T) {
+func TestAttack38_dialRejectsDisallowedAddresses(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -89,7 +89,7 @@ func exchange(ctx context.Context, conn *tls.Conn) (tls.ConnectionState, error) 
 	return conn.ConnectionState(), err
 }
 
-func TestPeerTLS_sameRegion(t *testing.T) {
+func TestPeerTLS_acceptsPeerInSameRegion(t *testing.T) {
 	us := newRegion(t, "us")
 	a := newPeer(t, t.TempDir(), us, "n1")
 	b := newPeer(t, t.TempDir(), us, "n2")
@@ -248,7 +248,7 @@ func TestPeerTLS_rejectsInvalidFiles(t *testing.T) {
 	})
 }
 
-func TestPeerTLS_reload(t *testing.T) {
+func TestPeerTLS_reloadsChangedFiles(t *testing.T) {
 	us := newRegion(t, "us")
 	dir := t.TempDir()
 	server := newPeer(t, dir, us, "n1")
@@ -290,7 +290,7 @@ func TestPeerTLS_reload(t *testing.T) {
 	}
 }
 
-func TestPeerTLS_authorityRotation(t *testing.T) {
+func TestPeerTLS_connectsDuringCARotation(t *testing.T) {
 	old := newRegion(t, "us")
 	cert, key, err := RenewAuthority(old.cert, time.Now())
 	if err != nil {

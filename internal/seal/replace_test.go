@@ -58,7 +58,7 @@ func TestReplace_updatesAllDerivedKeys(t *testing.T) {
 	}
 }
 
-func TestReplace_whileSealing(t *testing.T) {
+func TestReplace_isSafeWhileSealing(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("log")
 	var stream bytes.Buffer

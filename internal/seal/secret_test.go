@@ -98,7 +98,7 @@ func TestSecret_basics(t *testing.T) {
 	}
 }
 
-func TestSecret_fromJSON(t *testing.T) {
+func TestSecret_decodesFromJSON(t *testing.T) {
 	var body struct{ ClientSecret Secret }
 	if err := json.Unmarshal([]byte(`{"clientSecret":"s3"}`), &body); err != nil || body.ClientSecret.Reveal() != "s3" {
 		t.Errorf("got %q, %v", body.ClientSecret.Reveal(), err)

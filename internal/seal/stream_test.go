@@ -103,7 +103,7 @@ func TestStream_detectsEveryModifiedByte(t *testing.T) {
 	}
 }
 
-func TestStream_boundToAADAndKey(t *testing.T) {
+func TestStream_requiresSameAADAndKey(t *testing.T) {
 	ring := GenerateKeyring()
 	box := ring.Box("snapshot", "us")
 	sealed := sealStream(t, box, pattern(10))

@@ -101,7 +101,7 @@ func TestOps(t *testing.T) {
 	}
 }
 
-func TestOps_emptyConfig(t *testing.T) {
+func TestOps_worksWithEmptyConfig(t *testing.T) {
 	url := startOps(t, OpsConfig{})
 	for path, want := range map[string]int{
 		"/healthz": 200, "/readyz": 200, "/status": 404, "/metrics": 404, "/debug/loglevel": 404,

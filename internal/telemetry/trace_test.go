@@ -53,7 +53,7 @@ func openTracing(t *testing.T, sample float64) (*Tracing, func() map[string]span
 	}
 }
 
-func TestTracing_sampled(t *testing.T) {
+func TestTracing_exportsSampledSpans(t *testing.T) {
 	tracing, read := openTracing(t, 1)
 	ctx, root := tracing.Tracer("httpapi").Start(t.Context(), "root", trace.WithSpanKind(trace.SpanKindServer))
 	_, child := tracing.Tracer("scim").Start(ctx, "child", trace.WithAttributes(attribute.Int("count", 3)))
@@ -125,7 +125,7 @@ func TestTracing_unsampledErrorIsExported(t *testing.T) {
 	}
 }
 
-func TestTracing_ratio(t *testing.T) {
+func TestTracing_honorsSampleRatio(t *testing.T) {
 	tracing, read := openTracing(t, 0.25)
 	sampled := 0
 	for range 2000 {
@@ -228,7 +228,7 @@ func TestTracing_scrubsErrorsFromSampledSpans(t *testing.T) {
 	}
 }
 
-func TestNewTracing_badFile(t *testing.T) {
+func TestNewTracing_failsIfFileCannotBeOpened(t *testing.T) {
 	if _, err := NewTracing(t.Context(), TraceConfig{File: t.TempDir() + "/no/such/dir"}); err == nil {
 		t.Error("no error")
 	}
@@ -267,7 +267,7 @@ func TestTracing_retriesUntilCollectorRecovers(t *testing.T) {
 }
 
 // If the collector is down, Shutdown still succeeds and logs that spans were lost.
-func TestTracing_shutdownWithoutCollector(t *testing.T) {
+func TestTracing_shutdownSucceedsIfCollectorIsDown(t *testing.T) {
 	requests := make(chan struct{}, 100)
 	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		requests <- struct{}{}

@@ -93,7 +93,7 @@ func TestBufferedWriter_dropsWholeLines(t *testing.T) {
 	}
 }
 
-func TestBufferedWriter_close(t *testing.T) {
+func TestBufferedWriter_closeFlushesRemainingLines(t *testing.T) {
 	var s fakeSink
 	w := NewBufferedWriter(&s, WriterConfig{FlushEvery: time.Second})
 	fmt.Fprint(w, "last words\n")
@@ -111,7 +111,7 @@ func TestBufferedWriter_close(t *testing.T) {
 	}
 }
 
-func TestBufferedWriter_sinkError(t *testing.T) {
+func TestBufferedWriter_reportsSinkError(t *testing.T) {
 	broken := errors.New("disk full")
 	w := NewBufferedWriter(&fakeSink{err: broken}, WriterConfig{})
 	fmt.Fprint(w, "line\n")
@@ -120,7 +120,7 @@ func TestBufferedWriter_sinkError(t *testing.T) {
 	}
 }
 
-func TestBufferedWriter_concurrent(t *testing.T) {
+func TestBufferedWriter_supportsConcurrentWrites(t *testing.T) {
 	var s fakeSink
 	w := NewBufferedWriter(&s, WriterConfig{FlushEvery: time.Millisecond})
 	var writers sync.WaitGroup

@@ -15,7 +15,7 @@ import (
 	"domicile/internal/seal"
 )
 
-func (h *harness) editAcmeFields(change func(*command.OrganizationFields)) {
+func (h *harness) updateAcmeSettings(change func(*command.OrganizationFields)) {
 	o, _ := h.FSM.View().Organization(acme)
 	fields := command.OrganizationFields(o.Record().OrganizationFields)
 	change(&fields)
@@ -58,7 +58,7 @@ func TestSetReferenceID(t *testing.T) {
 			{Kind: directory.ReferenceTeam, ID: string(directory.AutomaticTeam(acme, "staff")), Value: "t7"},
 		},
 	})
-	h.editAcmeFields(func(f *command.OrganizationFields) { f.ReferenceID = "c1" })
+	h.updateAcmeSettings(func(f *command.OrganizationFields) { f.ReferenceID = "c1" })
 	claims, err := h.Userinfo(t.Context(), rosaToken)
 	if err != nil || claims.ReferenceID != "42" || claims.Organization.ReferenceID != "c1" ||
 		claims.Teams[0].ReferenceID != "t7" {
@@ -66,7 +66,7 @@ func TestSetReferenceID(t *testing.T) {
 	}
 }
 
-func TestToken_attributes(t *testing.T) {
+func TestToken_includesConfiguredAttributes(t *testing.T) {
 	h := newHarness(t)
 	long := strings.Repeat("x", 2000)
 	h.MustApply(acme, &command.ReplaceUser{ID: rosa, UserFields: command.UserFields{
@@ -105,7 +105,7 @@ func TestToken_attributes(t *testing.T) {
 		string(claims.Attributes["urn:acme:hr:bio"]) != `"`+long+`"` || claims.AttributesTruncated {
 		t.Errorf("userinfo has %s, %v", claims.Attributes, err)
 	}
-	h.editAcmeFields(func(f *command.OrganizationFields) {
+	h.updateAcmeSettings(func(f *command.OrganizationFields) {
 		f.Withheld = []string{"custom", "title", "family_name", "zoneinfo"}
 	})
 	check("openid profile", `{"given_name":"Rosa","locale":"es-MX"}`)

@@ -15,10 +15,10 @@ import (
 // refreshToken is the content of a refresh token. It is encrypted and bound to its application. It has no expiry of its
 // own, because the session is checked on every use.
 type refreshToken struct {
-	Session []byte   `json:"s"` // hash of the session cookie
-	Scopes  []string `json:"p"`
-	Chain   uint64   `json:"c"`           // seq of the command that consumed the code
-	Turn    uint64   `json:"t,omitempty"` // rotation counter for public clients; see directory.RefreshChain
+	Session  []byte   `json:"s"` // hash of the session cookie
+	Scopes   []string `json:"p"`
+	Chain    uint64   `json:"c"`           // seq of the command that consumed the code
+	Rotation uint64   `json:"t,omitempty"` // rotation counter for public clients; see directory.RefreshChain
 }
 
 func (s *Service) sealRefreshToken(a *directory.Application, t refreshToken) (seal.Secret, error) {
@@ -57,7 +57,7 @@ func (s *Service) refresh(
 			return Tokens{}, err
 		}
 		params.seal = s.tokens.SealDeterministic
-		t.Turn++
+		t.Rotation++
 	}
 	s.Touch(principal.Session)
 	tokens, err := s.mintTokens(view, o, principal, a, params)
@@ -78,7 +78,7 @@ func (s *Service) rotateRefreshToken(
 		return 0, errRevoked // presenting the token again does not cause a ledger write
 	}
 	result, err := s.proposeAsApplication(ctx, a, session, &command.RotateRefresh{
-		Session: session.Hash, Application: a.ID, Chain: t.Chain, TokenIndex: t.Turn,
+		Session: session.Hash, Application: a.ID, Chain: t.Chain, TokenIndex: t.Rotation,
 	})
 	switch kind := directory.KindOf(err); {
 	case kind == directory.KindUnauthenticated || kind == directory.KindNotFound || kind == directory.KindMoved:

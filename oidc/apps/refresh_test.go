@@ -190,7 +190,7 @@ func (h *harness) resetAcmePolicy(change func(*command.OrganizationFields)) {
 	h.MustApply(acme, &command.UpdateOrganization{ExpectVersion: o.Record().Version, OrganizationFields: fields})
 }
 
-func TestRefresh_endsWithTheSession(t *testing.T) {
+func TestRefresh_failsAfterSessionEnds(t *testing.T) {
 	for name, end := range map[string]func(h *harness, cookie string){
 		"lifetime": func(h *harness, _ string) { h.Advance(12 * time.Hour) },
 		"signed out": func(h *harness, cookie string) {
@@ -282,7 +282,7 @@ func TestRefresh_rejectsInvalidRequests(t *testing.T) {
 
 // The application's settings determine whether a refresh token is issued. The scopes in the response show whether one
 // was issued. A refresh may request fewer scopes without affecting later refreshes.
-func TestRefresh_scopes(t *testing.T) {
+func TestRefresh_followsSettingsAndRequestedScopes(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, h.Now())
 	var tokens apps.Tokens

@@ -68,7 +68,7 @@ func TestToken(t *testing.T) {
 
 // Claims are omitted unless a scope requests them. An email address outside the organization's domains is not verified.
 // The root user has the owner role.
-func TestToken_claims(t *testing.T) {
+func TestToken_claimsDependOnScopesAndUser(t *testing.T) {
 	h := newHarness(t)
 	idToken := func(cookie, scope string) map[string]any {
 		tokens, err := h.Token(t.Context(), codeGrantRequest(h.mustAuthorize(cookie, "scope", scope)))
@@ -116,7 +116,7 @@ func TestToken_claims(t *testing.T) {
 }
 
 // The claims contain the organization's current phone policy, but only for users that the organization provisioned.
-func TestToken_phonePolicy(t *testing.T) {
+func TestToken_includesPhonePolicyForProvisionedUsers(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	tokens := h.obtainTokens(cookie)
@@ -292,7 +292,7 @@ func withFormValues(r authserver.Request, pairs ...string) authserver.Request {
 }
 
 // Both client secrets are valid during a rotation. Afterward, only the new secret is valid.
-func TestToken_rotatedSecret(t *testing.T) {
+func TestToken_acceptsBothSecretsDuringRotation(t *testing.T) {
 	h := newHarness(t)
 	cookie := h.signIn(rosa, time.Time{})
 	try := func(secret string, valid bool) {

@@ -99,7 +99,7 @@ func TestAddressChange_requiresEmailedCode(t *testing.T) {
 	h.wantRefusal(err, ReasonReplayed)
 }
 
-func TestAddressChange_requiresFreshRootSessionAndFreeAddress(t *testing.T) {
+func TestAddressChange_requiresRecentRootSignInAndUnusedAddress(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
 	cookie, err := h.RequestEmailCode(t.Context(), EmailCodeRequest{Email: guestAddress, Organization: "acme"})
@@ -163,7 +163,7 @@ func TestAddressChange_limitsEmailsAndAttempts(t *testing.T) {
 }
 
 // Only one of several concurrent confirmations succeeds.
-func TestAddressChange_concurrentConfirmations(t *testing.T) {
+func TestAddressChange_concurrentConfirmationsSucceedOnce(t *testing.T) {
 	h := newHarness(t)
 	root, _ := h.signInAsRoot()
 	cookie, err := h.RequestAddressChange(t.Context(), root, sharedAddress)

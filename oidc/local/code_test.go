@@ -218,7 +218,7 @@ func (h *harness) signInByEmail(email string) directory.OrganizationID {
 	return h.session(&result).Organization
 }
 
-func TestEmailCode_addressInAnotherOrganizationsDomain(t *testing.T) {
+func TestEmailCode_prefersOrganizationThatOwnsDomain(t *testing.T) {
 	h := newHarness(t)
 	h.Advance(time.Minute)
 	h.invite(globex, "zoe@acme.example")
@@ -348,7 +348,7 @@ func (h *harness) mustRequestCode(email, organization, network string) {
 
 // Emails to one address are limited, whether or not the request names the organization. The response does not reveal
 // that the limit was reached.
-func TestEmails_limitedPerAddress(t *testing.T) {
+func TestEmails_areLimitedPerAddress(t *testing.T) {
 	h := newHarness(t)
 	for i := range 2 * maxEmailsPerNetwork {
 		h.mustRequestCode(staffAddress, []string{"", "acme"}[i%2], "")
@@ -371,7 +371,7 @@ func TestEmails_limitedPerAddress(t *testing.T) {
 
 // An attacker on one network cannot exhaust the email limit of a user on another network. There is also a total limit
 // across all networks.
-func TestEmails_limitedPerNetwork(t *testing.T) {
+func TestEmails_areLimitedPerNetwork(t *testing.T) {
 	h := newHarness(t)
 	sent := 0
 	for _, tc := range []struct {

@@ -92,7 +92,7 @@ func TestEnrollment_invalidLinksStayInvalid(t *testing.T) {
 }
 
 // Only one of several concurrent requests with the same link succeeds.
-func TestEnrollment_concurrentRequests(t *testing.T) {
+func TestEnrollment_concurrentRequestsSucceedOnce(t *testing.T) {
 	h := newHarness(t)
 	for _, address := range []string{rootAddress, guestAddress} {
 		token := h.enrollmentToken(address)
@@ -226,7 +226,7 @@ func (h *harness) caller(result *SignedIn) Caller {
 	return Caller{User: user, Organization: o.Record(), Session: session}
 }
 
-func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
+func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.enroll(rootAddress, key)
 	browser, response := h.signChallenge(key)
@@ -278,7 +278,7 @@ func TestCredentials_managedAfterRecentSignIn(t *testing.T) {
 
 // Users can manage only their own credentials. Access is refused for break-glass sessions and for sessions from an
 // identity provider. It is also refused for sessions that were opened before the root user's address changed.
-func TestCredentials_managedOnlyByTheirOwner(t *testing.T) {
+func TestCredentials_onlyOwnerCanManage(t *testing.T) {
 	h := newHarness(t)
 	breakGlass := newAuthenticator()
 	key := newAuthenticator()

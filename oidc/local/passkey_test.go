@@ -99,7 +99,7 @@ func TestPasskey_breakGlassRequiresEmailedCode(t *testing.T) {
 	h.wantRefusal(err, ReasonReplayed)
 }
 
-func TestPasskey_refusals(t *testing.T) {
+func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.enroll(rootAddress, key)
 	check := func(v Browser, response []byte, want Reason) {

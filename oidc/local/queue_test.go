@@ -114,7 +114,7 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 
 // If no email can be sent, known and unknown addresses get the same refusal. The request does not count toward the
 // address's email limit.
-func TestCode_queueFull(t *testing.T) {
+func TestCode_isRefusedWhenQueueIsFull(t *testing.T) {
 	h := newHarness(t)
 	h.queue.slots = make(chan struct{}, 2)
 	var once sync.Once
@@ -154,7 +154,7 @@ func TestCode_queueFull(t *testing.T) {
 
 // If the request times out before the mail server accepts an enrollment email, delivery continues. The error tells the
 // caller that the email may still arrive.
-func TestMailSetup_slowMailServer(t *testing.T) {
+func TestMailSetup_deliveryContinuesAfterTimeout(t *testing.T) {
 	h := newHarness(t)
 	unblock := make(chan struct{})
 	deliver := h.deps.Mail

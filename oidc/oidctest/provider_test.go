@@ -171,7 +171,7 @@ func TestSignIn(t *testing.T) {
 	}
 }
 
-func TestSignIn_wrongPassword(t *testing.T) {
+func TestSignIn_rejectsWrongPassword(t *testing.T) {
 	rp := newRelyingParty(t, oidctest.Config{})
 	status, body := rp.signInWith(oidctest.NewBrowser(nil), "wrong")
 	if status != http.StatusUnauthorized || !strings.Contains(body, "is wrong") ||
@@ -466,7 +466,7 @@ func TestPrivateKeyJWT(t *testing.T) {
 	}
 }
 
-func TestNew_loopbackOnly(t *testing.T) {
+func TestNew_requiresLoopbackAddress(t *testing.T) {
 	for _, addr := range []string{"0.0.0.0:0", ":0", "192.0.2.1:0", "example.com:0", "[::]:0", "nonsense"} {
 		if _, err := oidctest.New(oidctest.Config{Addr: addr}); !errors.Is(err, oidctest.ErrNotLoopback) {
 			t.Errorf("New(%q) = %v", addr, err)

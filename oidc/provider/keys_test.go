@@ -144,7 +144,7 @@ func TestParseKeys_rejectsInvalidOrOversizedSets(t *testing.T) {
 	}
 }
 
-func TestAlgorithms_keepsOnlySupportedOnes(t *testing.T) {
+func TestSupportedAlgorithms_dropsUnsupportedAlgorithms(t *testing.T) {
 	for announced, want := range map[string]string{
 		"": "RS256", "HS256 none": "", "ES256 RS256 HS256 ES256": "ES256 RS256", "EdDSA PS512": "EdDSA PS512",
 	} {

@@ -409,7 +409,7 @@ func TestApproval(t *testing.T) {
 }
 
 // An error is sent to the redirect URI only if that URI is known to belong to the client.
-func TestAuthorizationErrors(t *testing.T) {
+func TestAuthorize_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 	h := newHarness(t)
 	short := base64.RawURLEncoding.EncodeToString(make([]byte, sha256.Size-1))
 	for name, c := range map[string]struct {
@@ -527,7 +527,7 @@ func TestService_unavailableWhenCutOff(t *testing.T) {
 }
 
 // An error description contains only the characters that RFC 6749 allows.
-func TestErrorDescription_allowedCharacters(t *testing.T) {
+func TestErrorDescription_usesOnlyAllowedCharacters(t *testing.T) {
 	h := newHarness(t)
 	_, err := h.Token(t.Context(), clientRequest(daemon, "ü\"\\\n", "1", "ü\"\\\n", "2"))
 	if oauthErr := wantCode(t, err, authserver.CodeInvalidRequest); strings.ContainsFunc(oauthErr.Detail, func(r rune) bool {

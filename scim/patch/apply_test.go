@@ -397,7 +397,7 @@ func TestApply_errors(t *testing.T) {
 	}
 }
 
-func TestApply_atomic(t *testing.T) {
+func TestApply_isAtomic(t *testing.T) {
 	rt := schema.User()
 	current := mustParseResource(t, rt, ann)
 	before := string(schema.Encode(rt, current))
@@ -477,7 +477,7 @@ func scimType(err error) string {
 	return ""
 }
 
-func TestParseDocument_envelope(t *testing.T) {
+func TestParseDocument_validatesEnvelope(t *testing.T) {
 	op := `{"op":"replace","path":"title","value":"x"}`
 	tests := []struct {
 		name, body, want string
@@ -529,7 +529,7 @@ func TestParseDocument_errorIncludesOperationNumber(t *testing.T) {
 	}
 }
 
-func TestApply_immutableAttribute(t *testing.T) {
+func TestApply_protectsImmutableAttribute(t *testing.T) {
 	const urn = "urn:example:badge"
 	rt := schema.User().With(schema.Extension{Schema: &schema.Schema{ID: urn, Attributes: []schema.Attribute{
 		{Name: "number", Type: schema.TypeInteger, Mutability: schema.Immutable},

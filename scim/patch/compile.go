@@ -68,7 +68,7 @@ func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Ob
 			err = c.reader.IgnoreUnknown(c.rt, text)
 		case path.Attr == nil:
 			err = c.compileSchemaOperation(v, path.URN, o[key])
-		case isSchemas(path) || isReadOnly(path):
+		case targetsSchemasAttribute(path) || isReadOnly(path):
 		default:
 			err = c.compileAttribute(v, path, o[key])
 		}
@@ -79,7 +79,9 @@ func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Ob
 	return nil
 }
 
-func isSchemas(path filter.Path) bool { return path.URN == "" && path.Attr.Name == "schemas" }
+func targetsSchemasAttribute(path filter.Path) bool {
+	return path.URN == "" && path.Attr.Name == "schemas"
+}
 
 func isReadOnly(path filter.Path) bool {
 	return path.Attr.Mutability == schema.ReadOnly || path.Sub != nil && path.Sub.Mutability == schema.ReadOnly
@@ -121,7 +123,7 @@ func (c *compiler) compileAttribute(v verb, path filter.Path, value any) error {
 	switch {
 	case path.Attr.Mutability == schema.WriteOnly:
 		return nil // passwords are accepted and discarded
-	case isSchemas(path):
+	case targetsSchemasAttribute(path):
 		return c.compileSchemas(s, value)
 	case path.Attr.Linked:
 		return c.compileMembers(s, value)

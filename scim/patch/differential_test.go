@@ -11,9 +11,9 @@ import (
 	"domicile/scim/schema"
 )
 
-// TestApply_differential applies random PATCH documents and compares the results against a reference implementation. It
+// TestApply_matchesReference applies random PATCH documents and compares the results against a reference implementation. It
 // uses the strict dialect, which follows the RFC.
-func TestApply_differential(t *testing.T) {
+func TestApply_matchesReference(t *testing.T) {
 	for seed := range uint64(400) {
 		runDifferential(t, seed)
 	}

@@ -133,9 +133,9 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestMembers_model checks the combined MembersChange against a simple model, using random documents and groups. The
+// TestMembers_matchModel checks the combined MembersChange against a simple model, using random documents and groups. The
 // model is a set of members that is updated after each operation.
-func TestMembers_model(t *testing.T) {
+func TestMembers_matchModel(t *testing.T) {
 	rt := schema.Group()
 	current := mustParseResource(t, rt, `{"displayName":"G"}`)
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -82,7 +82,7 @@ func formatAsModel(o schema.Object) string {
 	return m.String()
 }
 
-func TestApply_model(t *testing.T) {
+func TestApply_matchesModel(t *testing.T) {
 	rt := schema.User()
 	rng := rand.New(rand.NewPCG(7, 11))
 	for round := range 3000 {

@@ -183,7 +183,7 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 		list = newElements
 	case given && value != nil:
 		list = slices.DeleteFunc(list, func(e map[string]any) bool {
-			return slices.ContainsFunc(asList(value), func(v any) bool { return identifies(v.(map[string]any), e) })
+			return slices.ContainsFunc(asList(value), func(v any) bool { return matchesDescription(v.(map[string]any), e) })
 		})
 	default:
 		list = nil
@@ -194,9 +194,9 @@ func referenceApplyMultiValued(parent map[string]any, verb string, t target, val
 	return storeList(parent, t.attr, list, touched)
 }
 
-// identifies reports whether an element matches all identifying sub-attributes in the description. The labels "primary"
+// matchesDescription reports whether an element matches all identifying sub-attributes in the description. The labels "primary"
 // and "display" are compared only if the description has no other sub-attributes.
-func identifies(description, element map[string]any) bool {
+func matchesDescription(description, element map[string]any) bool {
 	criteria := overlay(nil, description)
 	identifying := maps.Clone(criteria)
 	delete(identifying, "primary")

@@ -252,7 +252,7 @@ func withOverlappingSchemas(t testing.TB, rt *schema.ResourceType) *schema.Resou
 	return rt.With(extensions...)
 }
 
-func TestExtension_resource(t *testing.T) {
+func TestExtension_parsesAndEncodesResource(t *testing.T) {
 	for _, rt := range []*schema.ResourceType{schema.User(), schema.Group()} {
 		rt := withOverlappingSchemas(t, rt.With(schema.Extension{Schema: mustParseExtension(t, badge)}))
 		body := `{"userName":"u","displayName":"d",
@@ -295,7 +295,7 @@ func TestExtension_resource(t *testing.T) {
 }
 
 // Unqualified attribute names keep their meaning when a custom schema is added.
-func TestExtension_unqualifiedNames(t *testing.T) {
+func TestExtension_keepsMeaningOfUnqualifiedNames(t *testing.T) {
 	custom := mustParseExtension(t,
 		`{"id":"urn:example:own","attributes":[{"name":"department"},{"name":"shoe"},{"name":"title"}]}`)
 	rt := schema.User().With(schema.Extension{Schema: custom})
@@ -313,7 +313,7 @@ func TestExtension_unqualifiedNames(t *testing.T) {
 	}
 }
 
-func TestExtension_projection(t *testing.T) {
+func TestExtension_supportsProjection(t *testing.T) {
 	rt := withOverlappingSchemas(t, schema.Group().With(schema.Extension{Schema: mustParseExtension(t, badge)}))
 	o := schema.Object{"schemas": []any{schema.GroupURN}, "id": "1", "displayName": "d",
 		"urn:example:scim:Badge": schema.Object{
@@ -355,7 +355,7 @@ func TestExtension_projection(t *testing.T) {
 	}
 }
 
-func TestImmutable_resource(t *testing.T) {
+func TestImmutable_valuesCannotChange(t *testing.T) {
 	const urn = "urn:example:scim:Badge"
 	rt := schema.User().With(schema.Extension{Schema: mustParseExtension(t, badge)})
 	before := schema.Object{

@@ -240,7 +240,7 @@ func (r *jsonReader) readEscapedString(start int) (string, error) {
 			return string(b), nil
 		case c == '\\':
 			r.pos++
-			char, err := r.readEscape()
+			char, err := r.readEscapeSequence()
 			if err != nil {
 				return "", err
 			}
@@ -255,7 +255,7 @@ func (r *jsonReader) readEscapedString(start int) (string, error) {
 	return "", r.fail("unterminated string")
 }
 
-func (r *jsonReader) readEscape() (rune, error) {
+func (r *jsonReader) readEscapeSequence() (rune, error) {
 	c := r.peek()
 	if at := strings.IndexByte(`"\/bfnrt`, c); at >= 0 && c != 0 {
 		r.pos++

@@ -64,7 +64,7 @@ func TestFind(t *testing.T) {
 }
 
 // If several extensions define the same name, that name is rejected rather than ignored.
-func TestParse_ambiguousName(t *testing.T) {
+func TestParse_rejectsAmbiguousName(t *testing.T) {
 	for _, name := range []string{"number", UserURN + ":number", UserURN + "Number", "number[type eq 7]"} {
 		_, _, err := Read(userWithTwoBadges(), Object{"userName": "u", name: "7"}, Interop())
 		if scimType(err) != InvalidValue || !strings.Contains(err.Error(), "urn:x:badge:1.0:User:Old:number") {

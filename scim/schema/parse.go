@@ -47,7 +47,7 @@ func sortedKeys(o Object) []string {
 // checkSchemas validates the "schemas" attribute, which RFC 7644 §3.1 requires in every body. The client's list is not
 // stored; the server computes it from the attributes that are present.
 func (p *parser) checkSchemas(body Object) error {
-	v, _ := lookup(body, "schemas")
+	v, _ := lookupIgnoreCase(body, "schemas")
 	if v == nil {
 		if !p.Tolerate(MissingSchemas, "schemas") {
 			return NewError(InvalidSyntax, "schemas", `schemas is required; for a %s, set it to ["%s"]`, p.rt.Name,
@@ -163,11 +163,11 @@ func CheckLinks(path string, raw any) error {
 	}
 	for _, item := range items {
 		o, isObject := item.(Object)
-		if _, old := lookup(o, "operation"); old {
+		if _, old := lookupIgnoreCase(o, "operation"); old {
 			return NewError(InvalidValue, path,
 				"%s contains \"operation\", which is SCIM 1.1 syntax; use a SCIM 2.0 application and change members with PATCH operations", path)
 		}
-		if id, _ := lookup(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
+		if id, _ := lookupIgnoreCase(o, "value"); isObject && IsUnassigned(id) && hasAnyValue(o) {
 			return NewError(InvalidValue, path, "every element of %s must have a \"value\" with the ID of the member", path)
 		}
 	}

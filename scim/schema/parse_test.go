@@ -210,7 +210,7 @@ func TestParse_errors(t *testing.T) {
 	}
 }
 
-func TestParse_strict(t *testing.T) {
+func TestParse_strictDialect(t *testing.T) {
 	if _, _, err := Parse(User(), []byte(`{"userName":"u"}`), Strict()); scimType(err) != InvalidSyntax {
 		t.Errorf("missing schemas: %v", err)
 	}
@@ -227,7 +227,7 @@ func TestParse_strict(t *testing.T) {
 	}
 }
 
-func TestParse_entra(t *testing.T) {
+func TestParse_acceptsEntraRequests(t *testing.T) {
 	body := `{` + userHead + `,"userName":"u","department":"Sales","manager":"m1"}`
 	o, quirks, err := Parse(User(), []byte(body), Interop())
 	if err != nil {
@@ -244,7 +244,7 @@ func TestParse_entra(t *testing.T) {
 	}
 }
 
-func TestParse_members(t *testing.T) {
+func TestParse_readsMembers(t *testing.T) {
 	body := `{"displayName":"G","members":[{"value":"a","type":"User","displayName":"A"},{"value":"a"},"b",{"value":"a","display":"again"}]}`
 	o, _, err := Parse(Group(), []byte(body), Interop())
 	if err != nil {
@@ -268,7 +268,7 @@ func TestParse_members(t *testing.T) {
 	}
 }
 
-func TestParse_custom(t *testing.T) {
+func TestParse_readsCustomAttributes(t *testing.T) {
 	const urn = "http://example.com/badge/1.0"
 	rt := User().With(Extension{Required: true, Schema: &Schema{ID: urn, Attributes: []Attribute{
 		{Name: "number", Type: TypeInteger, Required: true},

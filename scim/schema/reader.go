@@ -151,7 +151,7 @@ func (r *Reader) ReadElement(a *Attribute, path string, v any) (any, error) {
 		}
 	}
 	if o, ok := v.(Object); ok && len(o) > 0 && a.Type != TypeComplex {
-		inner, found := lookup(o, "value")
+		inner, found := lookupIgnoreCase(o, "value")
 		if !found || !r.Tolerate(ObjectForText, path) {
 			return nil, r.typeError(a, path, v)
 		}
@@ -166,7 +166,7 @@ func (r *Reader) ReadElement(a *Attribute, path string, v any) (any, error) {
 	return r.readScalar(a, path, v)
 }
 
-func lookup(o Object, name string) (any, bool) {
+func lookupIgnoreCase(o Object, name string) (any, bool) {
 	for key, v := range o {
 		if strings.EqualFold(key, name) {
 			return v, true

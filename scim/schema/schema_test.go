@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestSplitURN_longest(t *testing.T) {
+func TestSplitURN_prefersLongestMatch(t *testing.T) {
 	long := &Schema{ID: "urn:x:2.0:User", Attributes: []Attribute{{Name: "a"}}}
 	rt := User().With(Extension{Schema: &Schema{ID: "urn:x:2.0"}}, Extension{Schema: long})
 	if s, rest := rt.SplitURN("urn:x:2.0:User:a.b"); s != long || rest != "a.b" {

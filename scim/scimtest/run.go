@@ -164,7 +164,7 @@ func (p *player) play(s Step) []outcome {
 	var wg sync.WaitGroup
 	for i, part := range s.Parallel {
 		wg.Go(func() {
-			outcomes[i] = p.exchange(part)
+			outcomes[i] = p.sendAndCheck(part)
 			outcomes[i].name = strings.TrimPrefix(s.Name+" / "+part.Name, " / ")
 		})
 	}
@@ -172,8 +172,8 @@ func (p *player) play(s Step) []outcome {
 	return outcomes
 }
 
-// exchange sends the request of a step and checks the response.
-func (p *player) exchange(s Step) outcome {
+// sendAndCheck sends the request of a step and checks the response.
+func (p *player) sendAndCheck(s Step) outcome {
 	failure := func(text string) outcome { return outcome{name: s.Name, failures: []string{text}} }
 	if err := pause.For(p.ctx, time.Duration(s.SleepMs)*time.Millisecond); err != nil && s.SleepMs > 0 {
 		return failure(err.Error())

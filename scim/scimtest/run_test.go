@@ -76,7 +76,7 @@ func newConversation(t *testing.T, steps string) Conversation {
 	return c
 }
 
-func TestRun_passes(t *testing.T) {
+func TestRun_passesOnExpectedResponses(t *testing.T) {
 	steps := map[string]string{
 		"defaults": `[{"name":"s","method":"GET","path":"/Users","expect":{"status":200,"json":[["$.uri","eq","/a/Users"],["$.accept","eq","application/scim+json"],
 			["$.auth","eq","Bearer token-a"],["$.agent","eq",false],["$.type","eq",""]]}}]`,
@@ -114,7 +114,7 @@ func TestRun_passes(t *testing.T) {
 	}
 }
 
-func TestRun_fails(t *testing.T) {
+func TestRun_failsOnUnexpectedResponses(t *testing.T) {
 	tests := []struct{ name, step, want string }{
 		{"status", `"path":"/x","expect":{"status":404}`, "status 200, want [404]"},
 		{"assertion", `"path":"/x","expect":{"status":200,"json":[["$.count","eq","3"]]}`, "$.count is"},
@@ -180,7 +180,7 @@ func TestRunAll(t *testing.T) {
 	}
 }
 
-func TestRun_unreachable(t *testing.T) {
+func TestRun_failsIfServerIsUnreachable(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	server.Close()
 	r := Runner{Tenant: func(context.Context, string) (Tenant, error) { return Tenant{Base: server.URL}, nil }}

@@ -29,13 +29,13 @@ func summarizeResponse(status int, body []byte) Response {
 // request did not change the tenant's data.
 func (p *player) playSingle(s Step) outcome {
 	if !p.checkUnchanged || s.Method == http.MethodGet {
-		return p.exchange(s)
+		return p.sendAndCheck(s)
 	}
 	before, err := p.readState(s.Tenant)
 	if err != nil {
 		return outcome{name: s.Name, failures: []string{err.Error()}}
 	}
-	out := p.exchange(s)
+	out := p.sendAndCheck(s)
 	if out.response.Status < 400 {
 		return out
 	}

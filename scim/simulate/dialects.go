@@ -37,8 +37,8 @@ func FindDialect(name string) (Dialect, bool) {
 // Dialects returns all supported dialects, with the most widely used first.
 func Dialects() []Dialect {
 	return []Dialect{
-		entra(), entraCompliant(), okta(), oktaWizard(), oneLogin(), jumpCloud(), google(), keycloak(), authentik(), auth0(),
-		ping(), pocketID(),
+		entraDialect(), entraCompliantDialect(), oktaDialect(), oktaWizardDialect(), oneLoginDialect(), jumpCloudDialect(), googleDialect(), keycloakDialect(), authentikDialect(), auth0Dialect(),
+		pingDialect(), pocketIDDialect(),
 	}
 }
 
@@ -77,7 +77,7 @@ func withSchemas(urns ...string) func(resource) {
 	return func(r resource) { r["schemas"] = urns }
 }
 
-func entra() Dialect {
+func entraDialect() Dialect {
 	m := defaultHTTPBehavior("")
 	m.contentType, m.spaceAsPlus = mediaSCIM+charsetUTF8, true
 	return Dialect{
@@ -110,8 +110,8 @@ func decorateEntraUser(r resource) {
 	r["roles"] = []any{}
 }
 
-func entraCompliant() Dialect {
-	d := entra()
+func entraCompliantDialect() Dialect {
+	d := entraDialect()
 	d.Name = "entra-compliant"
 	d.Title = "Microsoft Entra ID with aadOptscim062020 in the tenant URL"
 	d.Quirks = "uses lowercase operations and JSON booleans; sends updates without a path, as one object keyed by dotted names and URNs; removes members with a filtered path"
@@ -120,7 +120,7 @@ func entraCompliant() Dialect {
 	return d
 }
 
-func okta() Dialect {
+func oktaDialect() Dialect {
 	return Dialect{
 		Name: "okta", Title: "Okta, catalog application", Concurrency: 8,
 		Quirks: "sends a placeholder password with every new user; updates the profile with PUT, and the status with a PATCH that has no path; never deletes users; includes the group name in every Group Push update; imports page by page; accepts Retry-After only in whole seconds",
@@ -163,8 +163,8 @@ func decorateOktaUser(r resource) {
 	r["password"] = "1mz050nq"
 }
 
-func oktaWizard() Dialect {
-	d := okta()
+func oktaWizardDialect() Dialect {
+	d := oktaDialect()
 	d.Name = "okta-wizard"
 	d.Title = "Okta, application from the integration wizard"
 	d.Quirks = "makes every change, including deactivation, with a GET followed by a PUT; the PUT contains the whole user, or the whole group with all its members"
@@ -173,7 +173,7 @@ func oktaWizard() Dialect {
 	return d
 }
 
-func oneLogin() Dialect {
+func oneLoginDialect() Dialect {
 	m := defaultHTTPBehavior("")
 	m.accept = mediaJSON
 	m.contentType = mediaJSON
@@ -209,7 +209,7 @@ func decorateOneLoginUser(r resource) {
 	r["id"] = nil
 }
 
-func jumpCloud() Dialect {
+func jumpCloudDialect() Dialect {
 	return Dialect{
 		Name: "jumpcloud", Title: "JumpCloud, custom SCIM", Concurrency: 8,
 		Quirks:       "creates and deletes a user and a group in its connection test; sends one operation per attribute; re-adds existing members; deactivates users before deleting them",
@@ -229,7 +229,7 @@ func jumpCloud() Dialect {
 	}
 }
 
-func google() Dialect {
+func googleDialect() Dialect {
 	return Dialect{
 		Name: "google", Title: "Google Workspace, catalog application", Concurrency: 4,
 		Quirks:       "provisions only users, not groups",
@@ -245,7 +245,7 @@ func google() Dialect {
 	}
 }
 
-func keycloak() Dialect {
+func keycloakDialect() Dialect {
 	return Dialect{
 		Name: "keycloak", Title: "Keycloak with a SCIM client extension", Concurrency: 8,
 		Quirks: "creates resources without looking them up first; sends \"true\" as a string in PATCH; uses relative references in members; replaces all members at once; times out after 5 seconds and makes up to ten attempts",
@@ -272,7 +272,7 @@ func keycloak() Dialect {
 	}
 }
 
-func authentik() Dialect {
+func authentikDialect() Dialect {
 	m := defaultHTTPBehavior("goauthentik.io")
 	m.accept, m.contentType = "*/*", mediaJSON
 	return Dialect{
@@ -293,7 +293,7 @@ func authentik() Dialect {
 	}
 }
 
-func auth0() Dialect {
+func auth0Dialect() Dialect {
 	return Dialect{
 		Name: "auth0", Title: "Auth0, outbound SCIM event stream", Concurrency: 8,
 		Quirks: "times out after 1.5 seconds, retries once after 250 ms regardless of Retry-After, then redelivers the event later; finds users only by externalId; provisions no groups; sends Content-Type on requests without a body",
@@ -321,7 +321,7 @@ func auth0() Dialect {
 	}
 }
 
-func ping() Dialect {
+func pingDialect() Dialect {
 	return Dialect{
 		Name: "ping", Title: "PingFederate, SCIM provisioner", Concurrency: 4,
 		Quirks:       "capitalizes filter operators, uses PUT for all updates, finds a group by listing all groups",
@@ -344,7 +344,7 @@ func ping() Dialect {
 	}
 }
 
-func pocketID() Dialect {
+func pocketIDDialect() Dialect {
 	return Dialect{
 		Name: "pocket-id", Title: "Pocket ID", Concurrency: 1,
 		Quirks:       "reads all resources in pages of 1,000 before each cycle, matches them by externalId and updates them with PUT; the real product deletes all unknown resources, but the simulator deletes only its own",

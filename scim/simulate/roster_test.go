@@ -15,7 +15,7 @@ func newTestPlan(d Dialect, seed uint64, people, teams int) plan {
 }
 
 func TestRoster_isDeterministic(t *testing.T) {
-	p := newTestPlan(entra(), 7, 120, 12)
+	p := newTestPlan(entraDialect(), 7, 120, 12)
 	one, other := p.initialRoster(), p.initialRoster()
 	for cycle := range 4 {
 		if !reflect.DeepEqual(one, other) {
@@ -28,7 +28,7 @@ func TestRoster_isDeterministic(t *testing.T) {
 		}
 		one, other = next, p.nextRoster(other, cycle+1)
 	}
-	q := newTestPlan(entra(), 8, 120, 12)
+	q := newTestPlan(entraDialect(), 8, 120, 12)
 	if reflect.DeepEqual(p.initialRoster(), q.initialRoster()) {
 		t.Error("a different seed produced the same directory")
 	}
@@ -89,7 +89,7 @@ func checkRoster(t *testing.T, p *plan, r *Roster) {
 }
 
 func TestRoster_generatesEveryKindOfChange(t *testing.T) {
-	p := newTestPlan(entra(), 3, 200, 30)
+	p := newTestPlan(entraDialect(), 3, 200, 30)
 	before := p.initialRoster()
 	counts := make(map[string]int)
 	for cycle := range 3 {

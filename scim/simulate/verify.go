@@ -31,7 +31,7 @@ func (s *session) verify(ctx context.Context) error {
 	}
 	s.verifyUsers(listed)
 	s.verifyGroups(listedGroups)
-	return s.verifyEach(ctx)
+	return s.verifyEachResource(ctx)
 }
 
 // verifyCursors lists the users with cursor pagination (RFC 9865) and compares the result with the earlier listing. It
@@ -156,9 +156,9 @@ func (s *session) reportLeftovers(byID map[string]resource, inRoster func(name s
 	}
 }
 
-// verifyEach reads every user and group by ID. It checks each membership from both sides, in the group's "members" and
+// verifyEachResource reads every user and group by ID. It checks each membership from both sides, in the group's "members" and
 // in the user's "groups".
-func (s *session) verifyEach(ctx context.Context) error {
+func (s *session) verifyEachResource(ctx context.Context) error {
 	groupIDs := make([]map[string]bool, len(s.people)) // each user's group IDs, indexed by Person.Key
 	for i := range groupIDs {
 		groupIDs[i] = make(map[string]bool)

@@ -279,7 +279,7 @@ func (r *Recorder) enqueueRows() {
 	for org, f := range r.failures {
 		r.summarizeSuppressed(f, second)
 		for rows := f.rows; len(rows) > 0; {
-			n := batchLen(rows)
+			n := countRowsThatFit(rows)
 			r.enqueue(org, &command.AppendSyncLog{Rows: rows[:n:n]})
 			rows = rows[n:]
 		}
@@ -327,8 +327,8 @@ func appendSuppressedCount(detail string, n int) string {
 // maxDetail is the maximum length of a row's detail in the ledger, in bytes.
 const maxDetail = 500
 
-// batchLen returns how many rows, from the start of the slice, fit in one command.
-func batchLen(rows []directory.SyncRow) int {
+// countRowsThatFit returns how many rows, from the start of the slice, fit in one command.
+func countRowsThatFit(rows []directory.SyncRow) int {
 	size := 0
 	for i := range rows {
 		size += rows[i].TextSize() + len(rows[i].Detail)

@@ -239,12 +239,12 @@ func countUses(t *testing.T, commands []command.Command) int {
 	t.Helper()
 	n := 0
 	for _, c := range commands {
-		tt, ok := c.Payload.(*command.TouchTokens)
-		if !ok || len(tt.Uses) > command.MaxTokenUses || c.Organization != "" {
+		cmd, ok := c.Payload.(*command.TouchTokens)
+		if !ok || len(cmd.Uses) > command.MaxTokenUses || c.Organization != "" {
 			t.Errorf("command %v", c)
 			continue
 		}
-		n += len(tt.Uses)
+		n += len(cmd.Uses)
 	}
 	return n
 }

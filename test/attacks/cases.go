@@ -25,12 +25,12 @@ const (
 // responseTests returns a reference to the subtests that check an identity provider's responses during sign-in. The
 // subtest names start with the attack number.
 func responseTests(number, minCount int) testRef {
-	return testRef{httpapi, fmt.Sprintf("TestAttacks_idpResponses/%02d_", number), minCount}
+	return testRef{httpapi, fmt.Sprintf("TestAttacks_maliciousProviderResponsesAreRejected/%02d_", number), minCount}
 }
 
 // discoveryTests is like responseTests, but for the identity provider's discovery document.
 func discoveryTests(number, minCount int) testRef {
-	return testRef{httpapi, fmt.Sprintf("TestAttacks_discovery/%02d_", number), minCount}
+	return testRef{httpapi, fmt.Sprintf("TestAttacks_invalidDiscoveryDocumentIsRejected/%02d_", number), minCount}
 }
 
 // cases lists the attacks by number. Test names contain these numbers, so do not renumber them.
@@ -42,7 +42,7 @@ var cases = [...]attack{
 	5: {"audience or authorized party is another client", []testRef{responseTests(5, 4)}},
 	6: {
 		"nonce that is missing, wrong, or from another browser",
-		[]testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceOfAnotherBrowser", 1}},
+		[]testRef{responseTests(6, 2), {httpapi, "TestAttack06_nonceFromAnotherBrowserIsRejected", 1}},
 	},
 	7:  {"token from the future, from long ago, or without timestamps", []testRef{responseTests(7, 6)}},
 	8:  {"subject missing, empty, too long or a number", []testRef{responseTests(8, 4)}},
@@ -54,22 +54,22 @@ var cases = [...]attack{
 	}},
 	13: {
 		"callback from another browser, or without a transaction",
-		[]testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowser", 5}},
+		[]testRef{{httpapi, "TestAttack13_callbackFromAnotherBrowserIsRefused", 5}},
 	},
 	14: {
 		"one connection's transaction used at another connection's callback",
-		[]testRef{{httpapi, "TestAttack14_callbackForAnotherConnection", 1}},
+		[]testRef{{httpapi, "TestAttack14_callbackForAnotherConnectionIsRefused", 1}},
 	},
 	15: {"mix-up at a shared redirect URI; the honest provider sends its issuer", []testRef{
-		responseTests(15, 1), {httpapi, "TestAttack15_mixUpAtSharedRedirectURI", 3},
+		responseTests(15, 1), {httpapi, "TestAttack15_mixUpAtSharedRedirectURIFails", 3},
 	}},
 	16: {"mix-up where the provider does not send its issuer", []testRef{
-		{httpapi, "TestAttack16_mixUpWithoutIssuer", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
+		{httpapi, "TestAttack16_mixUpWithoutIssuerFails", 1}, {httpapi, "TestAttack16_sharedRedirectURIRequiresReview", 1},
 		{httpapi, "TestAttack16_issStaysRequiredAtSharedRedirectURI", 1},
 	}},
 	17: {
 		"discovery names another provider's authorization endpoint",
-		[]testRef{{httpapi, "TestAttack17_redirectPerConnection", 1}},
+		[]testRef{{httpapi, "TestAttack17_separateRedirectURIsPreventMixUp", 1}},
 	},
 	18: {"response has no issuer although the provider advertises it", []testRef{responseTests(18, 1)}},
 	19: {
@@ -77,37 +77,37 @@ var cases = [...]attack{
 		[]testRef{responseTests(19, 1), {httpapi, "TestAttack19_duplicateParametersAreRejected", 4}},
 	},
 	20: {"replayed callback, including on two nodes at once", []testRef{
-		{httpapi, "TestAttack20_replay", 1}, {httpapi, "TestAttack20_replayOnTwoNodesAtOnce", 1},
-		{e2e, "TestAttack20_callbackOnTwoNodesAtOnce", 1},
+		{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {httpapi, "TestAttack20_replayOnTwoNodesAtOnceIsRefused", 1},
+		{e2e, "TestAttack20_callbackSucceedsOnceAcrossNodes", 1},
 	}},
 	21: {
 		"callback after the connection was disabled or changed",
-		[]testRef{{httpapi, "TestAttack21_connectionChangedDuringSignIn", 6}},
+		[]testRef{{httpapi, "TestAttack21_connectionChangeAbortsPendingSignIn", 6}},
 	},
 	22: {
 		"transaction cookie that is modified, expired, renamed or cross-region",
-		[]testRef{{httpapi, "TestAttack22_transactionCookie", 7}},
+		[]testRef{{httpapi, "TestAttack22_invalidTransactionCookieIsRefused", 7}},
 	},
-	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_idpIgnoresPKCE", 4}}},
+	23: {"provider that ignores the PKCE challenge", []testRef{{httpapi, "TestAttack23_stolenCodeIsUselessEvenWithoutPKCE", 4}}},
 	24: {
 		"one tenant's provider asserts another tenant's email address",
-		[]testRef{{httpapi, "TestAttack24_emailFromAnotherTenant", 1}},
+		[]testRef{{httpapi, "TestAttack24_providerCannotSignInUserOfAnotherTenant", 1}},
 	},
 	25: {"same host, different directory tenant", []testRef{
-		{httpapi, "TestAttack25_otherEntraTenant", 5}, {httpapi, "TestAttack25_emailReassignedWithinTenant", 1},
+		{httpapi, "TestAttack25_otherEntraTenantCannotImpersonateUser", 5}, {httpapi, "TestAttack25_reassignedEmailCannotTakeOverAccount", 1},
 	}},
 	26: {"multi-tenant authority submitted", []testRef{{httpapi, "TestAttack26_multiTenantIssuerIsRejected", 1}}},
 	27: {
 		"account from outside the organization at a shared provider",
-		[]testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomain", 13}},
+		[]testRef{{httpapi, "TestAttack27_googleAccountOutsideHostedDomainIsRefused", 13}},
 	},
-	28: {"new subject with the email address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailAddress", 1}}},
+	28: {"new subject with the email address of a linked user", []testRef{{httpapi, "TestAttack28_reusedEmailCannotTakeOverAccount", 1}}},
 	29: {"victim's email address, unverified", []testRef{responseTests(29, 1)}},
-	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_accountPreHijacking", 4}}},
-	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddresses", 14}}},
-	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_rootUser", 1}}},
+	30: {"account preregistered with the victim's email address", []testRef{{httpapi, "TestAttack30_accountCannotBePreHijacked", 4}}},
+	31: {"look-alike email addresses", []testRef{{httpapi, "TestAttack31_lookalikeEmailAddressesDoNotMatch", 14}}},
+	32: {"user name of the administrator or the root user", []testRef{{httpapi, "TestAttack32_idpCannotSignInAsRoot", 1}}},
 	33: {"user deactivated by SCIM, valid token, just-in-time creation enabled", []testRef{
-		{httpapi, "TestAttack33_deactivated", 1}, {httpapi, "TestAttack33_justInTimeDoesNotRestoreRemovedUsers", 1},
+		{httpapi, "TestAttack33_deactivatedUserCannotSignIn", 1}, {httpapi, "TestAttack33_justInTimeDoesNotRestoreRemovedUsers", 1},
 	}},
 	34: {"foreign or numeric SCIM IDs", []testRef{{httpapi, "TestAttack34_idsAreOpaqueAndScopedToOrganization", 11}}},
 	35: {
@@ -115,43 +115,43 @@ var cases = [...]attack{
 		[]testRef{{httpapi, "TestAttack35_scimCannotTakeOverInvitedUser", 4}},
 	},
 	36: {
-		"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationUnderLoad", 1}},
+		"deactivation while 100 requests are in flight on all nodes", []testRef{{e2e, "TestAttack36_deactivationEndsSessionUnderLoad", 1}},
 	},
 	37: {"node cut off from its leader while a user is deactivated", []testRef{
-		{e2e, "TestAttack37_nodeCutOffFromItsLeader", 2}, {e2e, "TestAttack37_pausedNode", 1},
+		{e2e, "TestAttack37_isolatedNodeStopsServingAfterCutoff", 2}, {e2e, "TestAttack37_pausedNodeStopsAcceptingEndedSession", 1},
 	}},
 	38: {"authority on a private, loopback or metadata address", []testRef{
-		{egress, "TestAttack38_addresses", 1},
+		{egress, "TestAttack38_classifiesAddresses", 1},
 		{egress, "TestAttack38_rejectsUnsafeURLsAndResponses", 19},
-		{egress, "TestAttack38_dial", 1},
+		{egress, "TestAttack38_dialRejectsDisallowedAddresses", 1},
 		{httpapi, "TestAttack38_internalIssuersAreRejected", 3},
-		{httpapi, "TestAttack38_internalURLsInDiscoveryDocument", 4},
+		{httpapi, "TestAttack38_internalURLsInDiscoveryDocumentAreBlocked", 4},
 	}},
 	39: {"discovery or token endpoint that redirects", []testRef{
 		responseTests(39, 1),
 		discoveryTests(39, 1),
 		{egress, "TestAttack39_redirectIsNotFollowed", 1},
-		{connection, "TestAttack39_discoveryRedirects", 1},
-		{httpapi, "TestAttack39_redirectToInternalAddress", 4},
-		{httpapi, "TestAttack39_redirectDuringRegistration", 1},
+		{connection, "TestAttack39_discoveryDoesNotFollowRedirects", 1},
+		{httpapi, "TestAttack39_redirectToInternalAddressIsNotFollowed", 4},
+		{httpapi, "TestAttack39_redirectDuringRegistrationIsNotFollowed", 1},
 	}},
 	40: {"DNS records that change between check and connection (rebinding)", []testRef{
-		{egress, "TestAttack40_rebinding", 1}, {httpapi, "TestAttack40_rebindingAtRegistration", 31},
-		{httpapi, "TestAttack40_rebindingDuringSignIn", 4},
+		{egress, "TestAttack40_blocksDNSRebinding", 1}, {httpapi, "TestAttack40_rebindingAtRegistrationIsBlocked", 31},
+		{httpapi, "TestAttack40_rebindingDuringSignInIsBlocked", 4},
 	}},
 	41: {"endless, slow or deeply nested documents", []testRef{
 		responseTests(41, 1),
 		discoveryTests(41, 4),
-		{egress, "TestAttack41_perRequestSizeLimit", 1},
-		{egress, "TestAttack41_timeouts", 3},
+		{egress, "TestAttack41_enforcesPerRequestSizeLimit", 1},
+		{egress, "TestAttack41_slowResponsesTimeOut", 3},
 		{httpapi, "TestAttack41_endlessResponsesAreCutOff", 4},
-		{httpapi, "TestAttack41_slowIdPDoesNotAffectOthers", 2},
+		{httpapi, "TestAttack41_slowProviderDoesNotAffectOtherOrganizations", 2},
 	}},
 	42: {"ten thousand tokens with unknown kids", []testRef{
-		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_unknownKeys", 1},
+		{httpapi, "TestAttack42_unknownKeyIDsCannotForceKeyFetches", 1}, {httpapi, "TestAttack42_unknownKeyIDsDoNotTriggerRepeatedFetches", 1},
 	}},
 	43: {"key set unavailable during rotation or at a cold start", []testRef{
-		{httpapi, "TestAttack43_keysChangeOrFail", 1},
+		{httpapi, "TestAttack43_signInSurvivesKeyRotationAndOutage", 1},
 		{oidc, "TestAttack43_coldNodeUsesStoredDocuments", 1},
 		{oidc, "TestAttack43_coldNodeToleratesHangingProvider", 1},
 	}},
@@ -164,15 +164,15 @@ var cases = [...]attack{
 		{oidc, "TestAttack45_returnTo", 1},
 		{oidc, "TestAttack45_redirectCorpusStaysOnOrigin", 1},
 		{httpapi, "TestAttack45_returnTo", 1},
-		{httpapi, "TestAttack45_openRedirectCorpus", 9},
+		{httpapi, "TestAttack45_returnURLsCannotRedirectToOtherOrigins", 9},
 		{httpapi, "TestAttack45_applicationURIsMustMatchExactly", 1},
 	}},
 	46: {"session or transaction planted before sign-in", []testRef{
-		{httpapi, "TestAttack46_fixation", 1}, {httpapi, "TestAttack46_plantedTransaction", 6},
+		{httpapi, "TestAttack46_sessionFixationFails", 1}, {httpapi, "TestAttack46_plantedTransactionCannotHijackSignIn", 6},
 	}},
 	47: {"cookies from a sibling host", []testRef{{httpapi, "TestAttack47_siblingHostCookiesAreIgnored", 1}}},
 	48: {"markup in errors, names and claims", []testRef{
-		responseTests(48, 2), {httpapi, "TestAttack48_markup", 1}, {httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
+		responseTests(48, 2), {httpapi, "TestAttack48_markupIsEscaped", 1}, {httpapi, "TestAttack48_claimsAreEscapedOnPages", 1},
 	}},
 	49: {"forged Host and forwarding headers", []testRef{
 		{httpapi, "TestAttack49_forgedHeadersAreIgnored", 14}, {httpapi, "TestAttack49_forgedHeadersDoNotReachEmails", 1},
@@ -181,10 +181,10 @@ var cases = [...]attack{
 		"forged identity headers and tricks at forward-auth",
 		[]testRef{{httpapi, "TestAttack50_forwardAuthIgnoresSpoofedInput", 22}},
 	},
-	51: {"forged, wrong or replayed logout tokens", []testRef{{httpapi, "TestAttack51_forgedBackChannelLogout", 32}}},
-	52: {"front-channel logout from any site", []testRef{{httpapi, "TestAttack52_forgedFrontChannelLogout", 13}}},
+	51: {"forged, wrong or replayed logout tokens", []testRef{{httpapi, "TestAttack51_forgedBackChannelLogoutIsRejected", 32}}},
+	52: {"front-channel logout from any site", []testRef{{httpapi, "TestAttack52_forgedFrontChannelLogoutHasNoEffect", 13}}},
 	53: {"sign-in initiated with a foreign issuer or a malicious target", []testRef{
-		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1}, {httpapi, "TestAttack53_initiated", 1},
+		{httpapi, "TestAttack53_maliciousTargetLinkIsIgnored", 1}, {httpapi, "TestAttack53_unknownIssuerShowsGenericSignInPage", 1},
 	}},
 	54: {"probing whether a user exists", []testRef{
 		{httpapi, "TestAttack54_usersCannotBeEnumerated", 10},
@@ -193,26 +193,26 @@ var cases = [...]attack{
 	}},
 	55: {"break-glass: guessing, reuse, outsiders, subdomains", []testRef{
 		{httpapi, "TestAttack55_breakGlassRequiresEmailCode", 1},
-		{httpapi, "TestAttack55_bruteForce", 1},
-		{httpapi, "TestAttack55_challenges", 1},
+		{httpapi, "TestAttack55_codesCannotBeBruteForced", 1},
+		{httpapi, "TestAttack55_challengesCannotBeReused", 1},
 		{httpapi, "TestAttack55_removedBreakGlassAddressIsRefused", 1},
-		{httpapi, "TestAttack55_breakGlassWhileIdPIsHealthy", 1},
+		{httpapi, "TestAttack55_breakGlassSessionIsLimitedAndAudited", 1},
 	}},
 	56: {"second identity linked without proof of the first", []testRef{
 		{httpapi, "TestAttack56_stolenSessionCannotLinkIdentity", 1},
-		{httpapi, "TestAttack56_keysAreNotForProviderSessions", 1},
+		{httpapi, "TestAttack56_ssoSessionCannotChangeLocalCredentials", 1},
 	}},
 	57: {"secrets in logs, traces, metrics, the Raft log or snapshots", []testRef{
-		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1}, {e2e, "TestAttack57_nothingPersonalIsWritten", 1},
+		{httpapi, "TestAttack57_applicationFlowsLogNoSensitiveData", 1}, {e2e, "TestAttack57_nodesLeakNoSecretsOrPersonalData", 1},
 	}},
 	58: {"provider with a self-signed or wrong certificate", []testRef{
-		{egress, "TestAttack58_certificates", 4}, {httpapi, "TestAttack58_invalidCertificateAtEachEndpoint", 4},
+		{egress, "TestAttack58_rejectsUntrustedCertificates", 4}, {httpapi, "TestAttack58_invalidCertificateIsRejectedAtEachEndpoint", 4},
 	}},
 	59: {
 		"revocation of another tenant's users, or for another audience",
-		[]testRef{{httpapi, "TestAttack59_forgedTokenRevocation", 26}},
+		[]testRef{{httpapi, "TestAttack59_forgedTokenRevocationIsRejected", 26}},
 	},
-	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_follower", 2}, {cluster, "TestAttack60_leader", 2}}},
+	60: {"node clock off by 90 seconds", []testRef{{cluster, "TestAttack60_skewedFollowerReportsSkew", 2}, {cluster, "TestAttack60_regionSurvivesSkewedLeader", 2}}},
 }
 
 // attackRows returns one report row for each attack.

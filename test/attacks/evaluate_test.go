@@ -28,11 +28,11 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 	replay := row{
 		"20", "replay",
 		[]testRef{
-			{httpapi, "TestAttack20_replay", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1},
+			{httpapi, "TestAttack20_replayedCallbackIsRefused", 1}, {e2e, "TestAttack20_twoNodes", 2}, {httpapi, "TestAttacks_answers/20_", 1},
 		},
 	}
 	all := []string{
-		"run httpapi TestAttack20_replay", "pass httpapi TestAttack20_replay",
+		"run httpapi TestAttack20_replayedCallbackIsRefused", "pass httpapi TestAttack20_replayedCallbackIsRefused",
 		"pass test/e2e TestAttack20_twoNodes/one", "pass test/e2e TestAttack20_twoNodes/other",
 		"pass test/e2e TestAttack20_twoNodes",
 		"pass httpapi TestAttacks_answers/20_twice", "pass httpapi TestAttacks_answers",
@@ -52,14 +52,14 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 		},
 		{
 			"the same name in another package does not match",
-			append(slices.Clone(all[2:]), "pass oidc TestAttack20_replay"), "LESS  3, see below", 1,
+			append(slices.Clone(all[2:]), "pass oidc TestAttack20_replayedCallbackIsRefused"), "LESS  3, see below", 1,
 		},
 		{
 			"one failed",
 			append(slices.Clone(all[:6]), "fail httpapi TestAttacks_answers/20_again",
 				"fail httpapi TestAttacks_answers"), "FAIL  1 of 5", 0,
 		},
-		{"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replay"), "FAIL  1 of 4", 0},
+		{"one was skipped", append(slices.Clone(all[2:]), "skip httpapi TestAttack20_replayedCallbackIsRefused"), "FAIL  1 of 4", 0},
 		{
 			"only the parent test failed", append(slices.Clone(all[:4]), "fail test/e2e TestAttack20_twoNodes", all[5]),
 			"FAIL  1 of 5", 0,
@@ -78,15 +78,15 @@ func TestEvaluate_countsLeafTests(t *testing.T) {
 // A test that is named after an attack must be listed in a row. Otherwise it could be deleted without failing the run.
 func TestUnlistedTests_findsTestsWithoutARow(t *testing.T) {
 	results := parseResults(t,
-		"pass httpapi TestAttack20_replay", "pass oidc TestAttack20_replay", "pass httpapi TestAttack99_new",
-		"pass httpapi TestAttack_prefetch",
-		"pass httpapi TestAttacks_idpResponses/07_iat_ahead", "pass httpapi TestAttacks_idpResponses/77_new",
-		"pass httpapi TestOIDF_formPost/oidcc-client-test", "pass httpapi TestOIDF_formPost/oidcc-client-test-missing-aud",
-		"pass httpapi TestAttack36_deactivationUnderLoad",
+		"pass httpapi TestAttack20_replayedCallbackIsRefused", "pass oidc TestAttack20_replayedCallbackIsRefused", "pass httpapi TestAttack99_new",
+		"pass httpapi TestAttack_prefetchDoesNotConsumeCode",
+		"pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/07_iat_ahead", "pass httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
+		"pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test", "pass httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud",
+		"pass httpapi TestAttack36_deactivationEndsSessionUnderLoad",
 	)
 	want := []string{
-		"httpapi TestAttack36_deactivationUnderLoad", "httpapi TestAttack99_new", "httpapi TestAttacks_idpResponses/77_new",
-		"httpapi TestOIDF_formPost/oidcc-client-test-missing-aud", "oidc TestAttack20_replay",
+		"httpapi TestAttack36_deactivationEndsSessionUnderLoad", "httpapi TestAttack99_new", "httpapi TestAttacks_maliciousProviderResponsesAreRejected/77_new",
+		"httpapi TestOIDF_passesFormPostPlan/oidcc-client-test-missing-aud", "oidc TestAttack20_replayedCallbackIsRefused",
 	}
 	if got := results.unlistedTests(); !slices.Equal(got, want) {
 		t.Errorf("unlistedTests() = %q", got)
@@ -108,7 +108,7 @@ func TestCases_haveUniqueTitlesAndTests(t *testing.T) {
 	var out strings.Builder
 	if err := report(&out, newTestResults()); err == nil ||
 		!strings.Contains(out.String(), "attacks 0/60   modules of the OpenID Foundation 0/56") ||
-		!strings.Contains(out.String(), "missing: 36 test/e2e TestAttack36_deactivationUnderLoad: 0 of 1") {
+		!strings.Contains(out.String(), "missing: 36 test/e2e TestAttack36_deactivationEndsSessionUnderLoad: 0 of 1") {
 		t.Errorf("%v\n%s", err, out.String())
 	}
 }

@@ -9,7 +9,7 @@ type plan struct {
 }
 
 var plans = []plan{
-	{"Basic RP", "TestOIDF_basic", []string{
+	{"Basic RP", "TestOIDF_passesBasicPlan", []string{
 		"oidcc-client-test",
 		"oidcc-client-test-invalid-iss",
 		"oidcc-client-test-missing-sub",
@@ -33,7 +33,7 @@ var plans = []plan{
 		"oidcc-client-test-aggregated-claims",
 		"oidcc-client-test-distributed-claims",
 	}},
-	{"Form Post RP", "TestOIDF_formPost", []string{
+	{"Form Post RP", "TestOIDF_passesFormPostPlan", []string{
 		"oidcc-client-test",
 		"oidcc-client-test-invalid-iss",
 		"oidcc-client-test-missing-sub",
@@ -50,7 +50,7 @@ var plans = []plan{
 		"oidcc-client-test-client-secret-basic",
 		"oidcc-client-test-form-post-error",
 	}},
-	{"Config RP", "TestOIDF_config", []string{
+	{"Config RP", "TestOIDF_passesConfigPlan", []string{
 		"oidcc-client-test-discovery-openid-config",
 		"oidcc-client-test-discovery-jwks-uri-keys",
 		"oidcc-client-test-discovery-issuer-mismatch",
@@ -58,13 +58,13 @@ var plans = []plan{
 		"oidcc-client-test-signing-key-rotation-just-before-signing",
 		"oidcc-client-test-signing-key-rotation",
 	}},
-	{"RP-Initiated and Front-Channel Logout", "TestOIDF_rpInitiatedLogout", []string{
+	{"RP-Initiated and Front-Channel Logout", "TestOIDF_passesRPInitiatedLogoutPlan", []string{
 		"oidcc-client-test-rp-init-logout",
 		"oidcc-client-test-rp-init-logout-other-state",
 		"oidcc-client-test-rp-init-logout-no-state",
 		"oidcc-client-test-rp-frontchannel-rpinitlogout",
 	}},
-	{"Back-Channel Logout RP", "TestOIDF_backchannelLogout", []string{
+	{"Back-Channel Logout RP", "TestOIDF_passesBackchannelLogoutPlan", []string{
 		"oidcc-client-test-rp-backchannel-rpinitlogout",
 		"oidcc-client-test-rp-backchannel-rpinitlogout-alg-none",
 		"oidcc-client-test-rp-backchannel-rpinitlogout-no-event",
@@ -74,7 +74,7 @@ var plans = []plan{
 		"oidcc-client-test-rp-backchannel-rpinitlogout-wrong-event",
 		"oidcc-client-test-rp-backchannel-rpinitlogout-wrong-iss",
 	}},
-	{"3rd Party-Init RP", "TestOIDF_thirdPartyInitiated", []string{
+	{"3rd Party-Init RP", "TestOIDF_supportsThirdPartyInitiatedSignIn", []string{
 		"oidcc-client-test-3rd-party-init-login",
 	}},
 }

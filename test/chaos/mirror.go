@@ -163,7 +163,7 @@ func (m *mirror) applyPage(page *api.Events) {
 		if err := m.state.apply(event); err != nil {
 			m.violationf("%v", err)
 		}
-		if endsOrganization(event) {
+		if removesOrganization(event) {
 			m.discrepancies = slices.DeleteFunc(m.discrepancies, func(d discrepancy) bool {
 				return cmp.Or(d.organization, event.Organization) == event.Organization && !event.Time.After(d.at)
 			})
@@ -277,7 +277,7 @@ type regionFacts map[string]facts
 type facts map[string]string
 
 func (r regionFacts) apply(e *api.Event) error {
-	if endsOrganization(e) {
+	if removesOrganization(e) {
 		// The mirror may never have seen the organization, because this event replaces all its unread events.
 		delete(r, e.Organization)
 		return nil
@@ -288,7 +288,7 @@ func (r regionFacts) apply(e *api.Event) error {
 	return r[e.Organization].apply(e)
 }
 
-func endsOrganization(e *api.Event) bool {
+func removesOrganization(e *api.Event) bool {
 	return e.Type == "organization.deleted" || e.Type == "organization.moved"
 }
 

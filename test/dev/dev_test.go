@@ -64,7 +64,7 @@ func TestDemo_mapsGroupsToTeams(t *testing.T) {
 	}
 }
 
-func TestToken_wrongRegionErrorNamesCorrectRegion(t *testing.T) {
+func TestToken_errorPointsToCorrectRegion(t *testing.T) {
 	us, eu := devEnv.Regions[0], devEnv.Regions[1]
 	status, body := createUser(t, eu.Organizations[0].SCIM.Base, us.Organizations[0].SCIM.Token, "stray@acme.example")
 	if status != http.StatusUnauthorized || !strings.Contains(body, us.URL) ||
@@ -127,7 +127,7 @@ func TestSecondStart_keepsTheData(t *testing.T) {
 	}
 }
 
-func TestSecondCommand_failsOnSameDirectory(t *testing.T) {
+func TestSecondInstance_cannotUseSameDirectory(t *testing.T) {
 	err := region.Run(t.Context(), devEnv.binary, "dev", "--data", devEnv.dir, "--base-port", "34000")
 	if err == nil || !strings.Contains(err.Error(), "another dev command is already running") {
 		t.Errorf("error is %v", err)

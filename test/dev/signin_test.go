@@ -91,7 +91,7 @@ func TestBrowser_deactivationEndsOpenSession(t *testing.T) {
 // A sign-in starts on node 1 and finishes on node 3. The load balancer would pick arbitrary nodes, so the test uses its
 // own proxy. The proxy sends callbacks to node 3, and the region's other requests to node 1. Each node's metrics show
 // which part it handled.
-func TestBrowser_startsAtOneNodeAndFinishesAtAnother(t *testing.T) {
+func TestBrowser_signInWorksAcrossNodes(t *testing.T) {
 	eu := devEnv.Regions[1]
 	first, third := eu.Nodes[0], eu.Nodes[2]
 	const starts, signins = `domicile_signin_starts_total{outcome="ok"}`, `domicile_signins_total{outcome="ok"}`

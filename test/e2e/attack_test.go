@@ -55,7 +55,7 @@ func (f *fixture) cookiesOf(t *testing.T, browser *oidctest.Browser, prefix stri
 
 // The same callback is sent several times to two nodes concurrently. The identity provider accepts the code more than
 // once, so only the ledger can prevent the replay.
-func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
+func TestAttack20_callbackSucceedsOnceAcrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	f := newFixture(t, r, ada)
@@ -105,7 +105,7 @@ func TestAttack20_callbackOnTwoNodesAtOnce(t *testing.T) {
 }
 
 // A user is deactivated while 100 clients continuously request the user's session from all nodes.
-func TestAttack36_deactivationUnderLoad(t *testing.T) {
+func TestAttack36_deactivationEndsSessionUnderLoad(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	f := newFixture(t, r, ada)
@@ -163,7 +163,7 @@ func TestAttack36_deactivationUnderLoad(t *testing.T) {
 // A user is deactivated while a node is paused. When the node resumes, it cannot reach the rest of the region, so it
 // does not know that the session has ended. The node may accept that session until the cutoff, but no longer. It must
 // never respond with 401 to another user who is still signed in.
-func TestAttack37_pausedNode(t *testing.T) {
+func TestAttack37_pausedNodeStopsAcceptingEndedSession(t *testing.T) {
 	r := startRegion(t, nil)
 	ada, bob := newIdPUser("ada", "Ada Byron"), newIdPUser("bob", "Bob")
 	f := newFixture(t, r, ada, bob)

@@ -265,7 +265,7 @@ func TestMembers_transferRemoveAndRejoin(t *testing.T) {
 }
 
 // The API streams a backup with a descriptive file name. The CLI can verify that backup while the region is down.
-func TestBackup_verifiesOffline(t *testing.T) {
+func TestBackup_canBeVerifiedOffline(t *testing.T) {
 	r := startRegion(t, nil)
 	newFixture(t, r)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.Nodes[1].URL+"/api/v1/backup", nil)

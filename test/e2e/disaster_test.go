@@ -137,7 +137,7 @@ func TestDisaster_restoresFromBucketAsDocumented(t *testing.T) {
 	r.wantUnchanged(before)
 }
 
-func TestDisaster_emptyRegionNeverHarmsTheBackups(t *testing.T) {
+func TestDisaster_emptyRegionLeavesBackupsIntact(t *testing.T) {
 	t.Parallel()
 	r := startBucketRegion(t, func(int, *config.Config) {})
 	r.awaitMetric(backupVerifiedMetric)

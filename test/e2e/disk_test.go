@@ -92,7 +92,7 @@ func TestMetrics_reportRaftLogFreeList(t *testing.T) {
 
 // Two of the three disks are permanently lost. The region is restored from the third disk, and keeps all data that the
 // third node had received. Writes continue, and the other nodes join with empty data directories.
-func TestRestore_fromTheLastDisk(t *testing.T) {
+func TestRestore_recoversRegionFromLastDisk(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, r, ada)

@@ -67,7 +67,7 @@ func TestWrites_surviveLeaderFailureAndRestart(t *testing.T) {
 }
 
 // During a rolling restart with SIGTERM, no request fails as long as clients use only ready nodes.
-func TestSIGTERM_failsNoRequest(t *testing.T) {
+func TestSIGTERM_causesNoFailedRequests(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	ctx, cancel := context.WithCancel(t.Context())

@@ -133,7 +133,7 @@ func TestRotateAuthority_checksTheRunningNodes(t *testing.T) {
 			"--backup", backup))
 }
 
-func TestRevokedNode_namesTheCause(t *testing.T) {
+func TestRevokedNode_reportsRevocation(t *testing.T) {
 	t.Parallel()
 	r := startRegion(t, withSeparateKeyFiles(t))
 	revoked := r.Nodes[2]
@@ -165,7 +165,7 @@ func TestRevokedNode_namesTheCause(t *testing.T) {
 }
 
 // This test follows the steps in docs/operations.md, including the mistakes that an operator can make along the way.
-func TestRotateKeyring_withoutARestart(t *testing.T) {
+func TestRotateKeyring_needsNoRestart(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, startRegion(t, withSeparateKeyFiles(t)), ada)
@@ -249,7 +249,7 @@ func TestRotateKeyring_withoutARestart(t *testing.T) {
 
 // Residency reports and audit exports can be verified while the region is down. The report includes outgoing calls from
 // before a restart.
-func TestAuditFiles_verifyOffline(t *testing.T) {
+func TestAuditFiles_canBeVerifiedOffline(t *testing.T) {
 	t.Parallel()
 	ada := newIdPUser("ada", "Ada")
 	f := newFixture(t, startRegion(t, nil), ada)

@@ -19,7 +19,7 @@ const cutoff = 5 * time.Second
 // One node is partitioned from the others, first as a follower and then as the leader. Meanwhile, the other nodes
 // deactivate a user, sign in another user, and create a SCIM token. The isolated node may serve from its local state
 // until the cutoff, but no longer. It must never respond with 401, and it must catch up once the partition heals.
-func TestAttack37_nodeCutOffFromItsLeader(t *testing.T) {
+func TestAttack37_isolatedNodeStopsServingAfterCutoff(t *testing.T) {
 	r := startRegion(t, func(o *region.Options) { o.Relays = true })
 	activeUser := newIdPUser("bob", "Bob")
 	leavers := []oidctest.User{newIdPUser("ada", "Ada Byron"), newIdPUser("eve", "Eve")}

@@ -98,7 +98,7 @@ func TestRestore_startsInQuietMode(t *testing.T) {
 
 // A node is removed under load. The test keeps sending it requests for as long as a load balancer would need to notice
 // that the node is not ready.
-func TestMembers_removalUnderLoadFailsNoRequest(t *testing.T) {
+func TestMembers_removalUnderLoadCausesNoErrors(t *testing.T) {
 	r := startRegion(t, nil)
 	f := newFixture(t, r)
 	leaving := r.Nodes[2]

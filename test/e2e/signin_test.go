@@ -14,7 +14,7 @@ import (
 
 // A sign-in can start on one node and finish on another. Every node accepts the session, and rejects it once the user
 // is deactivated.
-func TestSignIn_acrossNodes(t *testing.T) {
+func TestSignIn_worksAcrossNodes(t *testing.T) {
 	r := startRegion(t, nil)
 	ada := newIdPUser("ada", "Ada Byron")
 	mallory := newIdPUser("mallory", "Mallory")

@@ -131,21 +131,21 @@ type tally struct {
 }
 
 // add records a result and reports whether it contains a new violation.
-func (tal *tally) add(r result) bool {
-	tal.mu.Lock()
-	defer tal.mu.Unlock()
-	tal.runs++
-	tal.requests += len(r.trace)
+func (totals *tally) add(r result) bool {
+	totals.mu.Lock()
+	defer totals.mu.Unlock()
+	totals.runs++
+	totals.requests += len(r.trace)
 	for operation, n := range r.succeeded {
-		tal.succeeded[operation] += n
+		totals.succeeded[operation] += n
 	}
-	if *duration > 0 && tal.runs%200 == 0 {
-		fmt.Printf("%d seeds, %d requests, %d different violations\n", tal.runs, tal.requests, len(tal.reported))
+	if *duration > 0 && totals.runs%200 == 0 {
+		fmt.Printf("%d seeds, %d requests, %d different violations\n", totals.runs, totals.requests, len(totals.reported))
 	}
-	if r.violation == nil || tal.reported[r.violation.signature()] {
+	if r.violation == nil || totals.reported[r.violation.signature()] {
 		return false
 	}
-	tal.reported[r.violation.signature()] = true
+	totals.reported[r.violation.signature()] = true
 	return true
 }
 
@@ -203,16 +203,16 @@ func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
 }
 
 // uncoveredOperations returns the write operations that have not succeeded yet and are not listed in notGenerated.
-func (tal *tally) uncoveredOperations() (operations []string) {
-	tal.mu.Lock()
-	defer tal.mu.Unlock()
+func (totals *tally) uncoveredOperations() (operations []string) {
+	totals.mu.Lock()
+	defer totals.mu.Unlock()
 	for _, row := range api.Specs() {
-		if row.Method != http.MethodGet && tal.succeeded[row.ID] == 0 && !isNotGenerated(row.ID) {
+		if row.Method != http.MethodGet && totals.succeeded[row.ID] == 0 && !isNotGenerated(row.ID) {
 			operations = append(operations, row.ID)
 		}
 	}
 	for _, operation := range otherOperations {
-		if tal.succeeded[operation] == 0 {
+		if totals.succeeded[operation] == 0 {
 			operations = append(operations, operation)
 		}
 	}

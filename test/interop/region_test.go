@@ -68,9 +68,9 @@ func newTenant(t *testing.T, slug string, logins ...string) *tenant {
 	return tenant
 }
 
-func (ten *tenant) provision(t *testing.T, login string) string {
+func (tn *tenant) provision(t *testing.T, login string) string {
 	t.Helper()
-	return provision(t, ten.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
+	return provision(t, tn.ProvisioningAPI(us.Nodes[1]), login, login+"@acme.example")
 }
 
 // provision creates a user with a user name at acme.example, and returns the user ID.
@@ -97,10 +97,10 @@ type connection struct {
 }
 
 // connect creates a connection to an identity provider.
-func (ten *tenant) connect(t *testing.T, fields map[string]any) connection {
+func (tn *tenant) connect(t *testing.T, fields map[string]any) connection {
 	t.Helper()
 	var created connection
-	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+ten.ID+"/connections", fields,
+	if err := us.Admin(t.Context(), us.Nodes[0], http.MethodPost, "/organizations/"+tn.ID+"/connections", fields,
 		&created); err != nil {
 		t.Fatal(err)
 	}

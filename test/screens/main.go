@@ -100,7 +100,7 @@ func (s *screenshotter) run(data string, wanted []string) error {
 		},
 		{
 			pages.Root(""),
-			pagePaths(pages.Root(""), pages.OfRegion),
+			pagePaths(pages.Root(""), pages.RegionPages),
 			func(browser context.Context) error { return signInAsOperator(browser, region) },
 		},
 		{"/", append([]string{"/", "/account", "/logout"},

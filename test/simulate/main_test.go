@@ -58,7 +58,7 @@ func runSimulation(t *testing.T, c simulate.Config) *simulate.Report {
 	return report
 }
 
-func mustBeEqual(t *testing.T, r *simulate.Report) {
+func requireNoDifferences(t *testing.T, r *simulate.Report) {
 	t.Helper()
 	for i, d := range r.Differences {
 		if i < 20 {
@@ -71,14 +71,14 @@ func mustBeEqual(t *testing.T, r *simulate.Report) {
 }
 
 // For every dialect, the server ends up with exactly the directory that was written, and cleanup deletes all of it.
-func TestSimulate_everyDialect(t *testing.T) {
+func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 	r := startRegion(t)
 	for _, d := range simulate.Dialects() {
 		t.Run(d.Name, func(t *testing.T) {
 			f := newFixture(t, r, d.Name)
 			c := f.config(d, 200, 20)
 			report := runSimulation(t, c)
-			mustBeEqual(t, report)
+			requireNoDifferences(t, report)
 			if report.Users < 200 || d.SupportsGroups() && (report.Groups < 15 || report.Memberships < 60) ||
 				report.Retries > 0 {
 				t.Errorf("%d users, %d groups, %d memberships, %d retries", report.Users, report.Groups,
@@ -88,7 +88,7 @@ func TestSimulate_everyDialect(t *testing.T) {
 			c.Users = 20
 			c.Groups = 2
 			c.Cycles = 1 // finds and deletes the resources of the first run
-			mustBeEqual(t, runSimulation(t, c))
+			requireNoDifferences(t, runSimulation(t, c))
 			for _, path := range []string{"/Users", "/Groups"} {
 				if n := countResources(t, r, f, path); n != 0 {
 					t.Errorf("%d resources are left in %s", n, path)
@@ -109,7 +109,7 @@ func TestSimulate_survivesUnreliableNetwork(t *testing.T) {
 			c.Base = startProxy(t, r, f, unreliableNetwork())
 			c.MaxWait = 20 * time.Millisecond
 			report := runSimulation(t, c)
-			mustBeEqual(t, report)
+			requireNoDifferences(t, report)
 			if report.Retries == 0 {
 				t.Error("no request was retried")
 			}
@@ -149,7 +149,7 @@ func TestSimulate_survivesLeaderFailure(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			mustBeEqual(t, result.report)
+			requireNoDifferences(t, result.report)
 			if len(result.kills) != s.kills {
 				t.Errorf("the leader was killed %d times", len(result.kills))
 			}

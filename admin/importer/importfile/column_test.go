@@ -96,7 +96,7 @@ func TestTable_unmappedStateColumnStopsImport(t *testing.T) {
 	})
 }
 
-func TestTable_flagsAreBooleansOrTimes(t *testing.T) {
+func TestTable_stateColumnsAcceptBooleansAndTimestamps(t *testing.T) {
 	checkOutcomes(t, acme, map[string][]string{
 		"active": {
 			"deleted_at=0000-00-00 00:00:00", "deleted_at=null", "deleted_at=0001-01-01T00:00:00Z",
@@ -215,7 +215,7 @@ func TestRead_rejectsNonSCIMJSON(t *testing.T) {
 	}
 }
 
-func TestTable_suggestsMappingWithSameMeaning(t *testing.T) {
+func TestTable_suggestedFieldPreservesColumnMeaning(t *testing.T) {
 	for column, field := range map[string]string{
 		"is_banned": "disabled", "account_non_locked": "active", "canLogin": "active", "is_verified": "email_verified",
 	} {

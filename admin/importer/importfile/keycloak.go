@@ -309,11 +309,11 @@ func (r *realmImport) addOrganization(org *realmOrganization) *Organization {
 // addUser adds a user to each of their organizations. In the first organization, the user keeps their ID. In each
 // additional one, a separate user is created.
 func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgMembership) {
-	pro := profile{
+	prof := profile{
 		givenName: user.FirstName, familyName: user.LastName, locale: user.attribute("locale"), inactive: !user.Enabled,
 	}
 	var err error
-	if pro.email, err = text.ParseEmail(user.Email); err != nil {
+	if prof.email, err = text.ParseEmail(user.Email); err != nil {
 		r.reject(source, err)
 		return
 	}
@@ -324,33 +324,33 @@ func (r *realmImport) addUser(source Source, user *realmUser, memberships []orgM
 	if slices.Contains(user.RequiredActions, "VERIFY_EMAIL") {
 		unverified = new(true)
 	}
-	if pro.email == "" {
-		if pro.email, _ = text.ParseEmail(user.Username); pro.email != "" { // Keycloak never verifies a user name.
+	if prof.email == "" {
+		if prof.email, _ = text.ParseEmail(user.Username); prof.email != "" { // Keycloak never verifies a user name.
 			unverified = new(true)
 		}
 	}
 	if r.options.TrustEmails {
 		unverified = new(false)
 	}
-	if pro.email == "" {
-		pro.userName = user.Username
+	if prof.email == "" {
+		prof.userName = user.Username
 	}
 	added := false
 	for _, member := range memberships {
 		ids := api.ImportPerson{
-			ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || pro.email == "",
+			ReferenceID: user.ID, In: slices.Clone(member.teams), ProviderOnly: len(user.Credentials) == 0 || prof.email == "",
 		}
 		if ids.EmailUnverified = unverified; !added {
 			ids.ID = user.ID
 		}
 		r.addAccounts(&ids, user, member.org)
-		if pro.email == "" && len(ids.Accounts) == 0 {
+		if prof.email == "" && len(ids.Accounts) == 0 {
 			r.reject(source,
 				errors.New("the user has neither an email address nor an account at an imported identity provider"))
 			continue
 		}
 		ids.In = append(ids.In, r.teamMemberships(source, user, member.org)...)
-		if _, err := member.org.addPerson(pro.toPerson(source, ids)); err != nil {
+		if _, err := member.org.addPerson(prof.toPerson(source, ids)); err != nil {
 			r.reject(source, err)
 			continue
 		}

@@ -147,7 +147,7 @@ func TestKeycloak_tableDoesNotActivateADisabledUser(t *testing.T) {
 	}
 }
 
-func TestKeycloak_disabledUserDeactivatesTableRowButKeepsItsData(t *testing.T) {
+func TestKeycloak_disabledUserStaysInactiveAndKeepsTableData(t *testing.T) {
 	p := mustRead(t, acme, "id,email,name\n1,ann@acme.example,Annika\n",
 		`{"realm":"saas","users":[{"id":"1","username":"ann","email":"ann@acme.example","enabled":false}]}`)
 	person := p.Organizations[0].People[0]

@@ -31,23 +31,23 @@ type object = map[string]any
 
 // toPerson converts the profile to a Person with a SCIM User resource. If the profile has neither a user name nor an
 // email address, the result has no resource and refers to an existing user.
-func (pro *profile) toPerson(source Source, ids api.ImportPerson) *Person {
-	userName := cmp.Or(pro.userName, pro.email)
-	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: pro.inactive}
+func (prof *profile) toPerson(source Source, ids api.ImportPerson) *Person {
+	userName := cmp.Or(prof.userName, prof.email)
+	p := &Person{Source: source, ImportPerson: ids, name: directory.Fold(userName), inactive: prof.inactive}
 	if userName == "" {
 		return p
 	}
-	user := nonEmptyObject("userName", userName, "externalId", pro.externalID, "displayName", pro.name, "title", pro.title,
-		"locale", pro.locale, "timezone", pro.timeZone)
-	user["schemas"], user["active"] = []string{userSchema}, !pro.inactive
-	if pro.email != "" {
-		user["emails"] = []object{{"value": pro.email, "type": "work", "primary": true}}
+	user := nonEmptyObject("userName", userName, "externalId", prof.externalID, "displayName", prof.name, "title", prof.title,
+		"locale", prof.locale, "timezone", prof.timeZone)
+	user["schemas"], user["active"] = []string{userSchema}, !prof.inactive
+	if prof.email != "" {
+		user["emails"] = []object{{"value": prof.email, "type": "work", "primary": true}}
 	}
-	if name := nonEmptyObject("givenName", pro.givenName, "familyName", pro.familyName); len(name) > 0 {
+	if name := nonEmptyObject("givenName", prof.givenName, "familyName", prof.familyName); len(name) > 0 {
 		user["name"] = name
 	}
-	enterprise := nonEmptyObject("department", pro.department, "division", pro.division, "costCenter", pro.costCenter,
-		"employeeNumber", pro.employeeNumber)
+	enterprise := nonEmptyObject("department", prof.department, "division", prof.division, "costCenter", prof.costCenter,
+		"employeeNumber", prof.employeeNumber)
 	if len(enterprise) > 0 {
 		user["schemas"], user[enterpriseSchema] = []string{userSchema, enterpriseSchema}, enterprise
 	}

@@ -152,7 +152,7 @@ func (p *Plan) addTeams(r *row, o *Organization, person *Person) {
 // parsePerson returns the person that the row describes, or nil if it does not describe one.
 func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
-	pro := profile{
+	prof := profile{
 		name:           r.name("name"),
 		givenName:      r.name("given_name"),
 		familyName:     r.name("family_name"),
@@ -166,34 +166,34 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 	}
 	address := r.get("email")
 	if ids.SCIMID != "" {
-		pro.userName, pro.externalID = r.get("user_name"), r.get("external_id")
+		prof.userName, prof.externalID = r.get("user_name"), r.get("external_id")
 	} else if !r.has("email") {
 		address = r.get("user_name")
 	}
 	var err error
 	kind, _ := text.KindOf("email")
 	if address != "" {
-		if pro.email, err = kind.Parse(address); err != nil {
+		if prof.email, err = kind.Parse(address); err != nil {
 			return nil, err
 		}
 	}
-	if pro.email+pro.userName+ids.ReferenceID+ids.SCIMID == "" {
-		if pro.name+pro.givenName+pro.familyName+r.get("user_name") != "" {
+	if prof.email+prof.userName+ids.ReferenceID+ids.SCIMID == "" {
+		if prof.name+prof.givenName+prof.familyName+r.get("user_name") != "" {
 			return nil, errors.New("the user has no email address")
 		}
 		return nil, nil
 	}
-	if pro.inactive, err = r.isInactive(); err != nil {
+	if prof.inactive, err = r.isInactive(); err != nil {
 		return nil, err
 	}
-	switch address = cmp.Or(pro.email, pro.userName); {
+	switch address = cmp.Or(prof.email, prof.userName); {
 	case address == "":
 	case trustEmails:
 		ids.EmailUnverified = new(false)
 	default:
 		ids.EmailUnverified, err = r.parseUnverified(address)
 	}
-	return pro.toPerson(r.source(), ids), err
+	return prof.toPerson(r.source(), ids), err
 }
 
 func parseRole(cell string) string {

@@ -154,7 +154,7 @@ type apiError struct {
 	Field     string `json:"field"`
 	RequestID string `json:"request_id"`
 
-	Also    []api.Fault        `json:"also"`
+	Others  []api.Fault        `json:"also"`
 	Preview *api.AccessPreview `json:"access_preview"`
 
 	retryAfter time.Duration // from the Retry-After header; 0 if the header is absent
@@ -168,7 +168,7 @@ func (e *apiError) Error() string {
 		msg = strings.ToLower(e.Title)
 	}
 	msg = formatFieldError(e.Field, msg)
-	for _, problem := range e.Also {
+	for _, problem := range e.Others {
 		msg += "; " + formatFieldError(problem.Field, problem.Detail)
 	}
 	msg = sanitize(msg)

@@ -10,7 +10,7 @@ import (
 
 // Events show users and organizations by name instead of by ID. This includes deleted users whose name appeared in an
 // earlier event.
-func TestEvents_tail(t *testing.T) {
+func TestEventsTail_showsNamesInsteadOfIDs(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	s.run("user", "invite", "acme", "rosa@acme.example")

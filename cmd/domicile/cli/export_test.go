@@ -104,7 +104,7 @@ func readJSON[T any](t *testing.T, path string) (v T) {
 	return v
 }
 
-func TestOrgExport(t *testing.T) {
+func TestOrgExport_writesOrganizationData(t *testing.T) {
 	s, secrets := newShellWithCustomer(t)
 	dir := filepath.Join(t.TempDir(), "Müller & Söhne")
 	out := s.run("org", "export", "acme", "--out", dir)
@@ -201,7 +201,7 @@ func TestOrgExport(t *testing.T) {
 
 // An owner can export without the operator's help. The owner needs only the organization's ID and an organization API
 // key with all read permissions.
-func TestOrgExport_byOwner(t *testing.T) {
+func TestOrgExport_worksWithOwnerAPIKey(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")
@@ -292,7 +292,7 @@ func TestExport_rejectsExistingOutput(t *testing.T) {
 
 // An export retries while the region is busy. An interrupted export removes everything that it created, but keeps an
 // empty directory that existed before.
-func TestOrgExport_interrupted(t *testing.T) {
+func TestOrgExport_retriesAndCleansUpAfterInterrupt(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	existing, created := t.TempDir(), filepath.Join(t.TempDir(), "acme")

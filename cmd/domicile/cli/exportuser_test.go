@@ -16,7 +16,7 @@ import (
 	"domicile/internal/api"
 )
 
-func TestUserExport(t *testing.T) {
+func TestUserExport_writesPersonalData(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	scim := s.scimRequester("acme")

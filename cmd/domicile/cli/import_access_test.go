@@ -131,7 +131,7 @@ func TestImport_scimTakeoverUnlinksUnverifiedAccount(t *testing.T) {
 	}
 }
 
-func TestImport_unverifiedAddressDoesNotMatchAtSignIn(t *testing.T) {
+func TestImport_signInDoesNotMatchUnverifiedAddress(t *testing.T) {
 	r := newRealmTest(t)
 	args := r.realmArgs("s3cret",
 		`{"id":"1","username":"a","email":"ann@acme.example","emailVerified":false,"enabled":true,"credentials":[{}]}`)
@@ -143,7 +143,7 @@ func TestImport_unverifiedAddressDoesNotMatchAtSignIn(t *testing.T) {
 	}
 }
 
-func TestImport_unverifiedRowWithoutIDCanBeRepeated(t *testing.T) {
+func TestImport_unverifiedRowWithoutIDCanBeReimported(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
@@ -256,7 +256,7 @@ func TestImport_inactivePersonCanBeActivated(t *testing.T) {
 	s.expectError(1, "the identity provider deactivated bob", "user", "update", "acme", bob, "--active", "true")
 }
 
-func TestImport_largeFileIsRejectedByItsSize(t *testing.T) {
+func TestImport_rejectsOversizedFile(t *testing.T) {
 	file := writeFile(t, "large.csv", "")
 	if err := os.Truncate(file, maxImportFileSize+1); err != nil {
 		t.Fatal(err)

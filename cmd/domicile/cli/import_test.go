@@ -100,7 +100,7 @@ func (r importResult) wantFinding(t *testing.T, where, reason string) {
 	}
 }
 
-func TestImport_table(t *testing.T) {
+func TestImport_importsCSVFile(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example", "--root-email", "root@acme.example")
 	file := writeFile(t, "users.csv", `User ID,E-Mail,First Name,Last Name,Active,Role,Teams,Tenant
@@ -251,7 +251,7 @@ func writeKeycloakExport(t *testing.T, issuer string) string {
 	return dir
 }
 
-func TestImport_keycloak(t *testing.T) {
+func TestImport_importsKeycloakRealm(t *testing.T) {
 	s := newShell(t, func(p *services.Parts) { p.Dev = true }) // the provider has no TLS
 	provider, err := oidctest.New(oidctest.Config{
 		// the email differs, so only the account link can match her
@@ -520,7 +520,7 @@ func TestImport_teamAndGroupWithSameName(t *testing.T) {
 	s.wantTeam("acme", "Sales", "cy@acme.example member")
 }
 
-func TestImport_usage(t *testing.T) {
+func TestImport_rejectsInvalidUsage(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("org", "create", "beta")

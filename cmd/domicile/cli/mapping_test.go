@@ -41,7 +41,7 @@ func (s *shell) createGroup(organization, name string) {
 
 // Mapping files may use any of the encodings that editors produce. An error names the file or the invalid entry, and is
 // reported before anything changes.
-func TestMapping_files(t *testing.T) {
+func TestMapping_decodesAndValidatesFiles(t *testing.T) {
 	const good = `{"mode":"auto","auto":{"roles":[{"group":"küche & \"Bar\"","role":"administrator"}]}}`
 	s := newShellWithGroups(t, `Küche & "Bar"`)
 	utf16LE := []byte{0xff, 0xfe}
@@ -189,7 +189,7 @@ func TestMapping_convertsExistingUsers(t *testing.T) {
 }
 
 // Commands can refer to a team by name, whatever characters the name contains.
-func TestTeam_names(t *testing.T) {
+func TestTeam_canBeSpecifiedByAnyName(t *testing.T) {
 	s := newShellWithGroups(t, "Sales")
 	for _, name := range []string{`Süd "1" / O'Hara`, "100 %", "a?b#c", ".."} {
 		s.run("team", "create", "acme", "--name", name)
@@ -204,7 +204,7 @@ func TestTeam_names(t *testing.T) {
 }
 
 // Given a team or role, "explain" prints why the user has it, or why not.
-func TestExplain_singleTeamOrRole(t *testing.T) {
+func TestExplain_explainsSingleTeamOrRole(t *testing.T) {
 	s := newShellWithGroups(t, "IT", "Sales")
 	s.provision("acme", "ada", "ada@acme.example")
 	s.run("user", "invite", "acme", "ivy@acme.example")

@@ -169,7 +169,7 @@ func TestMemberScale(t *testing.T) {
 	}
 }
 
-func TestMemberScale_usage(t *testing.T) {
+func TestMemberScale_rejectsInvalidUsage(t *testing.T) {
 	s, account, _ := scaleFixture{}.serve(t)
 	for _, replicas := range []string{"2", "8", "many"} {
 		s.expectError(2, "between 3 and 7", "member", "scale", "us", replicas, "--service-account", account)

@@ -114,7 +114,7 @@ func (s *shell) wantResponse(status int, substr, method, path, body string) {
 }
 
 // A move resumes after an interruption at any step, and a move within a region preserves all data.
-func TestOrgMove(t *testing.T) {
+func TestOrgMove_resumesAndPreservesData(t *testing.T) {
 	one, _ := newShellWithCustomer(t)
 	two := newOtherCluster(t, 0)
 	one.expectError(2, "specify the destination", "org", "move", "acme")
@@ -149,7 +149,7 @@ func TestOrgMove(t *testing.T) {
 
 // An organization is moved to another region by copying files manually. Afterwards, the old region points all callers
 // to the new one.
-func TestMove_byFiles(t *testing.T) {
+func TestMove_worksByCopyingFilesManually(t *testing.T) {
 	us, _ := newShellWithCustomer(t)
 	eu := newOtherCluster(t, 1)
 	t.Chdir(t.TempDir())
@@ -209,7 +209,7 @@ func TestOrgCopy(t *testing.T) {
 
 // The test first deletes everything that an owner can delete, and later the whole organization. After each deletion,
 // the documented commands must restore the data.
-func TestOrgRestore_everything(t *testing.T) {
+func TestOrgRestore_restoresAllDeletedData(t *testing.T) {
 	location := t.TempDir()
 	s, _ := newShellWithCustomer(t, func(p *services.Parts) {
 		p.Backups = &backup.Store{

@@ -11,7 +11,7 @@ import (
 )
 
 // Commands accept a user's ID, user name or email address, and ignore the case of the address.
-func TestPeople_byName(t *testing.T) {
+func TestUserLookup_acceptsIDNameOrEmail(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	var rosa api.UserWithGroups
@@ -54,7 +54,7 @@ func TestPeople_byName(t *testing.T) {
 }
 
 // An email address that two users share is rejected as ambiguous.
-func TestPeople_ambiguous(t *testing.T) {
+func TestUserLookup_rejectsAmbiguousEmail(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	ids := make(map[string]string)

@@ -158,7 +158,7 @@ func TestUser(t *testing.T) {
 	s.expectError(1, "is taken", "user", "invite", "acme", "BOB@acme.example")
 }
 
-func TestUserInvite_toTeams(t *testing.T) {
+func TestUserInvite_addsUserToTeams(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.run("team", "create", "acme", "--name", "Payments")

@@ -144,10 +144,10 @@ func (f *simulateFlags) buildConfig(stdin io.Reader, args []string) (simulate.Co
 
 // dialectEntry is one dialect in the JSON output of "simulate --list".
 type dialectEntry struct {
-	Name   string `json:"name"`
-	Title  string `json:"title"`
-	Groups bool   `json:"groups"`
-	Known  string `json:"known_for"`
+	Name     string `json:"name"`
+	Title    string `json:"title"`
+	Groups   bool   `json:"groups"`
+	KnownFor string `json:"known_for"`
 }
 
 func listDialects(w io.Writer, out *Output) error {

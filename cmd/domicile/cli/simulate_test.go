@@ -44,7 +44,7 @@ func TestSimulate(t *testing.T) {
 	}
 }
 
-func TestSimulate_usage(t *testing.T) {
+func TestSimulate_rejectsInvalidUsage(t *testing.T) {
 	s := &shell{t: t}
 	out, stderr, code := s.runRaw("", "simulate", "--list")
 	for _, d := range simulate.Dialects() {

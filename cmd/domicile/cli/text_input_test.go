@@ -107,7 +107,7 @@ func TestArguments_normalizePastedText(t *testing.T) {
 
 // If an API key cannot look up organizations by slug, the error names the missing permission, and the organization ID
 // still works.
-func TestKey_needsOrganizationsReadToUseSlug(t *testing.T) {
+func TestKey_slugLookupRequiresReadPermission(t *testing.T) {
 	s := newShell(t)
 	var org api.Organization
 	s.runJSON(&org, "org", "create", "acme")

@@ -17,9 +17,9 @@ import (
 	"domicile/test/region"
 )
 
-// maxReplay is the maximum size of a buffered request body, in bytes. A body is buffered so that the request can be
+// maxBufferedBodySize is the maximum size of a buffered request body, in bytes. A body is buffered so that the request can be
 // retried on another node.
-const maxReplay = 16 << 20
+const maxBufferedBodySize = 16 << 20
 
 // balancer distributes requests round-robin over the ready nodes of a region. It retries on the next node if it cannot
 // connect, or if a GET or HEAD request fails.
@@ -72,11 +72,11 @@ func (b *balancer) handler(logger *slog.Logger) http.Handler {
 func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {
-		buffered, err := io.ReadAll(io.LimitReader(r.Body, maxReplay+1))
+		buffered, err := io.ReadAll(io.LimitReader(r.Body, maxBufferedBodySize+1))
 		if err != nil {
 			return nil, err
 		}
-		if len(buffered) > maxReplay {
+		if len(buffered) > maxBufferedBodySize {
 			r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(buffered), r.Body))
 			t := b.nextTargets()[0]
 			return b.send(r, t)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOptions_validate(t *testing.T) {
+func TestOptionsValidate_rejectsInvalidOptions(t *testing.T) {
 	for name, test := range map[string]struct {
 		dir  string
 		base int
@@ -33,7 +33,7 @@ func TestOptions_validate(t *testing.T) {
 }
 
 // maxSocketPath must equal the kernel's limit exactly.
-func TestMaxSocketPath(t *testing.T) {
+func TestMaxSocketPath_equalsKernelLimit(t *testing.T) {
 	dir := t.TempDir()
 	for length, fits := range map[int]bool{maxSocketPath: true, maxSocketPath + 1: false} {
 		listener, err := net.Listen("unix", filepath.Join(dir, strings.Repeat("s", length-len(dir)-1)))
@@ -58,7 +58,7 @@ func TestRun_validatesOptionsFirst(t *testing.T) {
 }
 
 // The owner's link only starts a sign-in. It contains no credential that would grant access by itself.
-func TestOwnerConsoleURL(t *testing.T) {
+func TestOwnerConsoleURL_containsNoCredential(t *testing.T) {
 	rl := regionLayouts(7100)[0]
 	want := rl.loginURL() + "/initiate/c1?login_hint=ada%40acme.example&target_link_uri=%2Fconsole"
 	if got := ownerConsoleURL(rl, ConnectionManifest{ID: "c1"}); got != want {

@@ -53,7 +53,7 @@ type Mirror struct {
 	syncedAttributes []string  // the source's attributes as of the last sync; nil before the first sync
 	failingSince     time.Time // zero if the last attempt succeeded
 	following        bool      // whether the feed has responded since the last failure
-	missed           string    // position from which the feed cannot resume
+	missedPosition   string    // position from which the feed cannot resume
 }
 
 const (
@@ -158,7 +158,7 @@ func (m *Mirror) step(ctx context.Context) (caughtUp bool, err error) {
 			m.Database.schema)
 	case !same:
 		return false, m.loadSnapshot(ctx, "the API key has different attributes")
-	case m.state.Position == m.missed:
+	case m.state.Position == m.missedPosition:
 		return false, m.loadSnapshot(ctx, ErrMissed.Error())
 	}
 	m.syncedAttributes = sanitizeAll(m.source.Attributes)
@@ -173,7 +173,7 @@ func (m *Mirror) poll(ctx context.Context) (caughtUp bool, err error) {
 	}
 	page, err := m.readEvents(ctx, wait)
 	if errors.Is(err, ErrMissed) {
-		m.missed = m.state.Position
+		m.missedPosition = m.state.Position
 	}
 	if err != nil {
 		return false, err

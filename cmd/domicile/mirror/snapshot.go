@@ -28,7 +28,7 @@ func (m *Mirror) loadSnapshot(ctx context.Context, reason string) error {
 		return s.replace(ctx, m.state.version, &m.source, func() (string, error) { return m.download(ctx, &s) })
 	})
 	if err == nil {
-		m.syncedAttributes, m.missed = sanitizeAll(m.source.Attributes), ""
+		m.syncedAttributes, m.missedPosition = sanitizeAll(m.source.Attributes), ""
 		m.Log.Info("applied the snapshot", append(s.counts(), "took", time.Since(start).Round(time.Millisecond))...)
 	}
 	return err

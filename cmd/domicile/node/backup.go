@@ -18,7 +18,7 @@ import (
 type backups struct {
 	store        *backup.Store
 	bootstrap    *cluster.BootstrapCheck
-	keeper       *backup.Scheduler
+	scheduler    *backup.Scheduler
 	onDataVolume atomic.Bool
 }
 
@@ -46,12 +46,12 @@ func (b *backups) newJob(
 		return nil
 	}
 	b.store.Lineage = func(ctx context.Context) (backup.Lineage, error) { return backup.ReadLineage(ctx, node) }
-	b.keeper = backup.New(backup.Config{
+	b.scheduler = backup.New(backup.Config{
 		Store: b.store, Interval: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
 		Take: service.Backup, IsLeader: func() bool { return isLeader(node) }, Now: time.Now, Logger: o.logger,
 	})
-	o.registry.MustRegister(b.keeper)
-	return b.keeper.Run
+	o.registry.MustRegister(b.scheduler)
+	return b.scheduler.Run
 }
 
 // watchVolume logs a warning if backups are stored on the data volume. It checks every minute, because mounts can
@@ -68,10 +68,10 @@ func (b *backups) watchVolume(ctx context.Context, logger *slog.Logger) {
 
 // warnings returns the codes of this node's api.BackupWarning values.
 func (b *backups) warnings() (codes []string) {
-	if b.keeper == nil {
+	if b.scheduler == nil {
 		return nil
 	}
-	if block := b.keeper.BlockReason(); block != "" {
+	if block := b.scheduler.BlockReason(); block != "" {
 		codes = append(codes, string(block))
 	}
 	if b.onDataVolume.Load() {

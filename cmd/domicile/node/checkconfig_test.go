@@ -32,7 +32,7 @@ func writeConfig(t *testing.T, text string) string {
 	return file
 }
 
-func TestCheckConfig_needsNoOtherFile(t *testing.T) {
+func TestCheckConfig_worksWithoutReferencedFiles(t *testing.T) {
 	other := strings.NewReplacer("keyring_file: /missing/c", "keyring_command: [/missing/c]", "password_file: /missing/h",
 		`oauth: {token_url: "https://127.0.0.1:1", client_id: c, client_secret_file: /missing/h}`).Replace(missingFiles)
 	files, scratch := []string{writeConfig(t, missingFiles), writeConfig(t, other)}, t.TempDir()

@@ -122,7 +122,7 @@ func (n *node) replaceKeyring(ctx context.Context, next *seal.Keyring) error {
 	ring.Replace(next)
 	// Re-encrypt the saved call counts now. They are normally written only every few minutes, and the old key might be
 	// removed before the next write.
-	if err := n.saveCalls(); err != nil {
+	if err := n.saveEgressCounts(); err != nil {
 		n.logger.Warn("failed to save outbound call counts", "error", err)
 	}
 	return nil

@@ -118,7 +118,7 @@ func TestCheckDropped_reportsWhyKeyIsNeeded(t *testing.T) {
 	}
 }
 
-func TestAuthorityKey_isReportedIfStoredWithCredentials(t *testing.T) {
+func TestCAKey_isReportedIfStoredWithCredentials(t *testing.T) {
 	tn := newTestNode(t)
 	n, log, hangUp := tn.serveWithReload()
 	if err := checkNoAuthorityKey(n.cfg); err != nil {

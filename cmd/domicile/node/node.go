@@ -125,7 +125,7 @@ func (n *node) open(ctx context.Context) error {
 	if n.public, err = listen(n.cfg, n.keys.live.tlsConfig()); err != nil {
 		return err
 	}
-	n.loadCalls()
+	n.loadEgressCounts()
 	if err := n.cluster.Start(ctx); err != nil {
 		return err
 	}
@@ -255,7 +255,7 @@ func (n *node) run(ctx context.Context) error {
 		return nil
 	})
 	group.Go(func() error {
-		n.saveCallsPeriodically(opsContext)
+		n.persistEgressCountsLoop(opsContext)
 		return nil
 	})
 	group.Go(func() error {

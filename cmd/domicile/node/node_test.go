@@ -418,7 +418,7 @@ func lastReloadLogEntry(t *testing.T, log *logBuffer) reloadLogEntry {
 
 // A reload applies the settings that can change at run time, logs those that need a restart, and keeps the previous
 // values for invalid files.
-func TestReload(t *testing.T) {
+func TestReload_appliesReloadableSettings(t *testing.T) {
 	tn := newTestNode(t)
 	n, log := tn.serve()
 	_, first := tn.callAPI(operatorToken)

@@ -105,21 +105,21 @@ func describeVolume(dir, mounts string) string {
 	return volume
 }
 
-// savedCalls is the content of the encrypted file that preserves outbound call counts across restarts.
-type savedCalls struct {
+// savedEgressCounts is the content of the encrypted file that preserves outbound call counts across restarts.
+type savedEgressCounts struct {
 	Since  time.Time    `json:"since"`
 	Called []api.Called `json:"called"`
 }
 
-func (n *node) callsFile() (string, *seal.Box) {
+func (n *node) egressCountsFile() (string, *seal.Box) {
 	return filepath.Join(n.cfg.DataDir, "destinations"), n.keys.keyring.Box("destinations",
 		n.keys.credentials.Identity().String())
 }
 
-// loadCalls restores the saved outbound call counts. If there are none, the report shows that counting started now.
-func (n *node) loadCalls() {
-	file, box := n.callsFile()
-	saved := savedCalls{Since: time.Now().UTC().Truncate(time.Second)}
+// loadEgressCounts restores the saved outbound call counts. If there are none, the report shows that counting started now.
+func (n *node) loadEgressCounts() {
+	file, box := n.egressCountsFile()
+	saved := savedEgressCounts{Since: time.Now().UTC().Truncate(time.Second)}
 	text, err := os.ReadFile(file)
 	if err == nil {
 		text, err = box.Open(nil, text, nil)
@@ -136,9 +136,9 @@ func (n *node) loadCalls() {
 	}
 }
 
-// saveCallsPeriodically saves the outbound call counts every few minutes. It also saves them one second after the first
+// persistEgressCountsLoop saves the outbound call counts every few minutes. It also saves them one second after the first
 // call to a new destination, and when ctx is canceled.
-func (n *node) saveCallsPeriodically(ctx context.Context) {
+func (n *node) persistEgressCountsLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
@@ -149,15 +149,15 @@ func (n *node) saveCallsPeriodically(ctx context.Context) {
 		case <-ctx.Done():
 		case <-time.After(time.Second):
 		}
-		if err := n.saveCalls(); err != nil {
+		if err := n.saveEgressCounts(); err != nil {
 			n.logger.Warn("failed to save outbound call counts", "error", err)
 		}
 	}
 }
 
-func (n *node) saveCalls() error {
-	file, box := n.callsFile()
-	text, err := json.Marshal(savedCalls{n.countsSince, egress.DefaultCounter.Rows()})
+func (n *node) saveEgressCounts() error {
+	file, box := n.egressCountsFile()
+	text, err := json.Marshal(savedEgressCounts{n.countsSince, egress.DefaultCounter.Rows()})
 	if err != nil {
 		return err
 	}
